@@ -36,11 +36,12 @@ export async function adoptFiles(
   args: CommandArguments,
   signal: AbortSignal,
 ): Promise<FilesAdoption> {
-  const proposal = await proposeForFolder(folder, args, signal);
+  const notices: string[] = [];
+  const proposal = await proposeForFolder(folder, args, { signal, notices });
   const hasSpaces = proposal.spaces.length > 0;
   return {
     configText: hasSpaces ? await buildProjectConfigText(renderSpaces(proposal.spaces)) : null,
-    report: renderReport(proposal),
+    report: renderReport(proposal, notices),
     importAdvice: renderImportAdvice(proposal, folder, args),
   };
 }
@@ -51,11 +52,11 @@ export const createNoTableError = (folder: string): OperatorError =>
 async function proposeForFolder(
   folder: string,
   args: CommandArguments,
-  signal: AbortSignal,
+  { signal, notices }: { signal: AbortSignal; notices: string[] },
 ): Promise<FilesProposal> {
   const resources = new DisposeStack();
   try {
-    const tables = await openFolder(folder, resources);
+    const tables = await openFolder(folder, resources, (notice) => notices.push(notice));
     assertPrefixesExist(args, tables);
     return await proposeFromFiles({
       tables,
@@ -75,7 +76,7 @@ async function proposeForFolder(
 
 const toNullOption = (marker: string): GivenOption => ({ name: '--null', value: marker });
 
-function renderReport({ spaces, leftOut }: FilesProposal): string {
+function renderReport({ spaces, leftOut }: FilesProposal, notices: readonly string[]): string {
   const table = alignColumns([['Space', 'Rows', 'Key', 'Refers to'], ...spaces.map(describeSpace)]);
   const warnings = spaces.flatMap((space) =>
     listWarnings(space).map((warning) => `${space.survey.file.location}: warning: ${warning}`),
@@ -85,7 +86,7 @@ function renderReport({ spaces, leftOut }: FilesProposal): string {
     `${location}: warning: The file gets no space`,
   ]);
 
-  const lines = [...(spaces.length > 0 ? table : []), ...warnings, ...problems];
+  const lines = [...(spaces.length > 0 ? table : []), ...notices, ...warnings, ...problems];
   return lines.map(toPrintableLine).join('\n');
 }
 

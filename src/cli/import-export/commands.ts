@@ -1,4 +1,4 @@
-import { type CommandDefinitions, environmentOption, type OptionDefinitions } from '../command.js';
+import { environmentOption, type CommandDefinitions, type OptionDefinitions } from '../command.js';
 
 const formatOption: OptionDefinitions = {
   '--format': {
@@ -12,7 +12,7 @@ const formatOption: OptionDefinitions = {
 export const readingOptions: OptionDefinitions = {
   '--header': {
     placeholder: 'answer',
-    description: 'yes or no, if the first line can be a header or a row',
+    description: 'yes, no, or the number of the header line',
   },
   '--encoding': {
     placeholder: 'name',

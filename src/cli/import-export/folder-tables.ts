@@ -1,16 +1,10 @@
 import { OperatorError } from '../../base/errors.js';
 import type { FolderTable } from '../../import-export/folder/folder.js';
-import { deriveMapping, findSpaceByTitle } from '../../import-export/folder/matching.js';
+import { findSpaceByTitle } from '../../import-export/folder/matching.js';
 import { orderByDependencies } from '../../import-export/folder/order.js';
-import { parseColumnMapping } from '../../import-export/read/column-mapping.js';
 import { listChangeableFields, listDeclaredSpaces, type Space } from '../../records/model/space.js';
-import { CommandArguments, type GivenOption } from '../command-arguments.js';
-import {
-  assertColumnsNameTheirFile,
-  assertPrefixesExist,
-  parseTableOptions,
-  selectTableArguments,
-} from './table-options.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { assertColumnsNameTheirFile, assertPrefixesExist, selectTableArguments } from './table-options.js';
 
 /* Decides which tables of a folder are imported, into which spaces, in which order, and with which options. */
 
@@ -28,12 +22,12 @@ export interface FolderMatch {
   readonly unmatched: readonly FolderTable[];
 }
 
-/** Rejects with OperatorError, and with BadInputError for an invalid option. */
-export async function matchTables(
+/** @throws OperatorError */
+export function matchTables(
   tables: readonly FolderTable[],
   spaces: readonly Space[],
   args: CommandArguments,
-): Promise<FolderMatch> {
+): FolderMatch {
   assertPrefixesExist(args, tables);
   assertColumnsNameTheirFile(args, tables);
   const matched: MatchedTable[] = [];
@@ -52,8 +46,7 @@ export async function matchTables(
         `move one of them out of the folder, and import it afterwards with import ${space.name} FILE`,
       ]);
 
-    const givenArguments = selectTableArguments(args, table, tables);
-    matched.push({ table, space, args: await addDerivedMapping(givenArguments, table, space) });
+    matched.push({ table, space, args: selectTableArguments(args, table, tables) });
   }
 
   if (matched.length === 0) {
@@ -64,25 +57,6 @@ export async function matchTables(
     ]);
   }
   return { matched: orderByReferences(matched), unmatched };
-}
-
-async function addDerivedMapping(
-  args: CommandArguments,
-  table: FolderTable,
-  space: Space,
-): Promise<CommandArguments> {
-  const options = parseTableOptions(args, table);
-  if (parseColumnMapping(options.columns).isList) return args;
-
-  const mapping = await deriveMapping(table.source, space, options);
-  if (mapping === null) return args;
-
-  // The derived options come first, so that the user's options replace them.
-  const derivedOptions: readonly GivenOption[] = [
-    { name: '--columns', value: mapping.columns.join(',') },
-    { name: '--header', value: mapping.header },
-  ];
-  return new CommandArguments([], [...derivedOptions, ...args.options]);
 }
 
 /** Far above the number of references in a space, so that a cycle is broken at nullable references wherever that is possible. */

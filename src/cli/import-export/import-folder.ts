@@ -83,8 +83,8 @@ class FolderImport {
   /** Resolves to the summary of each table. */
   async run(resources: DisposeStack): Promise<readonly ImportSummary[]> {
     const { folder, args, connection, display } = this.#context;
-    const tables = await openFolder(folder, resources);
-    const { matched, unmatched } = await matchTables(tables, connection.configuration.cluster.spaces, args);
+    const tables = await openFolder(folder, resources, (notice) => this.#say(notice));
+    const { matched, unmatched } = matchTables(tables, connection.configuration.cluster.spaces, args);
     for (const { location } of unmatched)
       this.#say(
         `${location}: warning: The file is skipped, because no space has its name. To import it, name it after its space`,
@@ -206,7 +206,7 @@ class FolderImport {
     const unfinished = new Map<TableImport, FileWriter>();
     for (const [current, writer] of writers) {
       this.progress = `The import has reached ${current.path}`;
-      await current.replaceStandIns();
+      current.areEarlierTablesWritten = true;
       await current.importer.writeRows(writer);
       unfinished.set(current, writer);
 

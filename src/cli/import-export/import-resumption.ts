@@ -43,11 +43,13 @@ function recordWrittenBefore(journal: ImportJournal, resumeAt: string): void {
     throw new BadInputError('--resume-at', 'needs an import with a batch in doubt: leave it out');
 
   const line = Number(resumeAt);
-  const isInRange = line >= batch.from && line <= batch.to + 1;
+  const isInRange = line === batch.from || line === batch.to + 1 || (line > batch.from && line <= batch.to);
   if (!/^\d+$/.test(resumeAt) || !isInRange)
     throw new BadInputError('--resume-at', `must be a line from ${batch.from} to ${batch.to + 1}`);
 
-  journal.onWritten({ pass: batch.pass, from: batch.from, to: line - 1, added: 0, updated: 0, refused: [] });
+  const { pass, from } = batch;
+  const round = line === from ? 0 : batch.round;
+  journal.onWritten({ pass, from, to: line - 1, round, added: 0, updated: 0, refused: [] });
 }
 
 function assertSafeToResend(journal: ImportJournal, invocation: ImportInvocation): void {

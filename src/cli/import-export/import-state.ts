@@ -8,7 +8,7 @@ import type { Importer } from '../../import-export/import/import.js';
 import { ImportJournal } from '../../import-export/import/journal.js';
 import { isIdStored } from '../../import-export/import/lost-writes.js';
 import type { PreviousImport } from '../../import-export/import/repeats/repeats.js';
-import { StoredRows } from '../../import-export/import/stored-rows.js';
+import { isSpaceEmpty } from '../../import-export/import/stored-rows.js';
 import type { ByteSource } from '../../import-export/read/row-file.js';
 import { listSpaceNames } from '../../records/model/former-names.js';
 
@@ -141,11 +141,6 @@ export async function assertStillStored({ lastId, path }: PreviousImport, job: F
       'otherwise the other rows are still stored, and there is nothing to import',
     ],
   );
-}
-
-async function isSpaceEmpty(job: FileJob): Promise<boolean> {
-  const store = await job.beginBatch();
-  return new StoredRows(store, job.space).isEmpty();
 }
 
 function listNodeAddresses({ nodes }: ClusterDefinition): readonly string[] {

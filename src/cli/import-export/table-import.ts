@@ -32,10 +32,11 @@ export class TableImport implements TableImportParts {
   readonly repeats: ImportAttempt['repeats'];
   /** Null until the table is opened, and if it is unreadable. */
   check: ImportCheck | null = null;
+  /** True once the labels of this table find stored rows, in place of stand-ins. */
+  areEarlierTablesWritten = false;
   readonly #labels: SiblingLabels;
   /** The other tables that this table refers to. */
   #targets: readonly TableImport[] = [];
-  #areEarlierTablesWritten = false;
 
   constructor({ matched, path, job, importer, journal, repeats }: TableImportParts) {
     this.matched = matched;
@@ -53,7 +54,10 @@ export class TableImport implements TableImportParts {
     };
     this.#labels = new SiblingLabels({
       keyField: space.key[0],
-      openRows: () => openFile(space, table.source, options),
+      async *readRows() {
+        const file = await openFile(space, table.source, options);
+        yield* file.rows();
+      },
       isInvalid: (line) => this.check?.invalidLines.has(line) === true,
     });
   }
@@ -76,6 +80,7 @@ export class TableImport implements TableImportParts {
         name: target.matched.table.name,
         isLater: isLater(target),
         mayHaveId: (id) => target.#mayHaveId(id),
+        getRows: () => target.check?.plan,
       });
     }
 
@@ -89,7 +94,7 @@ export class TableImport implements TableImportParts {
       const isStandIn = target.#labels.isStandIn(id);
       // The real id of a row in a later table is not known in time.
       if (isStandIn && isLater(target)) return undefined;
-      return { id, isStandIn, isWritten: this.#areEarlierTablesWritten && !isLater(target) };
+      return { id, isStandIn, isWritten: this.areEarlierTablesWritten && !isLater(target) };
     };
     const run = this.importer.options.isDryRun ? undefined : this.journal;
     this.check = await this.importer.open(table.source, {
@@ -98,13 +103,6 @@ export class TableImport implements TableImportParts {
       labelFallback,
       run,
     });
-  }
-
-  /** Call this when the earlier tables are written. The hashes that recognize repeated rows must have real ids, not stand-ins. */
-  async replaceStandIns(): Promise<void> {
-    this.#areEarlierTablesWritten = true;
-    const usesStandIns = this.#targets.some((target) => target.#labels.hasStandIns);
-    if (usesStandIns && this.check !== null) await this.repeats?.renewHashes(this.check.plan);
   }
 
   #findTarget(spaceName: string | null): TableImport | undefined {

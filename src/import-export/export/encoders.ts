@@ -2,8 +2,8 @@ import { stringify } from 'csv-stringify/sync';
 import { BadInputError } from '../../base/errors.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { fieldTypes, getFieldType } from '../../records/values/field-types.js';
-import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
 import type { FileFormat, FileJob } from '../file-job.js';
+import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
 import type { ExportColumn } from './request.js';
 
 /** One row: a value for each column, as the API returns it in JSON. Undefined stands for a value that the caller may not read. */
@@ -25,9 +25,10 @@ const decimalSigns = { point: '.', comma: ',' };
 
 /**
  * Matches a cell that is empty, begins or ends with white space, or has any delimiter or a line break. Quotes distinguish the empty
- * string from null. They also keep a cell intact for programs that trim cells, or that expect another delimiter.
+ * string and a string such as `NULL` from null.
+ * They also keep a cell intact for programs that trim cells, or that expect another delimiter.
  */
-const needsQuotes = /^$|^\s|\s$|[,;\t\r\n]/;
+const needsQuotes = /^$|^\s|\s$|[,;\t\r\n]|^(NULL|null|\\N)$/;
 
 /** Without the byte order mark, Excel reads a file as Windows-1252. */
 const byteOrderMark = '\uFEFF';

@@ -4,12 +4,15 @@ import { camelCase, snakeCase } from '../../records/model/names.js';
 
 /*
  * Derives the names of spaces and fields from the names of files and columns, which can be any text. `adopt --files` declares
- * these names, and the import of a folder finds them again. So the names depend only on the text, not on the rows.
+ * these names, and the import finds them again. So the names depend only on the text, not on the rows.
  */
 
 /** Leaves room for a prefix or a suffix within the 60 characters of a name. */
 const maxStemLength = 40;
 const hashLength = 5;
+
+const hashText = (text: string): string =>
+  createHash('sha256').update(text.normalize('NFC')).digest('hex').slice(0, hashLength);
 
 /** Latin letters that Unicode does not split into an ASCII letter and an accent. */
 const asciiSpellings: ReadonlyMap<string, string> = new Map(
@@ -32,7 +35,7 @@ export function toNameStem(text: string): string {
   const isIncomplete = /(?![a-z])\p{L}/u.test(latin) || (stem === '' && text !== '');
   if (!isIncomplete) return stem;
 
-  const hash = createHash('sha256').update(text.normalize('NFC')).digest('hex').slice(0, hashLength);
+  const hash = hashText(text);
   // A name cannot begin with a digit, so a bare hash always gets the prefix `table_` or `column_`.
   return stem === '' ? `0${hash}` : `${stem}_${hash}`;
 }
@@ -52,11 +55,36 @@ export function deriveSpaceName(title: string): string {
   return canDeclare(stem, 'id') ? stem : `table_${stem || 0}`;
 }
 
-/** Returns a different name for each header. A column without a header is named after its position: `column_3`. */
+const symbolWords: Readonly<Record<string, string>> = { '€': 'eur', $: 'usd', '£': 'gbp', '%': 'percent' };
+
+/** Returns the names that a header can have, each more specific than the last: `price`, `price_eur` and `price_4f1c2` for `Price (€)`. */
+export function listHeaderStems(header: string): readonly [plain: string, spelled: string, hashed: string] {
+  const stem = toNameStem(header);
+  const spelledHeader = header.replaceAll(/[€$£%]/g, (symbol) => ` ${symbolWords[symbol]} `);
+  return [stem, toNameStem(spelledHeader), `${stem}_${hashText(header)}`];
+}
+
+/** True if the plain name of a header lacks a symbol, or the end of the text. */
+export const isShortenedInName = (header: string): boolean =>
+  /[%#\p{S}]/u.test(header) || header.length > maxStemLength;
+
+/** Returns the first name of a header that no other header can have. */
+function chooseStem(header: string, headers: readonly string[]): string {
+  const [plain, spelled, hashed] = listHeaderStems(header);
+  if (header === '' || header === 'id') return header;
+
+  const others = headers
+    .filter((other) => other !== header)
+    .map((other) => listHeaderStems(other).map(camelCase));
+  if (others.some(([, otherSpelled]) => otherSpelled === camelCase(spelled))) return hashed;
+  return others.some(([otherPlain]) => otherPlain === camelCase(plain)) ? spelled : plain;
+}
+
+/** Returns a different name for each header. Only equal headers (`price_2`) and missing headers (`column_3`) are numbered by position. */
 export function deriveFieldNames(headers: readonly string[]): readonly string[] {
   const takenGraphqlNames = new Set<string>();
   return headers.map((header, index) => {
-    const stem = toNameStem(header);
+    const stem = chooseStem(header, headers);
     const wantedName = canDeclare('rows', stem) ? stem : `column_${stem || index + 1}`;
 
     let name = wantedName;

@@ -7,8 +7,11 @@ import { UnreadableFileError, type ByteSource } from '../read/row-file.js';
 import { listSheetNames } from '../read/table.js';
 
 export const tableEndings = ['.csv', '.tsv', '.txt', '.dat', '.data', '.json', '.jsonl', '.ndjson', '.xlsx'];
-/** Matches hidden files, the lock files of Excel, and the texts that come with a data set. */
-const otherFileName = /^[.~]|^(readme|licen[cs]e|changelog|copying|notice)\.txt$/i;
+/** Matches hidden files, and the lock files of Excel. */
+const hiddenFileName = /^[.~]/;
+
+/** Matches the texts that come with a data set. */
+const documentName = /^(.*read[-_ ]?me(?![a-z]).*|licen[cs]e|changelog|copying|notice)\.txt$/i;
 /** All files of a folder stay open. A declaration has no room for nearly as many spaces. */
 const maxFiles = 500;
 
@@ -31,12 +34,19 @@ export interface FolderTable {
  * Opens the tables of a folder, sorted by the names of their files. The path of a file, such as a workbook, stands for a folder with only
  * that file. `resources` closes the files. Rejects with OperatorError.
  */
-export async function openFolder(folder: string, resources: DisposeStack): Promise<readonly FolderTable[]> {
+export async function openFolder(
+  folder: string,
+  resources: DisposeStack,
+  onNotice: (line: string) => void,
+): Promise<readonly FolderTable[]> {
   const isOneFile = hasTableEnding(folder) && !(await isFolder(folder));
   const paths = isOneFile ? [folder] : (await listTableFiles(folder)).map((name) => join(folder, name));
 
   const tables: FolderTable[] = [];
-  for (const path of paths) tables.push(...(await openTables(path, resources)));
+  for (const path of paths) {
+    if (isOneFile || !documentName.test(basename(path))) tables.push(...(await openTables(path, resources)));
+    else onNotice(`${path}: warning: The file is left out, because its name is that of a document`);
+  }
   return tables;
 }
 
@@ -45,22 +55,11 @@ async function openTables(path: string, resources: DisposeStack): Promise<readon
   const source = await openUnchangedFile(path, resources);
 
   const sheets = await listReadableSheets(source);
-  if (sheets.length <= 1)
-    return [
-      {
-        path,
-        fileName,
-        source,
-        sheet: null,
-        title: basename(path, extname(path)),
-        name: fileName,
-        location: path,
-      },
-    ];
+  const title = basename(path, extname(path));
+  const file = { path, fileName, source, sheet: null, title, name: fileName, location: path };
+  if (sheets.length <= 1) return [file];
   return sheets.map((sheet) => ({
-    path,
-    fileName,
-    source,
+    ...file,
     sheet,
     title: sheet,
     name: `${fileName}#${sheet}`,
@@ -77,7 +76,7 @@ async function listTableFiles(folder: string): Promise<readonly string[]> {
 
   const fileNames: string[] = [];
   for (const name of names.toSorted()) {
-    if (otherFileName.test(name) || !hasTableEnding(name)) continue;
+    if (hiddenFileName.test(name) || !hasTableEnding(name)) continue;
     if (!(await isFolder(join(folder, name)))) fileNames.push(name);
   }
 

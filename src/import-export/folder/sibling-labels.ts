@@ -1,15 +1,13 @@
 import type { SpaceField } from '../../records/model/space.js';
 import { idLimits } from '../../records/values/number-types.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import { createKeyNormalizer } from '../import/stored-rows.js';
-import { UnreadableFileError, type FileRow, type RowSequence } from '../read/row-file.js';
-
-type IdFinder = (value: StoredValue) => StoredValue | undefined;
+import { indexFileBy, type FileLookup } from '../import/file-lookup.js';
+import type { FileRow, RowSequence } from '../read/row-file.js';
 
 interface SiblingFile {
   readonly keyField: SpaceField;
-  /** Opens the rows as the file has them. Resolving their own labels could lead back to the file that asks. */
-  readonly openRows: () => Promise<RowSequence>;
+  /** Reads the rows as the file has them. Resolving their own labels could lead back to the file that asks. */
+  readonly readRows: RowSequence['rows'];
   /** True for a line that the check has refused. */
   readonly isInvalid: (line: number) => boolean;
 }
@@ -22,15 +20,11 @@ interface SiblingFile {
  */
 export class SiblingLabels {
   readonly #file: SiblingFile;
-  readonly #finders = new Map<SpaceField, Promise<IdFinder>>();
+  readonly #finders = new Map<SpaceField, Promise<FileLookup<StoredValue>>>();
   readonly #standIns = new Set<StoredValue>();
 
   constructor(file: SiblingFile) {
     this.#file = file;
-  }
-
-  get hasStandIns(): boolean {
-    return this.#standIns.size > 0;
   }
 
   isStandIn(id: StoredValue): boolean {
@@ -44,24 +38,11 @@ export class SiblingLabels {
     return (await finder)(value);
   }
 
-  async #indexField(field: SpaceField): Promise<IdFinder> {
-    const { keyField, openRows, isInvalid } = this.#file;
-    const normalize = createKeyNormalizer(field);
-    const ids = new Map<string | null, StoredValue>();
-    try {
-      const file = await openRows();
-      for await (const rows of file.rows()) {
-        for (const row of rows) {
-          const value = row.values[field.index] ?? null;
-          if (value === null || isInvalid(row.line)) continue;
-          ids.set(normalize([value]), row.values[keyField.index] ?? this.#createStandIn(row));
-        }
-      }
-    } catch (error) {
-      // The import of that file reports its problem.
-      if (!(error instanceof UnreadableFileError)) throw error;
-    }
-    return (value) => ids.get(normalize([value]));
+  #indexField(field: SpaceField): Promise<FileLookup<StoredValue>> {
+    const { keyField, readRows, isInvalid } = this.#file;
+    return indexFileBy(field, readRows(), (row) =>
+      isInvalid(row.line) ? undefined : (row.values[keyField.index] ?? this.#createStandIn(row)),
+    );
   }
 
   /** Only keys of whole numbers and UUIDs are generated. */

@@ -1,14 +1,13 @@
 import { createHash } from 'node:crypto';
 import { readRowId, type Row } from '../../records/model/row.js';
-import type { NonEmptyFields } from '../../records/model/space.js';
 import type { Write } from '../../records/query/write.js';
-import type { FileRow, FileProblem } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
+import type { FileRow, FileProblem } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
 import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
 import type { ImportPlan } from './plan.js';
 import type { ImportBatch, ImportRun } from './run.js';
-import { StoredRows, type KeyParts } from './stored-rows.js';
+import { StoredRows } from './stored-rows.js';
 
 interface BatchWriterOptions {
   readonly job: FileJob;
@@ -79,26 +78,18 @@ export class BatchWriter {
    */
   async #decideRows(rows: readonly FileRow[]): Promise<readonly RowDecision[]> {
     const plan = this.#plan;
-    const key = plan.upsertKey ?? plan.space.key;
-    const lookups = rows.map((row) => (this.#needsStoredRow(row) ? this.#getLookup(row, key) : null));
+    const lookups = rows.map((row) => (this.#needsStoredRow(row) ? plan.getLookup(row) : null));
 
     let storedRows: readonly (Row | null)[] = [];
     if (lookups.some((lookup) => lookup !== null)) {
       const store = await this.#job.beginBatch(batchTimeoutMs);
-      storedRows = await new StoredRows(store, plan.space).find(key, lookups);
+      storedRows = await new StoredRows(store, plan.space).find(plan.lookupKey, lookups);
     }
 
     return rows.map((row, index) => {
       if (lookups[index] === null && !this.#isReferencePass) return { row, step: plan.buildAddOrUpsert(row) };
       return this.#decideAfterLookup(row, storedRows[index] ?? null);
     });
-  }
-
-  /** Only a row with pending references can lack its key here. Its id was generated in an earlier pass. */
-  #getLookup(row: FileRow, key: NonEmptyFields): KeyParts {
-    const parts = this.#plan.getKeyParts(row, key);
-    const canUseStoredId = this.#isReferencePass && key === this.#plan.space.key;
-    return parts ?? (canUseStoredId && row.storedId !== undefined ? [row.storedId] : null);
   }
 
   #needsStoredRow(row: FileRow): boolean {

@@ -9,17 +9,23 @@ const maxCharacters = 2 ** 18;
 /** How long a batch may wait for a leader. A failover takes only seconds. */
 export const batchTimeoutMs = 60_000;
 
+interface BatchOptions {
+  readonly isSelected?: (row: FileRow) => boolean;
+  /** True if a row must not be in the batch that begins with `first`. */
+  readonly mustWait?: (row: FileRow, first: FileRow) => boolean;
+}
+
 /** Yields the selected rows of a file in batches. Reads two batches ahead, so that parsing goes on while the database works. */
 export function readBatches(
   file: RowSequence,
-  isSelected: (row: FileRow) => boolean = () => true,
+  options: BatchOptions = {},
 ): AsyncIterable<readonly FileRow[]> {
-  return Readable.from(cutIntoBatches(file, isSelected), { highWaterMark: 2 });
+  return Readable.from(cutIntoBatches(file, options), { highWaterMark: 2 });
 }
 
 async function* cutIntoBatches(
   file: RowSequence,
-  isSelected: (row: FileRow) => boolean,
+  { isSelected = () => true, mustWait }: BatchOptions,
 ): AsyncGenerator<readonly FileRow[]> {
   let batch: FileRow[] = [];
   let characterCount = 0;
@@ -27,17 +33,16 @@ async function* cutIntoBatches(
   for await (const chunk of file.rows()) {
     for (const row of chunk) {
       if (!isSelected(row)) continue;
+      const isFull = batch.length >= maxRows || characterCount >= maxCharacters;
+      if (isFull || (batch[0] !== undefined && mustWait?.(row, batch[0]))) {
+        yield batch;
+        // Lets the event loop send this batch, and serve other requests, before more rows are parsed.
+        await setImmediate();
+        batch = [];
+        characterCount = 0;
+      }
       batch.push(row);
       characterCount += countCharacters(row);
-
-      const isFull = batch.length >= maxRows || characterCount >= maxCharacters;
-      if (!isFull) continue;
-
-      yield batch;
-      // Lets the event loop send this batch, and serve other requests, before more rows are parsed.
-      await setImmediate();
-      batch = [];
-      characterCount = 0;
     }
   }
   if (batch.length > 0) yield batch;

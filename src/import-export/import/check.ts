@@ -1,5 +1,6 @@
-import { UnreadableFileError, type FileRow, type FileProblem, type RowSequence } from '../read/row-file.js';
+import type { SpaceField } from '../../records/model/space.js';
 import type { FileJob } from '../file-job.js';
+import { UnreadableFileError, type FileRow, type FileProblem, type RowSequence } from '../read/row-file.js';
 import { readBatches, batchTimeoutMs } from './batches.js';
 import { estimateChangeBytes } from './change-bytes.js';
 import {
@@ -9,21 +10,17 @@ import {
   toUpdateTargets,
   type UpdateTarget,
 } from './differences.js';
-import {
-  assertCsvHasNeededColumns,
-  assertJsonLinesHaveId,
-  assertPermitted,
-  checkAndIndexRow,
-} from './file-check.js';
+import { assertCsvHasNeededColumns, assertPermitted, checkAndIndexRow } from './file-check.js';
 import { maxFileRows, type ImportOptions } from './options.js';
 import type { ForbiddenFields } from './permissions.js';
 import type { ImportPlan } from './plan.js';
 import { askAboutReformattedKeys, askAboutReformattedValues } from './reformatted.js';
+import { createSameCheck, assertSafePlaceholders } from './related-rows.js';
+import { askAboutTwins } from './repeats/stored-twins.js';
 import type { ImportPreview, ImportProgress } from './report.js';
 import { isWrittenInPass, writePasses, type WritePass } from './run.js';
-import { StoredRows } from './stored-rows.js';
+import { isSpaceEmpty } from './stored-rows.js';
 import { tryRows } from './trial.js';
-import { askAboutTwins } from './repeats/stored-twins.js';
 
 const maxPreviewRows = 20;
 
@@ -51,6 +48,7 @@ interface CheckOptions {
   readonly asksAboutTwins: boolean;
   /** True for an import from the command line. */
   readonly isByOperator: boolean;
+  readonly hasFileOrder: boolean;
 }
 
 interface SampleRow {
@@ -82,11 +80,7 @@ export class ImportCheck {
   changeBytes = 0;
   /** True if the check runs with the depth `cluster`. */
   isFullCheck = false;
-  readonly #job: FileJob;
-  readonly #options: ImportOptions;
-  readonly #forbidden: ForbiddenFields;
-  readonly #asksAboutTwins: boolean;
-  readonly #isByOperator: boolean;
+  readonly #context: CheckOptions;
   /** The first rows that equal their stored rows. The preview shows them last. */
   readonly #unchangedSamples: SampleRow[] = [];
   /** The first rows that are new, changed or invalid. The preview shows them first. */
@@ -94,25 +88,34 @@ export class ImportCheck {
   /** For the index of each field, the number of stored rows in which the import changes that field. */
   readonly #changeCounts: number[] = [];
   #unchangedCount = 0;
+  readonly #expired = { count: 0, firstLine: 0 };
   /** Null unless `indexIds` has read the file. */
   #indexedRowCount: number | null = null;
 
-  constructor(
-    plan: ImportPlan,
-    { file, job, options, forbidden, asksAboutTwins, isByOperator }: CheckOptions,
-  ) {
+  constructor(plan: ImportPlan, context: CheckOptions) {
     this.plan = plan;
-    this.file = file;
-    this.#job = job;
-    this.#options = options;
-    this.#forbidden = forbidden;
-    this.#asksAboutTwins = asksAboutTwins;
-    this.#isByOperator = isByOperator;
+    this.file = context.file;
+    this.#context = context;
   }
 
   /** The number of rows that equal their stored rows. Undefined if that is unknown, or the import only adds. */
   get unchangedCount(): number | undefined {
     return this.isFullCheck && this.plan.upsertKey !== null ? this.#unchangedCount : undefined;
+  }
+
+  get warnings(): readonly string[] {
+    const { file, isUpsertById } = this.plan;
+    const warnings = [...file.warnings];
+    const { withIds, withoutIds } = this.rowsByPass;
+    if (isUpsertById && file.headerLine === null && withIds === 0 && withoutIds > 0)
+      warnings.push('No line has an id, so all rows are added. To update rows, name a unique key with --by');
+
+    const { count, firstLine } = this.#expired;
+    if (count > 0)
+      warnings.push(
+        `${count} of the rows will expire at once, and be removed. The first is line ${firstLine}`,
+      );
+    return warnings;
   }
 
   get preview(): ImportPreview {
@@ -129,77 +132,76 @@ export class ImportCheck {
   /** Checks the file batch by batch. Rejects with UnreadableFileError if the check cannot go on, or with an error of the database. */
   async *run(depth: CheckDepth): AsyncGenerator<BatchReport> {
     const { plan, file } = this;
+    const { job, forbidden, hasFileOrder } = this.#context;
     assertCsvHasNeededColumns(plan);
     this.isFullCheck = depth === 'cluster';
-    if (this.#canReferToOwnRows()) yield* this.indexIds();
+    if (this.#canReferToOwnRows()) {
+      yield* this.indexIds();
+      if (!hasFileOrder) await this.#orderRows();
+    }
+    const sameChecks = plan.space.constraints
+      .filter(({ kind }) => kind === 'same' && this.isFullCheck)
+      .map((constraint) => createSameCheck(plan, constraint));
     const total = this.#indexedRowCount;
 
     const isUpsert = plan.upsertKey !== null;
     const usesDatabase = depth === 'cluster' || (depth === 'questions' && isUpsert);
-    const isSpaceEmpty = usesDatabase && (await this.#isSpaceEmpty());
+    const isEmpty = usesDatabase && (await isSpaceEmpty(job));
 
     for await (const rows of readBatches(file)) {
       this.counts.rows += rows.length;
       this.#assertCanContinue(this.counts.rows);
-      for (const row of rows) assertPermitted(plan, row, this.#forbidden);
+      for (const row of rows) assertPermitted(plan, row, forbidden);
 
       const fileProblems = rows.flatMap((row) => checkAndIndexRow(plan, row));
-      const comparison = usesDatabase
-        ? await this.#compareWithDatabase(rows, { isSpaceEmpty })
-        : noComparison;
+      const comparison = usesDatabase ? await this.#compareWithDatabase(rows, { isEmpty }) : noComparison;
       const problems = [...fileProblems, ...comparison.problems];
 
       for (const { line } of problems) this.invalidLines.add(line ?? 0);
-      for (const [index, row] of rows.entries()) this.#recordRow(row, comparison.targets[index] ?? null);
+
+      for (const [index, row] of rows.entries()) {
+        const target = comparison.targets[index] ?? null;
+        for (const checkSame of this.invalidLines.has(row.line) ? [] : sameChecks)
+          problems.push(...(await checkSame(row)));
+        if (problems.at(-1)?.line === row.line) this.invalidLines.add(row.line);
+        if (target === null && depth !== 'file') assertSafePlaceholders(plan, row, job);
+        this.#recordRow(row, target);
+      }
       yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
     }
-    assertJsonLinesHaveId(plan);
 
-    if (usesDatabase && !isSpaceEmpty && this.#mustSearchForTwins()) {
-      const search = { file, job: this.#job, newRowCount: this.rowsByPass.withoutIds };
+    if (usesDatabase && !isEmpty && this.#mustSearchForTwins()) {
+      const search = { file, job, newRowCount: this.rowsByPass.withoutIds };
       const problems = await askAboutTwins(plan, search);
       yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
     }
   }
 
-  async #isSpaceEmpty(): Promise<boolean> {
-    const store = await this.#job.beginBatch();
-    return new StoredRows(store, this.plan.space).isEmpty();
-  }
-
   /** True if the import could add duplicates: an upsert by id adds each row without an id, even if an earlier import has added that row. */
   #mustSearchForTwins(): boolean {
-    return this.#asksAboutTwins && this.plan.isUpsertById && this.rowsByPass.withoutIds > 0;
+    return this.#context.asksAboutTwins && this.plan.isUpsertById && this.rowsByPass.withoutIds > 0;
   }
 
   /** Finds the stored row for each row of a batch, and the problems that depend on stored rows. */
   async #compareWithDatabase(
     rows: readonly FileRow[],
-    { isSpaceEmpty }: { readonly isSpaceEmpty: boolean },
+    { isEmpty }: { readonly isEmpty: boolean },
   ): Promise<BatchComparison> {
     const { plan } = this;
-    const job = this.#job;
+    const { job, options, isByOperator } = this.#context;
     const store = await job.beginBatch(batchTimeoutMs);
-    const storedRows = isSpaceEmpty ? [] : await findStoredRows(plan, rows, store);
+    const storedRows = isEmpty ? [] : await findStoredRows(plan, rows, store);
     const targets = await toUpdateTargets(storedRows, { job, store });
 
     const problems: FileProblem[] = [];
     // A spreadsheet can have reformatted strings, such as `01581` to `1581`.
-    if (!isSpaceEmpty && this.#options.reformatted !== 'write') {
+    if (!isEmpty && options.reformatted !== 'write') {
       const unmatchedRows = rows.filter((_, index) => storedRows[index] === null);
       const valueQuestions = askAboutReformattedValues(plan, rows, targets);
       const keyQuestions = await askAboutReformattedKeys(plan, unmatchedRows, store);
       problems.push(...valueQuestions, ...keyQuestions);
     }
-    if (this.isFullCheck) {
-      const trialProblems = await tryRows(rows, storedRows, {
-        plan,
-        store,
-        isSpaceEmpty,
-        isByOperator: this.#isByOperator,
-      });
-      problems.push(...trialProblems);
-    }
+    if (this.isFullCheck) problems.push(...(await tryRows(rows, storedRows, { plan, store, isByOperator })));
     return { problems, targets };
   }
 
@@ -229,8 +231,29 @@ export class ImportCheck {
     this.#indexedRowCount = rowCount;
   }
 
+  async #orderRows(): Promise<void> {
+    const { plan } = this;
+    const lines: number[] = [];
+    const parentLines = new Map<SpaceField, (number | undefined)[]>(
+      plan.selfReferences.map((field) => [field, []]),
+    );
+    // Rows without an id are written after all rows that an id can refer to.
+    for await (const rows of readBatches(this.file, { isSelected: (row) => plan.hasId(row) })) {
+      this.#assertCanContinue(lines.length);
+      for (const { line, values, pendingReferences } of rows) {
+        lines.push(line);
+        for (const [field, parents] of parentLines) {
+          const id = values[field.index] ?? null;
+          if (id !== null && !pendingReferences?.includes(field))
+            parents[line] = plan.idIndex.findLine([id]) ?? undefined;
+        }
+      }
+    }
+    plan.order.putParentsFirst(lines, [...parentLines.values()]);
+  }
+
   #assertCanContinue(rowCount: number): void {
-    this.#job.signal.throwIfAborted();
+    this.#context.job.signal.throwIfAborted();
     if (rowCount <= maxFileRows) return;
 
     const message = `A file may have ${maxFileRows} rows at most: split it`;
@@ -251,10 +274,19 @@ export class ImportCheck {
       this.#recordUpdate(row, target);
     }
 
+    this.#countIfExpired(row);
     this.changeBytes += estimateChangeBytes(this.plan, row, target?.stored ?? null);
     for (const pass of writePasses) {
       if (isWrittenInPass(pass, this.plan, row)) this.rowsByPass[pass] += 1;
     }
+  }
+
+  #countIfExpired({ line, values }: FileRow): void {
+    const { space, context } = this.#context.job;
+    const time = space.expires === null ? null : values[space.expires.index];
+    if (typeof time !== 'string' || !(Date.parse(time) <= context.clock.date().getTime())) return;
+    this.#expired.count += 1;
+    this.#expired.firstLine ||= line;
   }
 
   #recordUpdate(row: FileRow, target: UpdateTarget): void {

@@ -53,23 +53,6 @@ export function assertCsvHasNeededColumns(plan: ImportPlan): void {
   );
 }
 
-/**
- * For an upsert by id from JSON Lines, checks that at least one line has the id. Call it after the whole file was read.
- * @throws UnreadableFileError
- */
-export function assertJsonLinesHaveId(plan: ImportPlan): void {
-  const { space, file, isUpsertById } = plan;
-  // `file.columns` has the fields of all lines. An empty file has no columns, and needs no id.
-  const isJsonLines = file.headerLine === null;
-  if (!isJsonLines || !isUpsertById || file.columns.size === 0 || onlyAddsRows(plan)) return;
-
-  const missingField = space.key.find((field) => lacksFallback(field) && !file.columns.has(field));
-  if (missingField === undefined) return;
-
-  const message = `No line has this key: an upsert finds rows by ${formatKeyNames(space.key)}. Add it, or name another unique key with --by`;
-  throw new UnreadableFileError([{ line: null, column: missingField.graphqlName, message }]);
-}
-
 /** @throws UnreadableFileError if the row sets a field that the caller may not write */
 export function assertPermitted(plan: ImportPlan, row: FileRow, forbidden: ForbiddenFields): void {
   const [field] = findForbiddenFields(row, forbidden);
@@ -99,12 +82,10 @@ export function checkAndIndexRow(plan: ImportPlan, row: FileRow): readonly FileP
       problems.push(plan.createProblem(row, index.key, `is also in line ${firstLine}, and must be unique`));
   }
 
-  // A reference to a later row is "deferred": an update sets it at the end of the import. So its field must be changeable.
+  // A reference that closes a cycle is "deferred": an update sets it at the end of the import. So its field must be changeable.
   for (const field of plan.listDeferredReferences(row)) {
     if (plan.canChange(field)) continue;
-    problems.push(
-      plan.createProblem(row, [field], 'refers to a later row, but cannot be set later: move that row up'),
-    );
+    problems.push(plan.createProblem(row, [field], 'closes a cycle of rows, but cannot be set later'));
   }
   return problems;
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { UnreadableFileError, type ByteSource } from '../read/row-file.js';
 import type { FileFormat, FileJob } from '../file-job.js';
+import { UnreadableFileError, type ByteSource } from '../read/row-file.js';
 import { ImportCheck, type CheckDepth } from './check.js';
 import { Findings, type ImportListener } from './findings.js';
 import { preserveStoredValues } from './kept-values.js';
@@ -123,7 +123,7 @@ export class Importer {
   async runCheck(check: ImportCheck, run: ImportRun | null): Promise<void> {
     if (this.#isUnreadable) return;
     await this.#reportIfUnreadable(() => this.#findings.runAndReport(check.run(this.#chooseCheckDepth(run))));
-    this.#findings.reportWarnings(check.plan.file.warnings);
+    this.#findings.reportWarnings(check.warnings);
   }
 
   async summarizeDryRun(check: ImportCheck | null): Promise<ImportSummary> {
@@ -232,6 +232,8 @@ export class Importer {
     // of the previous import are already left out.
     const asksAboutTwins = options.repeated !== 'add' && !repeats?.hasOmittedRows;
     const isByOperator = this.#commandHooks !== undefined;
-    return new ImportCheck(plan, { file, job, options, forbidden, asksAboutTwins, isByOperator });
+    const hasFileOrder = run?.hasFileOrder === true;
+    const context = { file, job, options, forbidden, asksAboutTwins, isByOperator, hasFileOrder };
+    return new ImportCheck(plan, context);
   }
 }

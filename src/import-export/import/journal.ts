@@ -7,7 +7,12 @@ import { parseJson } from '../../base/json.js';
 import type { LinesByLabel } from './labels/unresolved-lines.js';
 import { writePasses, type ImportBatch, type ImportCheckpoint, type ImportRun } from './run.js';
 
-const batchSchema = z.object({ pass: z.enum(writePasses), from: z.number(), to: z.number() });
+const batchSchema = z.object({
+  pass: z.enum(writePasses),
+  from: z.number(),
+  to: z.number(),
+  round: z.number().optional(),
+});
 
 const idPartsSchema = z.array(z.union([z.string(), z.number()]));
 
@@ -33,6 +38,7 @@ const entrySchema = z.discriminatedUnion('is', [
     is: z.literal('begun'),
     id: z.string(),
     digest: z.string(),
+    parentsFirst: z.boolean().optional(),
     omitted: z.array(z.number()).optional(),
     unresolved: z.record(z.string(), z.array(z.number()).readonly()).optional(),
   }),
@@ -103,6 +109,10 @@ export class ImportJournal implements ImportRun {
     return first?.is === 'begun' ? first.id : '';
   }
 
+  get hasFileOrder(): boolean {
+    return this.#listEntries('begun').some(({ parentsFirst }) => !parentsFirst);
+  }
+
   get hasBegun(): boolean {
     return this.#entries.length > 0;
   }
@@ -161,9 +171,9 @@ export class ImportJournal implements ImportRun {
     const journalOnDisk = ImportJournal.read(this.path, this.digest, this.#clock);
     if (journalOnDisk.id === this.#supersededId) this.remove();
 
-    const skippedLines = { omitted: [...this.omitted], unresolved: this.#linesToRecord };
+    const choices = { omitted: [...this.omitted], unresolved: this.#linesToRecord, parentsFirst: true };
     // The flag `wx` fails if the file exists.
-    this.#append({ is: 'begun', id: randomUUID(), digest: this.digest, ...skippedLines }, 'wx');
+    this.#append({ is: 'begun', id: randomUUID(), digest: this.digest, ...choices }, 'wx');
   }
 
   onSending(sent: ImportBatch): void {

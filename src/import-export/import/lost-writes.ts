@@ -1,15 +1,13 @@
 import { OperatorError } from '../../base/errors.js';
 import { Row } from '../../records/model/row.js';
-import type { NonEmptyFields, SpaceField } from '../../records/model/space.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow } from '../read/row-file.js';
 import { batchTimeoutMs, readBatches } from './batches.js';
 import type { ImportCheck } from './check.js';
 import { changesStoredValue } from './differences.js';
-import type { ImportPlan } from './plan.js';
 import { readNewestRows } from './repeats/stored-twins.js';
-import type { ImportCheckpoint, StoredIdParts, WritePass } from './run.js';
-import { StoredRows, type KeyParts } from './stored-rows.js';
+import { createProgressTest, type ImportCheckpoint, type StoredIdParts } from './run.js';
+import { StoredRows } from './stored-rows.js';
 
 /*
  * A resumed import skips the batches that its checkpoints record. But a restore or an undo can have taken these batches back, and the
@@ -81,88 +79,42 @@ async function describeLostLines(
   checkpoints: readonly ImportCheckpoint[],
   job: FileJob,
 ): Promise<string | null> {
-  const written = new WrittenRows(plan, checkpoints);
-  if (!written.mayHaveKeys) return null;
+  const hasOnlyGeneratedKeys =
+    plan.lookupKey === plan.space.key && checkpoints.every(({ pass }) => pass === 'withoutIds');
+  if (hasOnlyGeneratedKeys) return null;
 
-  const isVerifiable = (row: FileRow) =>
-    !invalidLines.has(row.line) && written.has(row) && written.getLookup(row) !== null;
+  const hasReached = createProgressTest(plan, checkpoints);
+  const skippedLines = new Set([...invalidLines, ...checkpoints.flatMap(({ refused }) => refused)]);
+  const isSelected = (row: FileRow) =>
+    hasReached(plan.hasId(row) ? 'withIds' : 'withoutIds', row) &&
+    !skippedLines.has(row.line) &&
+    plan.getLookup(row) !== null;
+
+  /** An added row proves its write by existing. An update leaves no trace but its values. */
+  function isIntact(row: FileRow, stored: Row | null): boolean {
+    if (stored === null) return false;
+    const deferredFields = plan.listDeferredReferences(row);
+    const updatedFields = plan.space.fields.filter((field) => {
+      if (deferredFields.includes(field)) return hasReached('references', row);
+      return !plan.isAlwaysAdded(row) && plan.canChange(field) && !field.isUpdateTime;
+    });
+    return !updatedFields.some((field) => changesStoredValue(row, { stored, hiddenFields: [] }, field));
+  }
   let lostCount = 0;
   let firstLostRow: FileRow | undefined;
-  for await (const rows of readBatches(file, isVerifiable)) {
+  for await (const rows of readBatches(file, { isSelected })) {
     const store = await job.beginBatch(batchTimeoutMs);
-    const lookups = rows.map((row) => written.getLookup(row));
-    const storedRows = await new StoredRows(store, plan.space).find(written.key, lookups);
-    const lostRows = rows.filter((row, index) => !written.isIntact(row, storedRows[index] ?? null));
+    const lookups = rows.map((row) => plan.getLookup(row));
+    const storedRows = await new StoredRows(store, plan.space).find(plan.lookupKey, lookups);
+    const lostRows = rows.filter((row, index) => !isIntact(row, storedRows[index] ?? null));
     lostCount += lostRows.length;
     firstLostRow ??= lostRows[0];
   }
 
   if (firstLostRow === undefined) return null;
-  const example = `line ${firstLostRow.line} (${written.describeKey(firstLostRow)})`;
+  const parts = plan.getLookup(firstLostRow) ?? [];
+  const key = plan.lookupKey.map(({ name }, index) => `${name} ${JSON.stringify(String(parts[index]))}`);
+  const example = `line ${firstLostRow.line} (${key.join(', ')})`;
   if (lostCount === 1) return `no longer has ${example} as it was imported`;
   return `no longer has ${lostCount.toLocaleString('en-US')} lines as they were imported, such as ${example}`;
-}
-
-/** What the finished batches have stored for the rows of a file. */
-class WrittenRows {
-  readonly #plan: ImportPlan;
-  readonly #lastLineByPass: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
-  readonly #refusedLines: ReadonlySet<number>;
-
-  constructor(plan: ImportPlan, checkpoints: readonly ImportCheckpoint[]) {
-    this.#plan = plan;
-    this.#refusedLines = new Set(checkpoints.flatMap(({ refused }) => refused));
-    for (const { pass, to } of checkpoints) this.#lastLineByPass[pass] = to;
-  }
-
-  /** The key by which a written row is found. */
-  get key(): NonEmptyFields {
-    return this.#plan.upsertKey ?? this.#plan.space.key;
-  }
-
-  /** False if reading the file is needless, because no written row can be looked up. */
-  get mayHaveKeys(): boolean {
-    const { withIds, references } = this.#lastLineByPass;
-    return withIds > 0 || references > 0 || this.key !== this.#plan.space.key;
-  }
-
-  has(row: FileRow): boolean {
-    const pass = this.#plan.hasId(row) ? 'withIds' : 'withoutIds';
-    return row.line <= this.#lastLineByPass[pass] && !this.#refusedLines.has(row.line);
-  }
-
-  getLookup(row: FileRow): KeyParts {
-    const parts = this.#plan.getKeyParts(row, this.key);
-    if (parts !== null) return parts;
-
-    // The generated id of a row with pending references is known from its label.
-    const canUseStoredId = this.key === this.#plan.space.key;
-    return canUseStoredId && row.storedId !== undefined ? [row.storedId] : null;
-  }
-
-  /** Returns a text such as `sku "A-1"`. */
-  describeKey(row: FileRow): string {
-    const parts = this.getLookup(row) ?? [];
-    return this.key.map(({ name }, index) => `${name} ${JSON.stringify(String(parts[index]))}`).join(', ');
-  }
-
-  isIntact(row: FileRow, stored: Row | null): boolean {
-    if (stored === null) return false;
-
-    const target = { stored, hiddenFields: [] };
-    return !this.#listUpdatedFields(row).some((field) => changesStoredValue(row, target, field));
-  }
-
-  /** An added row proves its write by existing. An update leaves no trace but its values. */
-  #listUpdatedFields(row: FileRow): readonly SpaceField[] {
-    const plan = this.#plan;
-    const deferredFields = plan.listDeferredReferences(row);
-    const areReferencesSet = row.line <= this.#lastLineByPass.references;
-    const isUpsert = !plan.isAlwaysAdded(row);
-
-    return plan.space.fields.filter((field) => {
-      if (deferredFields.includes(field)) return areReferencesSet;
-      return isUpsert && plan.canChange(field) && !field.isUpdateTime;
-    });
-  }
 }

@@ -2,10 +2,9 @@ import { BadInputError } from '../../base/errors.js';
 import { findFieldByAnyName } from '../../records/model/former-names.js';
 import { getOrderName, type NonEmptyFields, type Space } from '../../records/model/space.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
+import type { FileJob } from '../file-job.js';
 import { parseReadOptions, readOptionNames } from '../read/options.js';
 import { maxFileBytes, type FileReadOptions } from '../read/row-file.js';
-import type { FileJob } from '../file-job.js';
-import type { ImportParameters } from './report.js';
 
 export { maxFileBytes };
 
@@ -22,7 +21,8 @@ export const importParameters = [
   'reformatted',
   'repeated',
   ...readOptionNames,
-] as const satisfies readonly (keyof ImportParameters)[];
+] as const;
+type ImportParameter = (typeof importParameters)[number];
 
 /** Matches a string in double quotes, or a flag. For a flag, it captures the name and the space that follows if there is a value. */
 const quotedStringOrFlag = /"(?:[^"\\]|\\.)*"|--([a-z]+)( ?)/g;
@@ -66,14 +66,14 @@ export interface ImportOptions {
 /** Parses the flags of the command, or the parameters of the URL. @throws BadInputError */
 export function parseImportOptions({ space, parameters }: FileJob): ImportOptions {
   /** A switch without a value, such as `--upsert` or `?upsert`, has the empty string, which means true. */
-  function parseSwitch(name: keyof ImportParameters): boolean {
+  function parseSwitch(name: ImportParameter): boolean {
     const text = parameters.get(name) ?? 'false';
     if (!['', 'true', 'false'].includes(text)) throw new BadInputError(name, 'must be true, false or empty');
     return text !== 'false';
   }
 
   /** Returns undefined if the option is missing or empty. */
-  function parseChoice<Choice extends string>(name: keyof ImportParameters, choices: readonly Choice[]) {
+  function parseChoice<Choice extends string>(name: ImportParameter, choices: readonly Choice[]) {
     const text = parameters.get(name);
     const choice = choices.find((candidate) => candidate === text);
     if (text && !choice) throw new BadInputError(name, `must be ${choices.join(' or ')}`);

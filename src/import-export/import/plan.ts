@@ -13,9 +13,10 @@ import {
 } from '../../records/model/space.js';
 import type { FieldValues, WriteStep } from '../../records/query/write.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import type { FileRow, FileProblem, RowFile } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
+import type { FileRow, FileProblem, RowFile } from '../read/row-file.js';
 import { KeyIndex } from './key-index.js';
+import { RowOrder } from './row-order.js';
 import type { Siblings } from './siblings.js';
 import { createKeyNormalizer, type KeyParts } from './stored-rows.js';
 
@@ -38,6 +39,8 @@ export class ImportPlan {
   /** The unique key by which an upsert finds stored rows. Null if all rows are added. */
   readonly upsertKey: NonEmptyFields | null;
   readonly isUpsertById: boolean;
+  /** The key by which a written row is found. */
+  readonly lookupKey: NonEmptyFields;
   /** The line of each id in the file. It is filled while the file is checked. */
   readonly idIndex: KeyIndex;
   /** An index for each unique key, beginning with `idIndex`. The check of the file fills them to find duplicates. */
@@ -46,6 +49,7 @@ export class ImportPlan {
   readonly requiredFields: readonly SpaceField[];
   /** The fields that refer to rows of the same space, and so possibly to other rows of the file. */
   readonly selfReferences: readonly SpaceField[];
+  readonly order: RowOrder;
   readonly siblings: Siblings;
   readonly isInFolder: boolean;
   /** The references that can be set after all rows are written. */
@@ -58,12 +62,14 @@ export class ImportPlan {
     this.space = space;
     this.file = file;
     this.upsertKey = upsertKey;
+    this.lookupKey = upsertKey ?? space.key;
     this.isUpsertById = upsertKey === space.key;
 
     const presets = space.fields.map((field) => context.store.presetOf(field));
     this.requiredFields = listRequiredFields(space, presets);
     this.#fallbacks = space.fields.map((field) => presets[field.index] ?? field.default);
 
+    this.order = new RowOrder({ isSharded: space.shardingKey !== null });
     this.idIndex = new KeyIndex(space.key);
     const secondaryIndexes = listSecondaryKeys(space, upsertKey).map((key) => new KeyIndex(key));
     this.uniqueIndexes = [this.idIndex, ...secondaryIndexes];
@@ -144,6 +150,18 @@ export class ImportPlan {
     return this.#deferrableFields.filter((field) => this.#isDeferred(row, field));
   }
 
+  /** Returns the deferred references that a new row lacks at first. A pending reference has its value if its label is stored already. */
+  listPlaceholders(row: FileRow): readonly SpaceField[] {
+    const unresolvedFields = row.pendingReferences?.filter(({ index }) => row.values[index] === undefined);
+    return [...this.#listDeferredIds(row), ...(unresolvedFields ?? [])];
+  }
+
+  /** Returns the values that find the row once it is written. The generated id of a row with pending references is known from its label. */
+  getLookup(row: FileRow): KeyParts {
+    const canUseStoredId = this.lookupKey === this.space.key && row.storedId !== undefined;
+    return this.getKeyParts(row, this.lookupKey) ?? (canUseStoredId ? [row.storedId] : null);
+  }
+
   /** True if the import itself writes the referenced row before it sets this reference. */
   writesReferencedRow(row: FileRow, reference: SpaceField): boolean {
     const referencedId = this.getValueOrFallback(row, reference);
@@ -163,11 +181,8 @@ export class ImportPlan {
 
     const referencedLine = this.idIndex.findLine([referencedId]);
     if (referencedLine === null || referencedLine === row.line) return false;
-    if (referencedLine > row.line) return true;
-
-    // The referenced row comes earlier in the file. But with sharding, a batch becomes one transaction for each shard, so that row can
-    // still be written after this row.
-    return this.space.shardingKey !== null && this.canChange(reference);
+    if (this.order.getRound(referencedLine) < this.order.getRound(row.line)) return false;
+    return referencedLine > row.line || (this.order.isSharded && this.canChange(reference));
   }
 
   /** Builds the step that writes a row without its deferred references. */
@@ -178,7 +193,7 @@ export class ImportPlan {
 
     const values = space.fields.map(({ index }) => row.values[index] ?? null);
     const deferredFields = this.listDeferredReferences(row);
-    for (const field of deferredFields) {
+    for (const field of this.listPlaceholders(row)) {
       // A reference that cannot be null points to the row itself for now.
       values[field.index] = field.isNullable ? null : this.getValueOrFallback(row, space.key[0]);
     }
@@ -279,7 +294,7 @@ export class ImportPlan {
     const omittedFields = this.requiredFields.filter(({ index }) => row.values[index] === undefined);
     const names = omittedFields.map((field) => this.getColumnName(field));
     const advice = names.length > 0 ? `, and a new row needs ${names.join(', ')}` : '';
-    return this.createProblem(row, this.upsertKey ?? this.space.key, `matches no stored row${advice}`);
+    return this.createProblem(row, this.lookupKey, `matches no stored row${advice}`);
   }
 }
 

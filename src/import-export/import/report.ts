@@ -90,29 +90,3 @@ export type ImportEvent =
   | ({ readonly type: 'progress' } & ImportProgress)
   | ({ readonly type: 'done' } & ImportSummary)
   | { readonly type: 'failed'; readonly message: string; readonly code: string };
-
-/** The query parameters of `POST /import/SPACE.csv`. A boolean parameter is `true`, `false`, or the empty string for true. */
-export interface ImportParameters {
-  readonly 'dry-run'?: string;
-  readonly upsert?: string;
-  /** The fields of the unique key by which an upsert finds a row, with commas. The default is the id. */
-  readonly by?: string;
-  readonly 'skip-invalid'?: string;
-  readonly reformatted?: string;
-  readonly repeated?: string;
-  readonly encoding?: string;
-  readonly delimiter?: string;
-  readonly escapes?: string;
-  /** The cells that stand for null, one on each line. The empty string alone says that only an empty cell does. */
-  readonly null?: string;
-  readonly decimal?: string;
-  readonly dates?: string;
-  readonly century?: string;
-  readonly timezone?: string;
-  readonly ignore?: string;
-  readonly columns?: string;
-  readonly header?: string;
-  readonly sheet?: string;
-  readonly percent?: string;
-  readonly controls?: string;
-}

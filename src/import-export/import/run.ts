@@ -2,11 +2,12 @@ import { createHash } from 'node:crypto';
 import { IdempotencyKeyReusedError, StoreError } from '../../records/model/errors.js';
 import { KeyUnusedError, type Write } from '../../records/query/write.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import type { FileRow } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
+import type { FileRow } from '../read/row-file.js';
 import type { LinesByLabel } from './labels/unresolved-lines.js';
 import type { ImportPlan } from './plan.js';
 import type { ImportCounts } from './report.js';
+import { toRank } from './row-order.js';
 
 /**
  * An import writes in these passes over the file. Rows with an id come first, because a generated id could otherwise take the id of a
@@ -26,6 +27,8 @@ export interface ImportBatch {
   readonly pass: WritePass;
   readonly from: number;
   readonly to: number;
+  /** The round of the last row: see row-order.ts. Undefined stands for 0. */
+  readonly round?: number | undefined;
 }
 
 /** An id as a journal stores it, with one value per key field. */
@@ -37,6 +40,14 @@ export interface ImportCheckpoint extends ImportBatch, Omit<ImportCounts, 'skipp
   readonly refused: readonly number[];
   /** The highest stored id after a batch that has generated ids. If that row is gone, the batch may have been taken back. */
   readonly lastId?: StoredIdParts | undefined;
+}
+
+/** Returns a test for whether the finished batches of a pass have come as far as a row. */
+export function createProgressTest({ order }: ImportPlan, checkpoints: readonly ImportCheckpoint[]) {
+  const lastRanks: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
+  for (const { pass, round = 0, to } of checkpoints)
+    lastRanks[pass] = Math.max(lastRanks[pass], toRank(round, to));
+  return (pass: WritePass, { line }: FileRow): boolean => order.getRank(line) <= lastRanks[pass];
 }
 
 /**
@@ -52,6 +63,8 @@ export interface ImportRun {
   readonly hasBegun: boolean;
   /** True for an import from the command line. It moves the id sequence past the file's ids, keeps its update times, and ignores `transitions`. */
   readonly isByOperator: boolean;
+  /** True for a run that version 0.6 or earlier has begun, which has not written parents first. */
+  readonly hasFileOrder?: boolean;
   /** The batches that need not be sent again. */
   readonly checkpoints?: readonly ImportCheckpoint[];
   /** The lines whose labels the first attempt has not found. Undefined if there was no such attempt, or the run cannot list them. */

@@ -1,3 +1,5 @@
+import { findNamedMonth } from '../../base/month-names.js';
+
 /*
  * Recognizes what a spreadsheet makes of a string that it takes for a number, a date or a boolean. In this file, `stored` is the
  * string in the database, and `given` is the string in the imported file.
@@ -97,28 +99,9 @@ function parseDateParts(text: string): readonly number[] | null {
   return parts.some(Number.isNaN) ? null : parts;
 }
 
-const monthAbbreviations = [
-  'jan',
-  'feb',
-  'mar',
-  'apr',
-  'may',
-  'jun',
-  'jul',
-  'aug',
-  'sep',
-  'oct',
-  'nov',
-  'dec',
-];
-/** Matches what can follow the first three letters in the name of a month. */
-const monthEnding = /^(uary|ruary|ch|il|e|y|ust|t|tember|ober|ember)?$/;
-
 /** Returns the last two digits of a number, so that 2025 equals 25, or the number of a named month. Returns NaN for any other word. */
 function parseDatePart(part: string): number {
   if (/\d/.test(part)) return Number(part) % 100;
 
-  const monthIndex = monthAbbreviations.indexOf(part.slice(0, 3));
-  const isMonth = monthIndex >= 0 && monthEnding.test(part.slice(3));
-  return isMonth ? monthIndex + 1 : Number.NaN;
+  return findNamedMonth(part) ?? Number.NaN;
 }

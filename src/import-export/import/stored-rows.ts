@@ -9,6 +9,7 @@ import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { maxListLength } from '../../records/values/filter-operators.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
+import type { FileJob } from '../file-job.js';
 
 /** The values of a row in the fields of a key. Null if any value is missing: such a row matches no other row. */
 export type KeyParts = readonly StoredValue[] | null;
@@ -94,4 +95,9 @@ export class StoredRows {
     // A field with a read rule stays masked until the store has evaluated that rule for the caller.
     return this.#store.revealAll(this.#space, rows);
   }
+}
+
+export async function isSpaceEmpty(job: FileJob): Promise<boolean> {
+  const store = await job.beginBatch();
+  return new StoredRows(store, job.space).isEmpty();
 }

@@ -18,8 +18,6 @@ import type { ImportPlan } from './plan.js';
 interface TrialContext {
   readonly plan: ImportPlan;
   readonly store: Store;
-  /** True if the space had no rows when the check began. */
-  readonly isSpaceEmpty: boolean;
   /** True for an import from the command line, to which `transitions` do not apply. */
   readonly isByOperator: boolean;
 }
@@ -40,8 +38,7 @@ export async function tryRows(
     const stored = storedRows[index] ?? null;
     const problem = findLookupProblem(plan, row, stored);
     if (problem !== null) problems.push(problem);
-    else if (needsTrial(row, context) && canBeSent(plan, row))
-      rowSteps.push({ row, step: plan.buildStep(row, stored) });
+    else if (canBeSent(plan, row)) rowSteps.push({ row, step: plan.buildStep(row, stored) });
   }
 
   const refusals = await sendInParts(rowSteps, (write) =>
@@ -64,8 +61,7 @@ function findLookupProblem(plan: ImportPlan, row: FileRow, stored: Row | null): 
 
 /** A row with an invalid value is tried without that value, unless the value is needed to find the stored row or its shard. */
 function canBeSent(plan: ImportPlan, row: FileRow): boolean {
-  const lacksUpsertKey =
-    !plan.isAlwaysAdded(row) && plan.getKeyParts(row, plan.upsertKey ?? plan.space.key) === null;
+  const lacksUpsertKey = !plan.isAlwaysAdded(row) && plan.getKeyParts(row, plan.lookupKey) === null;
   if (lacksUpsertKey) return false;
 
   const { shardingKey } = plan.space;
@@ -73,18 +69,6 @@ function canBeSent(plan: ImportPlan, row: FileRow): boolean {
   const isMissing = (field: SpaceField) =>
     plan.requiredFields.includes(field) && plan.getValueOrFallback(row, field) === null;
   return !shardingKey.some(isMissing);
-}
-
-/** True if a trial could find anything: a conflict with a stored row, a violation of a rule or a constraint, or a broken reference. */
-function needsTrial(row: FileRow, { plan, isSpaceEmpty }: TrialContext): boolean {
-  const { space } = plan;
-  if (!isSpaceEmpty || space.hasRules || space.constraints.length > 0) return true;
-
-  const needsStoredRow = (field: SpaceField) =>
-    field.references !== null &&
-    plan.getValueOrFallback(row, field) !== null &&
-    !plan.writesReferencedRow(row, field);
-  return space.fields.some(needsStoredRow);
 }
 
 /** Resolves if the write passes all checks, which the store signals with TrialPassedError. */

@@ -1,4 +1,3 @@
-import type { FileRow } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
 import { BatchWriter } from './batch-writer.js';
 import { readBatches } from './batches.js';
@@ -8,6 +7,7 @@ import type { ImportCounts, ImportProgress } from './report.js';
 import {
   isWrittenInPass,
   writePasses,
+  createProgressTest,
   type ImportCheckpoint,
   type WritePass,
   type ImportRun,
@@ -25,17 +25,17 @@ export class FileWriter {
   readonly check: ImportCheck;
   readonly #job: FileJob;
   readonly #run: ImportRun;
-  readonly #tracker: WriteTracker;
+  readonly #counts = { added: 0, updated: 0 };
+  #finishedRows = 0;
 
   constructor(check: ImportCheck, { job, run }: { readonly job: FileJob; readonly run: ImportRun }) {
     this.check = check;
     this.#job = job;
     this.#run = run;
-    this.#tracker = new WriteTracker(check);
   }
 
   get counts(): ImportCounts {
-    return { ...this.#tracker.counts, skipped: this.check.invalidLines.size };
+    return { ...this.#counts, skipped: this.check.invalidLines.size };
   }
 
   async *writeRows(): AsyncGenerator<BatchReport, void> {
@@ -43,10 +43,9 @@ export class FileWriter {
     if (!run.hasBegun) await run.begin();
 
     for (const checkpoint of run.checkpoints ?? []) {
-      this.#tracker.record(checkpoint);
       const message = 'The nodes refused this row before the import was interrupted';
       const problems = checkpoint.refused.map((line) => ({ line, column: null, message }));
-      yield { problems, progress: this.#tracker.progress };
+      yield { problems, progress: this.#record(checkpoint) };
     }
 
     yield* this.#writePass('withIds');
@@ -60,17 +59,21 @@ export class FileWriter {
 
   async *#writePass(pass: WritePass): AsyncGenerator<BatchReport, void> {
     const { plan, file, invalidLines, rowsByPass, isFullCheck } = this.check;
-    const tracker = this.#tracker;
     const run = this.#run;
     if (rowsByPass[pass] === 0) return;
 
-    const isPending = (row: FileRow) =>
-      row.line > tracker.lastLineByPass[pass] &&
-      !invalidLines.has(row.line) &&
-      isWrittenInPass(pass, plan, row);
+    const { order } = plan;
+    const hasReached = createProgressTest(plan, run.checkpoints ?? []);
+    const orderedFile = pass === 'withoutIds' ? file : { rows: () => order.read(file) };
+    const batches = readBatches(orderedFile, {
+      isSelected: (row) =>
+        !hasReached(pass, row) && !invalidLines.has(row.line) && isWrittenInPass(pass, plan, row),
+      mustWait: (row, first) => order.isSharded && order.getRound(row.line) > order.getRound(first.line),
+    });
 
-    for await (const rows of readBatches(file, isPending)) {
-      const batch = { pass, from: rows[0]?.line ?? 0, to: rows.at(-1)?.line ?? 0 };
+    for await (const rows of batches) {
+      const to = rows.at(-1)?.line ?? 0;
+      const batch = { pass, from: rows[0]?.line ?? 0, to, round: order.getRound(to) };
       const writer = new BatchWriter(batch, { job: this.#job, plan, run, hasComparedIds: isFullCheck });
       const { added, updated, problems } = await writer.write(rows);
 
@@ -79,37 +82,20 @@ export class FileWriter {
       const lastId = needsLastId ? await readLastId(this.#job) : undefined;
       const checkpoint = { ...batch, added, updated, refused: [...refusedLines], lastId };
       run.onWritten?.(checkpoint);
-      tracker.record(checkpoint);
-      yield { problems, progress: tracker.progress };
+      yield { problems, progress: this.#record(checkpoint) };
     }
   }
-}
 
-/** Adds up the outcomes of finished batches. */
-class WriteTracker {
-  readonly lastLineByPass: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
-  readonly counts = { added: 0, updated: 0 };
-  readonly #invalidLines: Set<number>;
-  readonly #totalRows: number;
-  #finishedRows = 0;
-
-  constructor(check: ImportCheck) {
-    this.#invalidLines = check.invalidLines;
-    this.#totalRows = writePasses.reduce((sum, pass) => sum + check.rowsByPass[pass], 0);
-  }
-
-  get progress(): ImportProgress {
-    return { phase: 'write', rows: this.#finishedRows, total: this.#totalRows };
-  }
-
-  record({ pass, to, added, updated, refused }: ImportCheckpoint): void {
-    this.lastLineByPass[pass] = to;
+  /** Adds up the outcome of a finished batch, and returns the progress. */
+  #record({ pass, added, updated, refused }: ImportCheckpoint): ImportProgress {
     this.#finishedRows += added + updated + refused.length;
     // The last pass only completes rows that an earlier pass has written and counted.
-    if (pass === 'references') return;
-
-    this.counts.added += added;
-    this.counts.updated += updated;
-    for (const line of refused) this.#invalidLines.add(line);
+    if (pass !== 'references') {
+      this.#counts.added += added;
+      this.#counts.updated += updated;
+      for (const line of refused) this.check.invalidLines.add(line);
+    }
+    const total = writePasses.reduce((sum, each) => sum + this.check.rowsByPass[each], 0);
+    return { phase: 'write', rows: this.#finishedRows, total };
   }
 }

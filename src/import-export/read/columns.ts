@@ -8,23 +8,22 @@ import { createCellReader, toJsonInput, validateCellInput } from './cells.js';
 import type { ColumnMapping } from './column-mapping.js';
 import { ColumnUnits } from './column-units.js';
 import { isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
-import { spreadsheetErrors } from './null-markers.js';
+import { spreadsheetErrors, describeKeptMarker } from './null-markers.js';
 import {
   CellMistake,
   quoteExcerpt,
   type FileRow,
   type FileProblem,
-  type FileReadOptions,
   type LabelTarget,
   type RowLabel,
+  type FileReading,
 } from './row-file.js';
 
 /** What the readers of CSV and of JSON Lines need to turn one file into rows. */
-export interface FileReadContext {
+export interface FileReadContext extends FileReading {
   readonly headers: HeaderMatcher;
   readonly columns: ColumnRegistry;
   readonly mapping: ColumnMapping;
-  readonly options: FileReadOptions;
 }
 
 /** A row of an imported file, which collects values and problems while its cells are read. */
@@ -46,7 +45,7 @@ export const ignoreCell: ColumnReader = () => {};
 export class ColumnRegistry {
   readonly headersByField = new Map<SpaceField, string>();
   readonly labelTargets = new Set<LabelTarget>();
-  readonly warnings = new Set<string>();
+  readonly #warnings: Set<string>;
   readonly #space: Space;
   readonly #settings: Omit<CellSettings, 'prefersDecimalPoint'>;
   /** By header, because a column can have several readers. */
@@ -54,7 +53,8 @@ export class ColumnRegistry {
   /** Set before the first column is added. */
   prefersDecimalPoint = true;
 
-  constructor(space: Space, settings: Omit<CellSettings, 'prefersDecimalPoint'>) {
+  constructor(space: Space, settings: Omit<CellSettings, 'prefersDecimalPoint'>, warnings: Set<string>) {
+    this.#warnings = warnings;
     this.#space = space;
     this.#settings = settings;
   }
@@ -65,7 +65,7 @@ export class ColumnRegistry {
    */
   add(header: string, target: ColumnTarget, overrides: Partial<CellSettings> = {}): ColumnReader {
     if (target === 'skipped') {
-      this.warnings.add(`The column ${quoteExcerpt(header)} is skipped: the database sets its values`);
+      this.#warnings.add(`The column ${quoteExcerpt(header)} is skipped: the database sets its values`);
       return ignoreCell;
     }
     if (target === 'id') return this.#addCompositeId(header);
@@ -90,7 +90,7 @@ export class ColumnRegistry {
       if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);
 
       const mismatch = units?.findMismatch(text) ?? null;
-      if (mismatch !== null) this.warnings.add(mismatch);
+      if (mismatch !== null) this.#warnings.add(mismatch);
     };
   }
 
@@ -103,8 +103,7 @@ export class ColumnRegistry {
   /** A string field accepts a cell such as `#N/A`, which is rarely meant as a string. */
   #warnOfSpreadsheetError(header: string, text: string): void {
     if (this.#settings.null === '' || !spreadsheetErrors.includes(text)) return;
-    const fact = `${quoteExcerpt(text)} in the column ${quoteExcerpt(header)} is read as a string`;
-    this.warnings.add(`${fact}. If it stands for no value, name it with --null`);
+    this.#warnings.add(describeKeptMarker(text, header));
   }
 
   #createCellReader(header: string, field: SpaceField, overrides: Partial<CellSettings>) {

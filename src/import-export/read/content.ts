@@ -9,8 +9,8 @@ export interface ContentOptions extends FileReadOptions {
   readonly format: FileFormat;
 }
 
-/** A file whose format and encoding are known. `warning` says what was guessed. */
-export type FileContent = { readonly warning: string | undefined } & (
+/** A file whose format and encoding are known. `warnings` collects what is guessed or skipped. */
+export type FileContent = { readonly warnings: Set<string> } & (
   { readonly kind: 'grid'; readonly grid: Grid } | { readonly kind: 'json'; readonly json: JsonRecords }
 );
 
@@ -28,15 +28,15 @@ export const loadWorkbookReader = () => import('./workbook/workbook.js');
 
 /** Detects the format and the encoding of a file. Rejects with UnreadableFileError. */
 export async function openContent(source: ByteSource, options: ContentOptions): Promise<FileContent> {
+  const warnings = new Set<string>();
   if (await isZipArchive(source)) {
     const { openSheetGrid } = await loadWorkbookReader();
-    return { kind: 'grid', grid: await openSheetGrid(source, options), warning: undefined };
+    return { kind: 'grid', grid: await openSheetGrid(source, options, warnings), warnings };
   }
 
-  const text = await openText(source, options.encoding);
-  const { warning } = text;
+  const text = await openText(source, options.encoding, warnings);
   const start = await readStart(text);
   const isJson = options.format === 'jsonl' || jsonStart.test(start);
-  if (isJson) return { kind: 'json', json: openJsonRecords(text, start), warning };
-  return { kind: 'grid', grid: await openCsvGrid(text, start, options), warning };
+  if (isJson) return { kind: 'json', json: openJsonRecords(text, start), warnings };
+  return { kind: 'grid', grid: await openCsvGrid(text, start, { options, warnings }), warnings };
 }

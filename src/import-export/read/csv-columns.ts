@@ -1,3 +1,5 @@
+import { quoteForShell } from '../../base/shell-words.js';
+import { toNameStem, listHeaderStems, isShortenedInName } from '../folder/derived-names.js';
 import { skipTarget } from './column-mapping.js';
 import { ignoreCell, type ColumnReader, type FileReadContext } from './columns.js';
 import type { CsvHeader } from './csv-header.js';
@@ -6,6 +8,7 @@ import {
   describeDuplicateHeader,
   getFilledField,
   removeCommas,
+  formatTarget,
   type HeaderMatcher,
   type ColumnTarget,
 } from './headers.js';
@@ -18,16 +21,16 @@ import {
 } from './ignored-columns.js';
 import { maxProblemsPerLine, quoteExcerpt, type FileProblem } from './row-file.js';
 
-/** A column of a CSV file or a sheet, with the field that it fills and the functions that read its cells. */
+/** A column of a file, or a key of JSON, with the field that it fills and the functions that read its cells. */
 export interface BoundColumn {
   readonly name: string;
   readonly target: ColumnTarget;
   readonly read: ColumnReader;
-  /** Reads a number of a sheet, which always has a decimal point. */
+  /** Reads a number of a sheet or of JSON, which always has a decimal point. */
   readonly readNumber: ColumnReader;
 }
 
-interface MatchedColumn {
+export interface MatchedColumn {
   readonly index: number;
   /** The header. A mapped column without a header has its position, and any other such column has the empty string. */
   readonly name: string;
@@ -45,45 +48,94 @@ export interface ColumnMatch {
   readonly problems: readonly FileProblem[];
 }
 
-/** Matches each column with a field: by the option `columns`, or else by its header. @throws UnreadableFileError for a typo in `ignore` */
-export function matchColumns(header: CsvHeader, context: FileReadContext): ColumnMatch {
-  const { headers, columns: registry, options } = context;
-  const file = { names: listColumnNames(header, context), headerLine: header.line };
-  const ignored = findIgnoredColumns(options.ignore ?? [], file, headers);
-  for (const warning of ignored.warnings) registry.warnings.add(warning);
+/** Matches each header, or each key of JSON, with a field: by the option `columns`, or else by its name. */
+export function matchNames(file: FileColumns, context: FileReadContext): ColumnMatch {
+  const { headers, options } = context;
+  const ignoredIndexes = findIgnoredColumns(options.ignore ?? [], file, context);
   const mapped = findMappedColumns(file, context);
+  const findTarget = createTargetFinder(context);
 
   const columns = file.names.map((name, index): MatchedColumn => {
+    const ownTarget = findTarget(name, index);
     const targetName = mapped.targetNames.get(index);
     const isMapped = targetName !== undefined;
-    const isIgnored = ignored.indexes.has(index) || targetName === skipTarget;
+    const isIgnored = ignoredIndexes.has(index) || targetName === skipTarget;
     if (isIgnored) return { index, name, target: 'skipped', isMapped, isIgnored };
-    if (!isMapped) return { index, name, target: headers.find(name), isMapped, isIgnored };
 
-    const target = headers.findMappedTarget(targetName);
+    const target = isMapped ? headers.findMappedTarget(targetName) : ownTarget;
+    if (target === undefined) return { index, name, target, isMapped, isIgnored };
     return { index, name: name || formatPositionName(index), target, isMapped, isIgnored };
   });
+  return { columns, problems: [...mapped.problems, ...askAboutNamesakes(columns, file.headerLine, headers)] };
+}
 
+/** Returns a function to call for each column in turn. The position counts only if a header is missing, or equals an earlier header. */
+function createTargetFinder({ headers, warnings }: FileReadContext) {
+  const counts = new Map<string, number>();
+  return (name: string, index: number): ColumnTarget | undefined => {
+    if (name === '') return headers.findDerived(String(index + 1));
+
+    const count = (counts.get(name) ?? 0) + 1;
+    counts.set(name, count);
+    const numbered = listHeaderStems(name).flatMap((stem) => headers.findDerived(`${stem}_${count}`) ?? []);
+    if (count === 1 || numbered.length === 0)
+      return headers.find(name) ?? headers.findDerived(toNameStem(name));
+
+    warnings.add(
+      `Several columns have the header ${quoteExcerpt(name)}, so their order decides on their fields`,
+    );
+    return numbered.at(-1);
+  };
+}
+
+/** Version 0.6 has proposed `price` and `price_2` for `Price (€)` and `Price ($)`. These names do not tell which field is which. */
+function askAboutNamesakes(
+  columns: readonly MatchedColumn[],
+  line: number | null,
+  headers: HeaderMatcher,
+): readonly FileProblem[] {
+  const filledTargets = new Set(columns.map(({ target }) => target));
+  return columns.flatMap(({ name, target, isMapped }) => {
+    if (isMapped || typeof target !== 'object' || !isShortenedInName(name)) return [];
+    const stem = toNameStem(name);
+    const namesake = headers.findDerived(`${stem}_2`);
+    if (typeof namesake !== 'object' || filledTargets.has(namesake) || target !== headers.findDerived(stem))
+      return [];
+
+    const choices = [target, namesake].map((choice) => `${name}=${formatTarget(choice)}`);
+    const flags = choices.map((choice) => `--columns ${quoteForShell(choice)}`);
+    const message = `${quoteExcerpt(name)} can mean several fields: use ${flags.join(' or ')}`;
+    return { line, column: name, message, question: { option: 'columns', choices } };
+  });
+}
+
+/** Like `matchNames`, for a CSV file or a sheet. There, unknown and duplicate columns are problems of the whole file. */
+export function matchColumns(header: CsvHeader, context: FileReadContext): ColumnMatch {
+  const match = matchNames({ names: listColumnNames(header, context), headerLine: header.line }, context);
+  const { columns } = match;
   const problems = [
-    ...mapped.problems,
+    ...match.problems,
     // Columns that a list leaves out are reported with the list.
-    ...(context.mapping.isList ? [] : describeUnknownColumns(columns, header.line, headers)),
-    ...describeDuplicateColumns(columns, header.line),
+    ...(context.mapping.isList ? [] : describeUnknownColumns(columns, header.line, context.headers)),
+    ...(match.problems.length > 0 ? [] : describeDuplicateColumns(columns, header.line)),
   ];
   return { columns, problems: problems.slice(0, maxProblemsPerLine) };
 }
 
-/** Returns the trimmed headers. A list in the option `columns` can add columns that the first rows leave out. */
-function listColumnNames({ cells, isMissing }: CsvHeader, { mapping }: FileReadContext): readonly string[] {
-  const width = isMissing && mapping.isList ? Math.max(cells.length, mapping.columns.length) : cells.length;
-  return Array.from({ length: width }, (_, index) => cells[index]?.trim() ?? '');
+/** Returns the trimmed headers. Without a header, a list in `columns` and numbered fields can add columns that the first rows leave out. */
+function listColumnNames(
+  { cells, isMissing }: CsvHeader,
+  { mapping, headers }: FileReadContext,
+): readonly string[] {
+  if (!isMissing) return cells.map((cell) => cell?.trim() ?? '');
+
+  let width = Math.max(cells.length, mapping.isList ? mapping.columns.length : 0);
+  while (mapping.columns.length === 0 && headers.findDerived(String(width + 1)) !== undefined) width += 1;
+  return Array.from({ length: width }, () => '');
 }
 
-/**
- * Finds the columns that the option `columns` means. `targetNames` has the name of each target by the index of its column.
- * @throws UnreadableFileError for a typo in the name of a column to skip
- */
-export function findMappedColumns(file: FileColumns, { headers, mapping, columns }: FileReadContext) {
+/** Finds the columns that the option `columns` means. `targetNames` has the name of each target by the index of its column. */
+function findMappedColumns(file: FileColumns, { headers, mapping, warnings }: FileReadContext) {
   const targetNames = new Map<number, string>();
   const messages: string[] = [];
 
@@ -92,9 +144,8 @@ export function findMappedColumns(file: FileColumns, { headers, mapping, columns
     for (const index of indexes) targetNames.set(index, target);
 
     if (target === skipTarget) {
-      if (indexes.length > 0 || isPositionName(source)) continue;
-      const { warnings } = findIgnoredColumns([source], file, headers);
-      for (const warning of warnings) columns.warnings.add(warning);
+      if (indexes.length === 0 && !isPositionName(source))
+        warnings.add(`The file has no column ${quoteExcerpt(source)} to ignore`);
     } else if (indexes.length === 0) {
       messages.push(
         `The file has no column ${quoteExcerpt(source)} for ${quoteExcerpt(target)}: correct --columns`,
@@ -115,18 +166,16 @@ export function findMappedColumns(file: FileColumns, { headers, mapping, columns
   return { targetNames, problems };
 }
 
-/** Creates the readers of the columns. The result has null for a column without a name, whose cells must be empty. */
-export function bindColumns(
-  { columns }: ColumnMatch,
-  { columns: registry }: FileReadContext,
-): readonly (BoundColumn | null)[] {
-  return columns.map(({ name, target, isMapped, isIgnored }) => {
-    if (target === undefined) return null;
-    if (isIgnored) return { name, target, read: ignoreCell, readNumber: ignoreCell };
+/** Creates the readers of a column. Returns null for a column without a target. */
+export function bindColumn(
+  { name, target, isMapped, isIgnored }: Omit<MatchedColumn, 'index'>,
+  { columns }: FileReadContext,
+): BoundColumn | null {
+  if (target === undefined) return null;
+  if (isIgnored) return { name, target, read: ignoreCell, readNumber: ignoreCell };
 
-    const read = registry.add(name, target, { isMapped });
-    return { name, target, read, readNumber: registry.add(name, target, { isMapped, decimal: 'point' }) };
-  });
+  const read = columns.add(name, target, { isMapped });
+  return { name, target, read, readNumber: columns.add(name, target, { isMapped, decimal: 'point' }) };
 }
 
 /** Returns the value of `--ignore` that skips the column: its name, or its position, such as `#3`, if the name would not find it. */

@@ -3,7 +3,7 @@ import { countFilledCells, isBlank, type CsvRecord, type CsvDialect } from './cs
 import { normalizeHeader, type HeaderMatcher } from './headers.js';
 import { formatPositionName, isPositionName } from './ignored-columns.js';
 import { quoteExcerpt, createUnreadableError, type FileReadOptions, type ReadChoice } from './row-file.js';
-import { detectShape, judgeFirst, type GridStart, type TableShape } from './table-shape.js';
+import { detectShape, judgeFirst, canBeRow, type GridStart, type TableShape } from './table-shape.js';
 
 export interface CsvHeader extends CsvRecord, CsvDialect {
   /** The records above the header, without the empty ones. Excel's line `sep=;` counts as a title. */
@@ -16,8 +16,8 @@ export interface HeaderChoice {
   readonly header: CsvHeader;
   /** True if the header can also be the first row, so that the user must decide. */
   readonly isUnclear: boolean;
-  /** True if the first line of the table has so few cells that it can also be a title. */
-  readonly canBeTitle: boolean;
+  /** Says what was assumed about the first line of the table. */
+  readonly warning?: string;
 }
 
 interface HeaderSearch {
@@ -42,11 +42,14 @@ interface Candidate {
  */
 export function findHeader(starts: readonly GridStart[], search: HeaderSearch): HeaderChoice {
   const { headers, mapping, options } = search;
-  const shape = detectShape(starts);
-  const named = options.header === 'no' ? undefined : findBestCandidate(starts, search);
+  const shape = detectShape(starts, options.header);
+  const isHeaderKnown = options.header === 'no' || typeof options.header === 'number';
+  const named = isHeaderKnown ? undefined : findBestCandidate(starts, search);
   const isByPosition = mapping.columns.length > 0 && !mapping.usesHeaders;
-  if (named !== undefined && (!isByPosition || outweighsShape(named, shape, search)))
-    return { header: toNamedHeader(named), isUnclear: false, canBeTitle: false };
+  // Fields such as `column_1` were proposed for a file without a header.
+  const hasNumberedFields = shape?.firstIs === 'row' && headers.findDerived('1') !== undefined;
+  if (named !== undefined && (!(isByPosition || hasNumberedFields) || outweighsShape(named, shape, search)))
+    return chooseNamedHeader(named, shape, search);
 
   if (shape === null) {
     const message = `The file is empty: it needs a header with fields such as ${headers.formatFieldNames()}`;
@@ -56,7 +59,16 @@ export function findHeader(starts: readonly GridStart[], search: HeaderSearch): 
   const mustAsk = isByPosition && shape.isDoubtfulRow;
   const hasHeader = options.header ?? (mustAsk ? undefined : guessWhetherHeader(shape, headers));
   const header = chooseHeaderByShape(shape, hasHeader ?? 'yes');
-  return { header, isUnclear: hasHeader === undefined, canBeTitle: header.line < shape.first.line };
+  const choice = { header, isUnclear: hasHeader === undefined };
+  if (header.line < shape.first.line) {
+    const role = header.isMissing ? 'a row' : 'the header';
+    return { ...choice, warning: `Line ${header.line} is read as ${role}. If it is a title, remove it` };
+  }
+
+  const isExpected = header.isMissing ? isByPosition : countFieldNames(header, headers) > 0;
+  return isExpected || options.header !== undefined
+    ? choice
+    : { ...choice, warning: describeAssumedHeader(header) };
 }
 
 const countFieldNames = ({ cells }: CsvRecord, headers: HeaderMatcher): number =>
@@ -95,14 +107,14 @@ function guessWhetherHeader(
   return firstIs === 'row' && countFieldNames(first, headers) === 0 ? 'no' : undefined;
 }
 
-export function chooseHeaderByShape(shape: TableShape, hasHeader: ReadChoice<'header'>): CsvHeader {
+export function chooseHeaderByShape(shape: TableShape, hasHeader: ReadChoice<'header'> | number): CsvHeader {
   const { below, delimiter } = shape;
   // Only a header clearly separates titles from rows.
-  const isFirstARow = hasHeader === 'no' || shape.firstIs === 'row';
+  const isFirstARow = hasHeader === 'no' || (hasHeader === 'yes' && shape.firstIs === 'row');
   const first = (isFirstARow ? shape.sparseRows[0] : undefined) ?? shape.first;
   const titles = shape.titles.filter(({ line }) => line < first.line);
   const header = { ...first, delimiter, titles, isPadded: isPadded(shape.first), isMissing: false };
-  if (hasHeader === 'yes') return header;
+  if (hasHeader !== 'no') return header;
 
   const width = Math.max(...[first, ...below].map(({ cells }) => cells.length));
   return { ...header, cells: Array.from({ length: width }, () => null), isMissing: true };
@@ -135,11 +147,25 @@ function findBestCandidate(starts: readonly GridStart[], search: HeaderSearch): 
 }
 
 /** @throws UnreadableFileError */
-function toNamedHeader(candidate: Candidate): CsvHeader {
-  assertNoRowAbove(candidate);
-
+function chooseNamedHeader(
+  candidate: Candidate,
+  shape: TableShape | null,
+  { headers, options }: HeaderSearch,
+): HeaderChoice {
   const { record, delimiter, recordsAbove } = candidate;
-  return { ...record, delimiter, titles: recordsAbove, isPadded: isPadded(record), isMissing: false };
+  const header = { ...record, delimiter, titles: recordsAbove, isPadded: isPadded(record), isMissing: false };
+  const fitsShape = shape?.first === record;
+  if (!fitsShape) assertNoRowAbove(candidate);
+
+  // The names prove nothing if the fields can have been proposed from this very line.
+  const namesAllFields = record.cells.length >= headers.listTargetNames().length - 1;
+  const isAssumed = fitsShape && namesAllFields && options.header === undefined && canBeRow(shape);
+  return { header, isUnclear: false, ...(isAssumed && { warning: describeAssumedHeader(header) }) };
+}
+
+export function describeAssumedHeader({ line, cells, delimiter, isMissing }: CsvHeader): string {
+  if (isMissing) return `Line ${line} is read as a row. If it is the header, use --header yes`;
+  return `Line ${line} is skipped as the header: ${quoteExcerpt(cells.join(delimiter))}. If it is a row, use --header no`;
 }
 
 const toNameSet = (names: readonly string[]) =>
@@ -179,7 +205,7 @@ function assertNoRowAbove({ record: header, recordsAbove }: Candidate): void {
   if (row !== undefined)
     throw createUnreadableError(
       row.line,
-      `This row is above the header in line ${header.line}: move it below, or remove it`,
+      `This row is above the header in line ${header.line}: move it below, or skip it with --header ${header.line}`,
     );
 }
 

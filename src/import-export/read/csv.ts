@@ -7,7 +7,14 @@ import { GridCells } from './grid-cells.js';
 import type { GridBody } from './grid.js';
 import { getFilledField } from './headers.js';
 import { formatPositionName } from './ignored-columns.js';
-import { askAboutNull, doubtfulMarkers, listNamedMarkers, nullMarkers } from './null-markers.js';
+import {
+  placeholders,
+  askAboutNull,
+  doubtfulMarkers,
+  listNamedMarkers,
+  nullMarkers,
+  describeKeptMarker,
+} from './null-markers.js';
 import { maxProblemsPerLine, CellMistake, quoteExcerpt, type FilePass } from './row-file.js';
 
 /* Reads the rows of a CSV file or of a sheet. */
@@ -32,12 +39,16 @@ class RowReader {
   readonly #isSingleNullableColumn: boolean;
   /** If the user has named null markers, only these mean null, and an empty cell is the empty string. */
   readonly #emptyCell: '' | null;
-  /** True if the user has named only markers such as `-`, and so may not expect that other cells stop being null. */
-  readonly #warnsOfStrings: boolean;
+  /** True unless the user has said what `NULL` means. A marker such as `-` does not say that. */
+  readonly #judgesMarkers: boolean;
+  /** The markers that show a dump: `\N`, and each marker that was found in place of a number, a date or the like. */
+  readonly #dumpMarkers = new Set(['\\N']);
+  /** The markers that were read as strings. */
+  readonly #keptMarkers = new Set<string>();
 
   constructor(body: GridBody, columns: BoundColumns, context: FileReadContext) {
     this.#body = body;
-    this.#cells = new GridCells(body, context.options);
+    this.#cells = new GridCells(body, context);
     this.#columns = columns;
     this.#context = context;
     const fields = [...context.columns.headersByField.keys()];
@@ -45,7 +56,7 @@ class RowReader {
 
     const markers = listNamedMarkers(context.options);
     this.#emptyCell = markers.length === 0 || markers.includes('') || body.isSheet ? null : '';
-    this.#warnsOfStrings = markers.length > 0 && markers.every((marker) => doubtfulMarkers.includes(marker));
+    this.#judgesMarkers = markers.every((marker) => doubtfulMarkers.includes(marker));
   }
 
   readRows(records: readonly CsvRecord[]): readonly RowDraft[] {
@@ -77,75 +88,53 @@ class RowReader {
   }
 
   #readCellsInto(row: RowDraft, record: CsvRecord): void {
-    const cells = this.#cells;
-    // Computed on demand, because most records have no null marker.
-    let isQuotedString: readonly boolean[] | undefined;
-
-    for (let index = 0; index < record.cells.length; index++) {
+    for (const [index, cell] of record.cells.entries()) {
       if (row.problems.length >= maxProblemsPerLine) return;
-      const cell = record.cells[index] ?? null;
+
+      const text = cell === null ? this.#emptyCell : this.#cells.read(record, index);
       // The field of a hidden value is left unset, so an update keeps the stored value.
-      if (cells.isHidden(cell)) continue;
+      if (text === undefined) continue;
 
       const column = this.#columns[index];
       if (!column) {
         if (!isBlank(cell))
           reportMistake(row, formatPositionName(index), cell ?? '', explainStrayCell(index, this.#body));
-      } else if (cell === null) {
-        column.read(row, this.#emptyCell);
-      } else if (cells.looksLikeNullMarker(cell, record.kinds?.[index])) {
-        isQuotedString ??= cells.findQuotedStrings(record);
-        if (isQuotedString[index]) column.read(row, cells.unescape(cell));
-        else this.#readNullMarkerInto(row, column, cell);
-      } else if (record.kinds?.[index] === 'number') {
-        column.readNumber(row, cell);
-      } else {
-        column.read(row, cells.unescape(cell));
+        continue;
       }
-      if (column && this.#warnsOfStrings) this.#warnOfStoredMarker(row, column, cell ?? '');
+
+      const read = record.kinds?.[index] === 'number' ? column.readNumber : column.read;
+      read(row, text);
+      if (text === null) this.#warnOfErasedString(column, cell ?? '');
+      else if ((cell === null || nullMarkers.includes(cell)) && !this.#cells.isQuotedString(record, index))
+        this.#judgeMarker(row, column, text);
     }
   }
 
-  #warnOfStoredMarker({ values }: RowDraft, { name, target }: BoundColumn, cell: string): void {
-    const field = getFilledField(target);
-    const canBeNull = cell === '' ? this.#emptyCell === '' : nullMarkers.includes(cell);
-    if (!canBeNull || !field?.isNullable || values[field.index] !== cell) return;
-
-    const fact = `${quoteExcerpt(cell)} in the column ${quoteExcerpt(name)} is read as a string`;
-    this.#context.columns.warnings.add(`${fact}. If it stands for no value, also name it with --null`);
+  /** `--null -` is mostly meant for a column of numbers, but applies to all columns. */
+  #warnOfErasedString({ name, target }: BoundColumn, cell: string): void {
+    if (!placeholders.includes(cell) || getFilledField(target)?.type !== 'string') return;
+    this.#context.warnings.add(
+      `${quoteExcerpt(cell)} is read as no value also among the strings of ${quoteExcerpt(name)}`,
+    );
   }
 
-  /** Reads a marker as null if the user has named it. Otherwise reads it as a value, and asks the user if null is plausible too. */
-  #readNullMarkerInto(row: RowDraft, { name, target, read }: BoundColumn, marker: string): void {
-    const { options, columns } = this.#context;
-    if (options.null !== undefined) {
-      read(row, null);
-      return;
-    }
-
-    const problemCountBefore = row.problems.length;
-    const labelsBefore = row.labels;
-    read(row, marker);
-
-    // The user is asked only about an optional field outside the primary key.
+  /** A cell such as `NULL` stays a string, with a warning. The user is asked only if the file has another sign of a dump. */
+  #judgeMarker(row: RowDraft, { name, target }: BoundColumn, marker: string): void {
     const field = getFilledField(target);
-    if (field === null || field.isKey || !isOptionalInNewRow(field)) return;
-    // Fields for numbers, dates and the like read a marker as null anyway.
-    const wasReadAsNull = row.values[field.index] === null;
-    const isEnumValue = field.values?.includes(marker);
-    if (wasReadAsNull || isEnumValue) return;
+    if (!this.#judgesMarkers || field === null || field.isKey) return;
+    if (!isOptionalInNewRow(field) || field.values?.includes(marker)) return;
 
-    if (this.#body.isExport) {
-      const fact = `${quoteExcerpt(marker)} in the column ${quoteExcerpt(name)} is read as a string, as in an export`;
-      columns.warnings.add(`${fact}. If it stands for no value, name it with --null`);
-      return;
+    const { options, warnings } = this.#context;
+    if (row.values[field.index] === null) {
+      this.#dumpMarkers.add(marker);
+    } else {
+      this.#keptMarkers.add(marker);
+      warnings.add(describeKeptMarker(marker, name));
     }
 
-    // The question replaces the value, the label or the problem that `read` has added.
-    row.values[field.index] = undefined;
-    row.labels = labelsBefore;
-    row.problems.length = problemCountBefore;
-    reportMistake(row, name, marker, askAboutNull(marker));
+    const isDoubtful = this.#dumpMarkers.has(marker) && this.#keptMarkers.has(marker);
+    if (isDoubtful && options.null === undefined && !this.#body.isExport)
+      reportMistake(row, name, marker, askAboutNull(marker));
   }
 }
 

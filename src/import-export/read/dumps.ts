@@ -3,7 +3,7 @@ import type { CsvRecord } from './csv-records.js';
 import type { DecodedText } from './encoding.js';
 import { anyLineBreak, splitLines } from './lines.js';
 import { askAboutNull, listNamedMarkers, nullMarkers } from './null-markers.js';
-import { quoteExcerpt, createUnreadableError, type FileReadOptions } from './row-file.js';
+import { quoteExcerpt, createUnreadableError, type FileReading } from './row-file.js';
 
 /*
  * Recognizes and parses a "dump": the text format of PostgreSQL's COPY and of `mariadb -B`. It has tabs between cells, backslashes as
@@ -108,7 +108,7 @@ interface FormatEvidence {
   hasCsvQuoting: boolean;
 }
 
-const quoteBackslashOrNull = /["\\]|null/i;
+const quoteBackslashOrNull = /["\\]|NULL/;
 
 /** Scans the whole file. Resolves to null if it cannot be a dump, because a backslash begins no valid escape, as in `C:\Users`. */
 async function collectEvidence(file: DecodedText, header: CsvHeader): Promise<FormatEvidence | null> {
@@ -125,7 +125,7 @@ async function collectEvidence(file: DecodedText, header: CsvHeader): Promise<Fo
       if (text.includes('"') && (isHeader || hasOtherCellCount)) evidence.hasCsvQuoting = true;
 
       for (const cell of cells) {
-        if (nullMarkers.includes(cell)) evidence.nullMarker ??= { line, cell };
+        if (cell === 'NULL' || cell === '\\N') evidence.nullMarker ??= { line, cell };
         else if (hasInvalidEscape(cell)) return null;
         else recordQuotesAndEscapes(evidence, { line, cell });
       }
@@ -152,30 +152,25 @@ function recordQuotesAndEscapes(evidence: FormatEvidence, example: ExampleCell):
   if (cell.includes('\\')) evidence.escape ??= example;
 }
 
-export interface DumpDecision {
-  readonly isDump: boolean;
-  readonly warning?: string;
-}
-
 /**
  * Decides whether a file with tabs is a dump or CSV. The file is a dump if the option `null` names a marker that dumps use, such as `\N`,
  * and the file has neither invalid escapes nor the quoting of CSV.
- * @throws UnreadableFileError that asks the user for an option, if the format is unclear and changes a value
+ * @throws UnreadableFileError that asks the user for an option, if the file has several signs of a dump
  */
-export async function decideDump(
+export async function detectDump(
   text: DecodedText,
   header: CsvHeader,
-  options: FileReadOptions,
-): Promise<DumpDecision> {
+  { options, warnings }: FileReading,
+): Promise<boolean> {
   const evidence = await collectEvidence(text, header);
-  if (evidence === null) return { isDump: false };
+  if (evidence === null) return false;
 
   const { escape, nullMarker, hasLeadingQuote, hasCsvQuoting } = evidence;
   const namesDumpMarker = listNamedMarkers(options).some((marker) => nullMarkers.includes(marker));
   const isDump = namesDumpMarker && !hasCsvQuoting;
   const hasAmbiguousQuotes = hasLeadingQuote && !hasCsvQuoting;
   const formatChangesValues = escape !== undefined || hasAmbiguousQuotes;
-  if (!formatChangesValues) return { isDump };
+  if (!formatChangesValues) return isDump;
 
   if (options.null === undefined && nullMarker !== undefined) {
     const { reason, question } = askAboutNull(nullMarker.cell);
@@ -183,15 +178,12 @@ export async function decideDump(
   }
 
   if (isDump) {
-    const warning =
-      'The file is read as a dump, in which backslashes escape and quotes are ordinary characters. If it is not a dump, use --escapes none';
-    return { isDump: true, warning };
+    warnings.add(
+      'The file is read as a dump, in which backslashes escape and quotes are ordinary characters. If it is not a dump, use --escapes none',
+    );
+  } else if (escape !== undefined) {
+    const fact = `${quoteExcerpt(escape.cell)} in line ${escape.line} keeps its backslashes`;
+    warnings.add(`${fact}. If the file is a database dump, use --escapes backslash`);
   }
-
-  if (escape === undefined) return { isDump: false };
-  throw createUnreadableError(
-    escape.line,
-    `${quoteExcerpt(escape.cell)} can have the escapes of a database dump: use --escapes backslash for a dump, or --escapes none to keep the backslashes`,
-    { option: 'escapes', choices: ['backslash', 'none'] },
-  );
+  return isDump;
 }

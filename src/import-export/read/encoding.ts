@@ -15,8 +15,6 @@ type Encoding = ReadChoice<'encoding'>;
 export interface DecodedText {
   /** True if the file begins with the byte order mark of UTF-8, as our CSV exports do. */
   readonly hasUtf8Mark: boolean;
-  /** Tells the user which encoding was guessed, with an example. Undefined if there was no need to guess. */
-  readonly warning: string | undefined;
   /** Streams the text from its start, without the byte order mark. @throws UnreadableFileError at invalid bytes */
   readChunks(): AsyncGenerator<string>;
 }
@@ -49,6 +47,7 @@ const validCharacterBeyondAscii = /[\x80-\uFFFC]/;
 export async function openText(
   source: ByteSource,
   givenEncoding: Encoding | undefined,
+  warnings: Set<string>,
 ): Promise<DecodedText> {
   const firstBytes = await readFirstBytes(source);
   const unsupportedFormat = unsupportedFormats.find(({ signature }) => firstBytes.startsWith(signature));
@@ -59,11 +58,11 @@ export async function openText(
   const evidentEncoding = hasUtf8Mark ? 'utf-8' : detectUtf16(firstBytes);
   const knownEncoding = evidentEncoding ?? givenEncoding;
   if (knownEncoding !== undefined)
-    return { hasUtf8Mark, warning: undefined, readChunks: () => decodeStrictly(source, knownEncoding) };
+    return { hasUtf8Mark, readChunks: () => decodeStrictly(source, knownEncoding) };
 
   if (looksBinary(firstBytes)) throw createUnreadableError(null, `The file is not a text file: ${saveAsCsv}`);
-  const { encoding, warning } = await guessEncoding(source);
-  return { hasUtf8Mark, warning, readChunks: () => decodeStrictly(source, encoding) };
+  const encoding = await guessEncoding(source, warnings);
+  return { hasUtf8Mark, readChunks: () => decodeStrictly(source, encoding) };
 }
 
 /** Resolves to the start of the file, as a string with one character for each byte. */
@@ -88,7 +87,7 @@ function looksBinary(firstBytes: string): boolean {
 }
 
 /** Recognizes UTF-16 by its byte order mark, or by three ASCII characters at the start, in which every second byte is zero. */
-function detectUtf16(firstBytes: string): Encoding | undefined {
+export function detectUtf16(firstBytes: string): Encoding | undefined {
   const zeroPattern = Array.from(firstBytes.slice(0, 6), (byte) => (byte === '\0' ? '0' : 'x')).join('');
   if (firstBytes.startsWith(byteOrderMarks.utf16le) || zeroPattern === 'x0x0x0') return 'utf-16le';
   if (firstBytes.startsWith(byteOrderMarks.utf16be) || zeroPattern === '0x0x0x') return 'utf-16be';
@@ -162,14 +161,15 @@ async function assertPlausibleWindows1252(source: ByteSource): Promise<void> {
 }
 
 /** Chooses UTF-8 if the whole file is valid UTF-8, and otherwise Windows-1252 with a warning. Rejects if neither fits. */
-async function guessEncoding(source: ByteSource): Promise<{ encoding: Encoding; warning?: string }> {
-  if (await isValidUtf8(source)) return { encoding: 'utf-8' };
+async function guessEncoding(source: ByteSource, warnings: Set<string>): Promise<Encoding> {
+  if (await isValidUtf8(source)) return 'utf-8';
   await assertPlausibleWindows1252(source);
 
   const example = await findWord(source, 'windows-1252', findWordBeyondAscii);
   const reading = example === null ? '' : `, so line ${example.line} has ${quoteExcerpt(example.word)}`;
   const warning = `The file is read as Windows-1252${reading}. If that is wrong, name its encoding with --encoding`;
-  return { encoding: 'windows-1252', warning };
+  warnings.add(warning);
+  return 'windows-1252';
 }
 
 /** Decodes a single-byte encoding. Without `stream`, some versions of Node decode Windows-1252 as Latin-1. */

@@ -2,8 +2,9 @@ import { hiddenMarker, incompleteMarker, unescapeMarker, unescapeText } from '..
 import { findQuotedCells, type CellKind, type CsvRecord } from './csv-records.js';
 import { unescapeDumpCell } from './dumps.js';
 import type { GridBody } from './grid.js';
-import { listNamedMarkers, nullMarkers } from './null-markers.js';
-import { createIncompleteExportError, type FileReadOptions } from './row-file.js';
+import { formatPositionName } from './ignored-columns.js';
+import { listNamedMarkers } from './null-markers.js';
+import { createIncompleteExportError, quoteExcerpt, type FileReading } from './row-file.js';
 
 /**
  * Tells what the records and cells of a grid stand for, as far as that depends on no field. A "null marker" is a cell such as `NULL`
@@ -12,17 +13,15 @@ import { createIncompleteExportError, type FileReadOptions } from './row-file.js
 export class GridCells {
   readonly #body: GridBody;
   readonly #markers: readonly string[];
-  /** Returns the text of a cell without the escapes of its format. */
-  readonly unescape: (cell: string) => string;
+  readonly #warnings: Set<string>;
+  /** The last record that was searched for quotes, and for each of its cells whether quotes mark it as a string. */
+  #quoting: { readonly record: CsvRecord; readonly isString: readonly boolean[] } | undefined;
 
-  constructor(body: GridBody, options: FileReadOptions) {
+  constructor(body: GridBody, { options, warnings }: FileReading) {
     this.#body = body;
-    const markers = options.null === undefined ? nullMarkers : listNamedMarkers(options);
+    this.#warnings = warnings;
     const dumpMarkers = body.isDump ? ['\\N'] : [];
-    this.#markers = [...markers, ...dumpMarkers].filter((marker) => marker !== '');
-
-    if (body.isDump) this.unescape = unescapeDumpCell;
-    else this.unescape = body.isSheet ? unescapeMarker : unescapeText;
+    this.#markers = [...listNamedMarkers(options), ...dumpMarkers].filter((marker) => marker !== '');
   }
 
   /** False for the header, and for the titles above it. @throws UnreadableFileError at the last line of a failed export */
@@ -42,25 +41,48 @@ export class GridCells {
     );
   }
 
-  /** An export has `#HIDDEN` for a value that its user may not read. */
-  isHidden(cell: string | null): boolean {
-    return cell === hiddenMarker && !this.#body.isDump;
+  /** Returns the text without escapes. Null for an empty cell and a named marker. Undefined for a value that an export has hidden. */
+  read(record: CsvRecord, index: number): string | null | undefined {
+    const cell = record.cells[index] ?? null;
+    if (cell === null) return null;
+    if (this.#isNullMarker(cell, record.kinds?.[index]) && !this.isQuotedString(record, index)) return null;
+    if (this.#body.isDump) return unescapeDumpCell(cell);
+    if (cell === hiddenMarker) return undefined;
+    return this.#body.isSheet ? unescapeMarker(cell) : this.#removeApostrophe(cell, index);
   }
 
-  /** True for a marker that the user has named or, without the option `null`, for a marker that dumps use. */
-  looksLikeNullMarker(cell: string, kind: CellKind | undefined): boolean {
+  /** An export puts an apostrophe before a formula, and a spreadsheet saves it again. But it can also open a quotation, as in `'-' is`. */
+  #removeApostrophe(cell: string, index: number): string {
+    const text = unescapeText(cell);
+    if (text === cell) return cell;
+
+    const { isExport, header } = this.#body;
+    const isQuotation = /^'[^']+'(\W|$)/.test(cell);
+    const isKept = isQuotation && !isExport;
+    const column = quoteExcerpt(header.cells[index] ?? formatPositionName(index));
+    if (isQuotation || !isExport)
+      this.#warnings.add(
+        `In the column ${column}, an apostrophe before -, +, = or @ is ${isKept ? 'kept as a quote' : 'removed, as in an export'}`,
+      );
+    return isKept ? cell : text;
+  }
+
+  #isNullMarker(cell: string, kind: CellKind | undefined): boolean {
     if (this.#markers.includes(cell)) return true;
     // The format of a number in a sheet can add zeros, as in `-999.00`.
     return kind === 'number' && this.#markers.includes(cell.replace(/\.0+$|(\.\d*[1-9])0+$/, '$1'));
   }
 
-  /** Returns for each cell whether quotes mark it as a string, as in `"NULL"`. Quotes mean nothing if the file quotes every cell. */
-  findQuotedStrings({ cells, raw }: CsvRecord): readonly boolean[] {
-    const { header } = this.#body;
-    // A record has `raw` only if it contains a quote.
-    const isQuoted = raw === undefined ? [] : findQuotedCells(raw, header);
-    const headerHasQuotes = header.raw !== undefined;
-    const quotesEveryCell = headerHasQuotes && isQuoted.every(Boolean);
-    return cells.map((_, index) => !quotesEveryCell && isQuoted[index] === true);
+  /** True if quotes mark a cell as a string, as in `"NULL"`. Quotes mean nothing if the file quotes every cell. */
+  isQuotedString(record: CsvRecord, index: number): boolean {
+    if (record.raw === undefined) return false;
+
+    if (this.#quoting?.record !== record) {
+      const { header } = this.#body;
+      const isQuoted = findQuotedCells(record.raw, header);
+      const quotesEveryCell = header.raw !== undefined && isQuoted.every(Boolean);
+      this.#quoting = { record, isString: quotesEveryCell ? [] : isQuoted };
+    }
+    return this.#quoting.isString[index] === true;
   }
 }

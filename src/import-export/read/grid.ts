@@ -1,8 +1,8 @@
 import type { CsvHeader } from './csv-header.js';
 import { countFilledCells, parseRecords, type CsvRecord } from './csv-records.js';
-import { decideDump, parseDump, type DumpDecision } from './dumps.js';
+import { parseDump, detectDump } from './dumps.js';
 import type { DecodedText } from './encoding.js';
-import { UnreadableFileError, type FileReadOptions } from './row-file.js';
+import { UnreadableFileError, type FileReading } from './row-file.js';
 import type { GridStart } from './table-shape.js';
 
 /*
@@ -25,7 +25,6 @@ export interface GridBody {
   readonly isExport: boolean;
   readonly isDump: boolean;
   readonly isSheet: boolean;
-  readonly warning?: string | undefined;
   /** Streams all records from the start of the file, including titles, the header and blank lines. */
   readRecords(): AsyncIterable<readonly CsvRecord[]>;
 }
@@ -52,33 +51,29 @@ export async function readStart(text: DecodedText): Promise<string> {
 }
 
 /** `start` is the result of `readStart`. */
-export async function openCsvGrid(text: DecodedText, start: string, options: FileReadOptions): Promise<Grid> {
+export async function openCsvGrid(text: DecodedText, start: string, reading: FileReading): Promise<Grid> {
+  const { options } = reading;
   const possibleDelimiters = options.delimiter ? [delimiters[options.delimiter]] : Object.values(delimiters);
   const starts: GridStart[] = [];
   for (const delimiter of possibleDelimiters)
     starts.push({ delimiter, records: await parseFirstRecords(start, delimiter) });
-  return { starts, openBody: (header) => openCsvBody(text, header, options) };
+  return { starts, openBody: (header) => openCsvBody(text, header, reading) };
 }
 
-/** True for a name in camelCase, as the header of an export has. */
-export const isNameInExport = (cell: string | null): boolean => /^[a-z][A-Za-z\d]*$/.test(cell ?? '');
+/** True for the name of a field in GraphQL, as the header of an export has. */
+export const isNameInExport = (cell: string | null): boolean => /^[a-z]\w*$/.test(cell ?? '');
 
-async function openCsvBody(
-  text: DecodedText,
-  header: CsvHeader,
-  options: FileReadOptions,
-): Promise<GridBody> {
+async function openCsvBody(text: DecodedText, header: CsvHeader, reading: FileReading): Promise<GridBody> {
+  const { escapes } = reading.options;
   const { hasUtf8Mark } = text;
   const isExport = hasUtf8Mark && header.line === 1 && header.cells.every(isNameInExport);
 
-  const mustDetectDump = options.escapes === undefined && header.delimiter === '\t' && !isExport;
-  const { isDump, warning }: DumpDecision = mustDetectDump
-    ? await decideDump(text, header, options)
-    : { isDump: options.escapes === 'backslash' };
+  const mustDetectDump = escapes === undefined && header.delimiter === '\t' && !isExport;
+  const isDump = mustDetectDump ? await detectDump(text, header, reading) : escapes === 'backslash';
 
   const readRecords = () =>
     isDump ? parseDump(text, header.delimiter) : parseRecords(text.readChunks(), header);
-  return { header, hasUtf8Mark, isExport, isDump, isSheet: false, warning, readRecords };
+  return { header, hasUtf8Mark, isExport, isDump, isSheet: false, readRecords };
 }
 
 /** Resolves to the first records that are not empty. Stops at a syntax error. */

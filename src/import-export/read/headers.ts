@@ -1,6 +1,7 @@
 import { getFormerNameMap, toFormerField } from '../../records/model/former-names.js';
+import { camelCase } from '../../records/model/names.js';
 import { getRelationName, type Space, type SpaceField } from '../../records/model/space.js';
-import { toNameStem } from '../folder/derived-names.js';
+import { listHeaderStems } from '../folder/derived-names.js';
 import { quoteExcerpt, type FileProblem, type LabelTarget, type OptionQuestion } from './row-file.js';
 
 /**
@@ -89,16 +90,22 @@ export class HeaderMatcher {
   /** Returns undefined if the header names nothing in the space. */
   find(header: string): ColumnTarget | undefined {
     const normalized = normalizeHeader(header);
-    const field = this.#targetsByName.get(header.trim()) ?? this.#targetsByNormalizedName.get(normalized);
-    return field ?? this.#labelsByNormalizedName.get(normalized) ?? this.#findByDerivedName(header);
+    const [plain, spelled, hashed] = listHeaderStems(header.trim());
+    const exactTarget = this.#targetsByName.get(header.trim()) ?? this.findDerived(hashed);
+    const spelledTarget = spelled === plain ? undefined : this.findDerived(spelled);
+    const roughTarget =
+      this.#targetsByNormalizedName.get(normalized) ?? this.#labelsByNormalizedName.get(normalized);
+    // `column_3` is the third column of a file without a header, in which `3` is a value.
+    const plainTarget = /^\d{0,2}$/.test(plain) ? undefined : this.findDerived(plain);
+    return exactTarget ?? spelledTarget ?? roughTarget ?? plainTarget;
   }
 
-  /** Finds the field that `adopt --files` names after the header, such as `strasse` for `Straße`, or `column_2019` for `2019`. */
-  #findByDerivedName(header: string): ColumnTarget | undefined {
-    const stem = toNameStem(header.trim());
-    // `column_3` is the third column of a file without a header, in which `3` is a value.
-    if (/^\d{0,2}$/.test(stem)) return undefined;
-    return this.#targetsByName.get(stem) ?? this.#targetsByName.get(`column_${stem}`);
+  /** Finds the field that `adopt --files` declares for a stem, such as `column_2019` for `2019`, or `post_ref_id` for `post_id`. */
+  findDerived(stem: string): ColumnTarget | undefined {
+    const names = [stem, `column_${stem}`, `${stem.replace(/_id$/, '')}_ref_id`];
+    return names
+      .map((name) => this.#targetsByName.get(name) ?? this.#targetsByName.get(camelCase(name)))
+      .find((target) => target !== undefined);
   }
 
   /** Like `find`, for a target in the option `columns`. There, `category.name` is a label even if a field `category_name` exists. */
@@ -123,12 +130,6 @@ export class HeaderMatcher {
   describeUnknownTarget(name: string): string {
     const advice = `use one of ${this.listTargetNames().join(', ')} in --columns`;
     return `${quoteExcerpt(name)} is not a field of ${this.#space.name}, nor a unique field of a related space: ${advice}`;
-  }
-
-  /** True if an import would write a column with this header. */
-  isWritten(header: string): boolean {
-    const target = this.find(header);
-    return target !== undefined && target !== 'skipped';
   }
 
   /** Lists the writable fields for a message. */
@@ -166,5 +167,5 @@ export const describeDuplicateHeader = (
 ): FileProblem => ({
   line,
   column: header,
-  message: `${quoteExcerpt(header)} is the same field as ${quoteExcerpt(earlierHeader)} before it: remove one of them`,
+  message: `${quoteExcerpt(header)} is the same field as ${quoteExcerpt(earlierHeader)} before it: remove one of them, or name the field of each with --columns`,
 });

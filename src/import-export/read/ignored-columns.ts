@@ -1,6 +1,5 @@
-import { countEdits } from '../../base/edit-distance.js';
 import { normalizeHeader, type HeaderMatcher } from './headers.js';
-import { quoteExcerpt, UnreadableFileError } from './row-file.js';
+import { quoteExcerpt } from './row-file.js';
 
 /* Resolves the option `ignore` of an import, which lists the columns to skip by their headers or positions. */
 
@@ -17,51 +16,26 @@ export interface FileColumns {
   readonly headerLine: number | null;
 }
 
-export interface IgnoredColumns {
-  readonly indexes: ReadonlySet<number>;
-  readonly warnings: readonly string[];
-}
-
-/**
- * Finds the columns that the option `ignore` means. Warns of names that match only roughly, or not at all.
- * @throws UnreadableFileError if a name looks like a typo for a column that would otherwise be written
- */
+/** Finds the columns that the option `ignore` means. Warns of names that match only roughly, or not at all. */
 export function findIgnoredColumns(
   ignore: readonly string[],
   file: FileColumns,
-  headers: HeaderMatcher,
-): IgnoredColumns {
+  { headers, warnings }: { headers: HeaderMatcher; warnings: Set<string> },
+): ReadonlySet<number> {
   const indexes = new Set<number>();
-  const warnings: string[] = [];
-  const unmatchedNames: string[] = [];
-
   for (const givenName of rejoinNames(ignore, file.names)) {
     const matchingIndexes = findColumnIndexes(givenName, file, headers);
-    if (matchingIndexes.length === 0) unmatchedNames.push(givenName);
+    if (matchingIndexes.length === 0)
+      warnings.add(`The file has no column ${quoteExcerpt(givenName)} to ignore`);
 
     for (const index of matchingIndexes) {
       indexes.add(index);
       const header = file.names[index] ?? '';
       if (header !== givenName && header !== '')
-        warnings.push(
-          `The column ${quoteExcerpt(header)} is skipped for --ignore ${quoteExcerpt(givenName)}`,
-        );
+        warnings.add(`The column ${quoteExcerpt(header)} is skipped for --ignore ${quoteExcerpt(givenName)}`);
     }
   }
-
-  const writtenHeaders = file.names.filter((name, index) => !indexes.has(index) && headers.isWritten(name));
-  for (const givenName of unmatchedNames) {
-    const message = `The file has no column ${quoteExcerpt(givenName)} to ignore`;
-    const similarHeader = writtenHeaders.find((header) => isLikelyTypo(givenName, header));
-    if (similarHeader !== undefined) {
-      const advice = `correct the name if it means ${quoteExcerpt(similarHeader)}, or leave it out`;
-      throw new UnreadableFileError([
-        { line: file.headerLine, column: similarHeader, message: `${message}: ${advice}` },
-      ]);
-    }
-    warnings.push(message);
-  }
-  return { indexes, warnings };
+  return indexes;
 }
 
 /**
@@ -115,15 +89,4 @@ export function findColumnIndexes(
 function hasAllSymbols(header: string, givenName: string): boolean {
   const symbols = givenName.match(/[%#\p{S}]/gu) ?? [];
   return symbols.every((symbol) => header.includes(symbol));
-}
-
-/** True if the names differ by at most two edits, or by at most one edit for a short header. */
-function isLikelyTypo(givenName: string, header: string): boolean {
-  if (isPositionName(givenName)) return false;
-
-  const normalizedName = normalizeHeader(givenName);
-  const normalizedHeader = normalizeHeader(header);
-  const maxEdits = normalizedHeader.length < 6 ? 1 : 2;
-  if (Math.abs(normalizedName.length - normalizedHeader.length) > maxEdits) return false;
-  return countEdits(normalizedName, normalizedHeader) <= maxEdits;
 }

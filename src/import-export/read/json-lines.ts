@@ -1,17 +1,16 @@
 import { isObject } from '../../base/json.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
-import { skipTarget } from './column-mapping.js';
+import { reportMistake, type FileReadContext, type RowDraft } from './columns.js';
+import { bindColumn, type BoundColumn, type MatchedColumn, type ColumnMatch } from './csv-columns.js';
 import {
-  ignoreCell,
-  reportMistake,
-  type ColumnReader,
-  type FileReadContext,
-  type RowDraft,
-} from './columns.js';
-import { describeDuplicateHeader, getFilledField, removeCommas, type ColumnTarget } from './headers.js';
+  describeDuplicateHeader,
+  getFilledField,
+  removeCommas,
+  isLabelTarget,
+  type ColumnTarget,
+} from './headers.js';
 import type { JsonRecord } from './json-array.js';
-import type { KeyMatch } from './json-keys.js';
 import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
 import { listNamedMarkers } from './null-markers.js';
 import { maxProblemsPerLine, CellMistake } from './row-file.js';
@@ -21,37 +20,21 @@ import { maxProblemsPerLine, CellMistake } from './row-file.js';
  * converted to text and parsed like CSV cells, except the values of fields that store JSON.
  */
 
-/** The field that a key fills, and the functions that put its values into a row. */
-interface KeyBinding {
-  readonly target: ColumnTarget;
-  readonly read: ColumnReader;
-  /** Reads a JSON number, which always has a decimal point. The option `decimal` applies only to numbers that are written as strings. */
-  readonly readNumber: ColumnReader;
-  readonly isJsonField: boolean;
-}
-
-const skippedKey: KeyBinding = {
-  target: 'skipped',
-  read: ignoreCell,
-  readNumber: ignoreCell,
-  isJsonField: false,
-};
-
 /** Turns the objects of one file into rows of validated values. */
 export class JsonRowReader {
   readonly #json: JsonRecords;
   readonly #nullMarkers: readonly string[];
   readonly #context: FileReadContext;
-  readonly #keys: KeyMatch;
-  readonly #bindingsByKey = new Map<string, KeyBinding>();
+  readonly #matchesByKey: ReadonlyMap<string, MatchedColumn>;
+  readonly #bindingsByKey = new Map<string, BoundColumn | null>();
   /** Lets all spellings of a field, such as `firstName` and `first_name`, share one binding. */
-  readonly #bindingsByTarget = new Map<ColumnTarget, KeyBinding>();
+  readonly #bindingsByTarget = new Map<ColumnTarget | undefined, BoundColumn | null>();
 
-  constructor(json: JsonRecords, context: FileReadContext, keys: KeyMatch) {
+  constructor(json: JsonRecords, context: FileReadContext, { columns }: ColumnMatch) {
     this.#json = json;
     this.#nullMarkers = listNamedMarkers(context.options);
     this.#context = context;
-    this.#keys = keys;
+    this.#matchesByKey = new Map(columns.map((column) => [column.name, column]));
   }
 
   /** Returns the row with its problems. @throws UnreadableFileError if the file has another format, or is a failed export */
@@ -63,17 +46,9 @@ export class JsonRowReader {
     return row;
   }
 
-  /** Returns undefined if the key names no field, and is neither mapped nor ignored. */
-  findTarget(key: string): ColumnTarget | undefined {
-    if (this.#isLeftOut(key)) return 'skipped';
-    const { headers } = this.#context;
-    const targetName = this.#keys.targetNames.get(key.trim());
-    return targetName === undefined ? headers.find(key) : headers.findMappedTarget(targetName);
-  }
-
-  #isLeftOut(key: string): boolean {
-    const { ignoredKeys, targetNames } = this.#keys;
-    return ignoredKeys.has(key.trim()) || targetNames.get(key.trim()) === skipTarget;
+  matchKey(name: string): Omit<MatchedColumn, 'index'> {
+    const match = this.#matchesByKey.get(name.trim());
+    return match ?? { name, target: this.#context.headers.find(name), isMapped: false, isIgnored: false };
   }
 
   #readObjectInto(row: RowDraft, { values: object, unrounded: unroundedObject }: JsonObject): void {
@@ -83,7 +58,7 @@ export class JsonRowReader {
       if (row.problems.length >= maxProblemsPerLine) return;
 
       const binding = this.#findOrCreateBinding(key);
-      if (binding === undefined) {
+      if (binding === null) {
         this.#reportUnknownKey(row, key);
         continue;
       }
@@ -94,12 +69,12 @@ export class JsonRowReader {
         row.problems.push(describeDuplicateHeader(key, earlierKey ?? key, row.line));
         continue;
       }
-      if (binding === skippedKey) continue;
+      if (binding.target === 'skipped') continue;
 
       const value = object[key];
       if (isJsonNull(value, this.#nullMarkers)) {
         binding.read(row, null);
-      } else if (binding.isJsonField) {
+      } else if (storesJson(binding)) {
         binding.read(row, toCellText(value), value);
       } else if (typeof value === 'number') {
         binding.readNumber(row, String(unroundedObject[key]));
@@ -122,51 +97,32 @@ export class JsonRowReader {
     problems.push(this.#context.headers.describeUnknownHeader(key, line, suggestion));
   }
 
-  /** Returns undefined if the key names no field, and is not ignored. */
-  #findOrCreateBinding(key: string): KeyBinding | undefined {
+  /** Returns null if the key names no field, and is not ignored. */
+  #findOrCreateBinding(key: string): BoundColumn | null {
     const knownBinding = this.#bindingsByKey.get(key);
     if (knownBinding !== undefined) return knownBinding;
 
-    const binding = this.#bindNewKey(key);
-    if (binding !== undefined && this.#bindingsByKey.size < maxKeys) this.#bindingsByKey.set(key, binding);
-    return binding;
-  }
-
-  #bindNewKey(key: string): KeyBinding | undefined {
-    if (this.#isLeftOut(key)) return skippedKey;
-
-    const { columns } = this.#context;
-    const target = this.findTarget(key);
-    if (target === undefined) return undefined;
-    if (target === 'skipped') {
-      // The import cannot set this field. Adding the column warns the user of that.
-      columns.add(key, target);
-      return skippedKey;
-    }
-
-    const isMapped = this.#keys.targetNames.has(key.trim());
-    const field = getFilledField(target);
-    const binding = this.#bindingsByTarget.get(target) ?? {
-      target,
-      read: columns.add(key, target, { isMapped }),
-      readNumber: columns.add(key, target, { isMapped, decimal: 'point' }),
-      isJsonField: field === target && getFieldType(field).scalar === jsonScalar,
-    };
-    this.#bindingsByTarget.set(target, binding);
+    const match = this.matchKey(key);
+    const binding = this.#bindingsByTarget.get(match.target) ?? bindColumn(match, this.#context);
+    if (match.target !== 'skipped') this.#bindingsByTarget.set(match.target, binding);
+    if (this.#bindingsByKey.size < maxKeys) this.#bindingsByKey.set(key, binding);
     return binding;
   }
 }
 
+const storesJson = ({ target }: BoundColumn): boolean =>
+  typeof target === 'object' && !isLabelTarget(target) && getFieldType(target).scalar === jsonScalar;
+
 /** True if the row has a value for the field already. A part of the primary key may be given twice: in `id`, and by its own name. */
-function isDuplicateField(row: RowDraft, { target }: KeyBinding): boolean {
+function isDuplicateField(row: RowDraft, { target }: BoundColumn): boolean {
   const field = getFilledField(target);
   if (field === null || field.isKey) return false;
   const hasLabel = row.labels?.some((label) => label.target.reference === field) ?? false;
   return hasLabel || row.values[field.index] !== undefined;
 }
 
-const fillsSameField = (a: KeyBinding | undefined, b: KeyBinding): boolean =>
-  a !== undefined && getFilledField(a.target) === getFilledField(b.target);
+const fillsSameField = (a: BoundColumn | null, b: BoundColumn): boolean =>
+  a !== null && getFilledField(a.target) === getFilledField(b.target);
 
 /** Converts a primitive value to a string. A list or an object, which can be too deep to print, gets a placeholder for messages. */
 function toCellText(value: unknown): string {

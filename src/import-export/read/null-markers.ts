@@ -1,5 +1,5 @@
 import { quoteForShell } from '../../base/shell-words.js';
-import { CellMistake, type FileReadOptions } from './row-file.js';
+import { CellMistake, quoteExcerpt, type FileReadOptions } from './row-file.js';
 
 /** The cells that database dumps write for null. `None` and `NA` are left out, because they are too often real strings. */
 export const nullMarkers: readonly string[] = ['NULL', '\\N', 'null'];
@@ -11,7 +11,7 @@ export const spreadsheetErrors: readonly string[] = [
 ];
 
 /** What people type into a cell that has no value. */
-const placeholders: readonly string[] = ['-', '--', '–', '—', '?', '.'];
+export const placeholders: readonly string[] = ['-', '--', '–', '—', '?', '.'];
 
 /** The cells that a field for numbers, dates and the like reads as null only if the option `null` names them. */
 export const doubtfulMarkers: readonly string[] = [...placeholders, ...spreadsheetErrors];
@@ -33,3 +33,6 @@ export function askAboutNull(marker: string): CellMistake {
     { option: 'null', choices: [marker, ''] },
   );
 }
+
+export const describeKeptMarker = (marker: string, header: string): string =>
+  `${quoteExcerpt(marker)} in the column ${quoteExcerpt(header)} is read as a string. If it stands for no value, name it with --null`;

@@ -4,13 +4,12 @@ import { parseColumnMapping } from './column-mapping.js';
 import { ColumnRegistry, type FileReadContext } from './columns.js';
 import { openContent, type ContentOptions } from './content.js';
 import type { Ambiguities } from './convention.js';
-import { bindColumns, matchColumns } from './csv-columns.js';
-import { findHeader, listTitleWarnings, type CsvHeader, type HeaderChoice } from './csv-header.js';
+import { matchColumns, bindColumn, type ColumnMatch } from './csv-columns.js';
+import { findHeader, listTitleWarnings, type HeaderChoice } from './csv-header.js';
 import { createGridPass } from './csv.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { HeaderMatcher } from './headers.js';
-import { formatPositionName } from './ignored-columns.js';
-import { assertMappingFitsJson, matchKeys } from './json-keys.js';
+import { matchKeys } from './json-keys.js';
 import { JsonRowReader } from './json-lines.js';
 import type { JsonRecords } from './json-records.js';
 import { attachLayout, concernsLayout, describeGridLayout, describeJsonLayout } from './layout.js';
@@ -54,10 +53,9 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
 
   const zone = options.timezone === undefined ? null : await loadTimeZoneOffsets(options.timezone);
   const ambiguities: Ambiguities = { cellCount: 0, unsettledColumns: new Set() };
-  const columns = new ColumnRegistry(space, { ...options, zone, ambiguities });
-  if (content.warning !== undefined) columns.warnings.add(content.warning);
-
-  const context = { headers, columns, options, mapping: parseColumnMapping(options.columns) };
+  const { warnings } = content;
+  const columns = new ColumnRegistry(space, { ...options, zone, ambiguities }, warnings);
+  const context = { headers, columns, options, warnings, mapping: parseColumnMapping(options.columns) };
   const file =
     content.kind === 'json' ? await matchJson(content.json, context) : matchGrid(content.grid, context);
   const startPass = await file.preparePass().catch(async (error: unknown) => {
@@ -70,7 +68,7 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
     columns: columns.headersByField,
     labelTargets: columns.labelTargets,
     headerLine: file.headerLine,
-    warnings: columns.warnings,
+    warnings,
     describeLayout: () => file.describeLayout(),
     rows: () => attachLayoutToRows(readRows(), file),
   };
@@ -81,9 +79,9 @@ async function matchJson(json: JsonRecords, context: FileReadContext): Promise<M
   const reader = new JsonRowReader(json, context, keys);
   return {
     headerLine: null,
-    describeLayout: () => describeJsonLayout(json, (key) => reader.findTarget(key), context),
+    describeLayout: () => describeJsonLayout(json, (key) => reader.matchKey(key).target, context),
     async preparePass() {
-      assertMappingFitsJson(keys, context);
+      if (keys.problems.length > 0) throw new UnreadableFileError(keys.problems);
       return async function* startPass() {
         for await (const records of json.read()) yield () => records.map((record) => reader.readRow(record));
       };
@@ -99,23 +97,15 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
   const describeLayout = () => describeGridLayout(header, { starts, match, context });
 
   async function preparePass(): Promise<FilePass> {
-    assertColumnsAreNamed(choice, context);
+    assertColumnsAreNamed(choice, match, context);
     // Mistakes in the columns are reported before the whole file is searched for the signs of a dump.
     if (match.problems.length > 0) throw new UnreadableFileError(match.problems);
 
-    if (header.isMissing) assertFilledColumnsAreMapped(describeLayout(), header.line, context);
-
     const body = await grid.openBody(header);
-    const { columns } = context;
-    columns.prefersDecimalPoint = prefersDecimalPoint(body);
-    const boundColumns = bindColumns(match, context);
-    if (body.warning !== undefined) columns.warnings.add(body.warning);
-    for (const warning of listTitleWarnings(header)) columns.warnings.add(warning);
-    warnOfGuessedHeader(header, context);
-    if (choice.canBeTitle) {
-      const role = header.isMissing ? 'a row' : 'the header';
-      columns.warnings.add(`Line ${header.line} is read as ${role}. If it is a title, remove it`);
-    }
+    context.columns.prefersDecimalPoint = prefersDecimalPoint(body);
+    const boundColumns = match.columns.map((column) => bindColumn(column, context));
+    for (const warning of listTitleWarnings(header)) context.warnings.add(warning);
+    if (choice.warning !== undefined && !body.isExport) context.warnings.add(choice.warning);
     return createGridPass(body, boundColumns, context);
   }
 
@@ -125,10 +115,11 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
 /** @throws UnreadableFileError that asks the user if the file has neither a header nor a mapping, or if its first line can be either */
 function assertColumnsAreNamed(
   { header, isUnclear }: HeaderChoice,
+  { columns }: ColumnMatch,
   { headers, mapping }: FileReadContext,
 ): void {
   const isMapped = mapping.columns.length > 0;
-  if (header.isMissing && !isMapped) {
+  if (header.isMissing && !isMapped && columns.every(({ target }) => typeof target !== 'object')) {
     const advice = `name the field of each column in --columns, with - to skip one. The fields are ${headers.listTargetNames().join(', ')}`;
     throw createUnreadableError(header.line, `The file has no header: ${advice}`, headers.askForColumns());
   }
@@ -138,33 +129,6 @@ function assertColumnsAreNamed(
     const message = `${firstLine} can be a header or a row: use --header yes to skip it, or --header no to import it`;
     throw createUnreadableError(header.line, message, { option: 'header', choices: readChoices.header });
   }
-}
-
-/** A header that names no field was recognized only by its look. A first row with a word in place of a number has that look too. */
-function warnOfGuessedHeader(
-  header: CsvHeader,
-  { headers, columns, mapping, options }: FileReadContext,
-): void {
-  if (header.isMissing || mapping.usesHeaders || options.header !== undefined) return;
-  if (header.cells.some((cell) => cell !== null && headers.find(cell) !== undefined)) return;
-
-  const fact = `Line ${header.line} is skipped as the header: ${quoteExcerpt(header.cells.join(header.delimiter))}`;
-  columns.warnings.add(`${fact}. If it is a row, use --header no`);
-}
-
-/** For a file without a header. @throws UnreadableFileError that asks the user about the columns that have cells, but no target */
-function assertFilledColumnsAreMapped(
-  { columns }: FileLayout,
-  line: number,
-  { headers }: FileReadContext,
-): void {
-  const positions = columns.flatMap(({ target, samples }, index) =>
-    target === null && samples.length > 0 ? [formatPositionName(index)] : [],
-  );
-  if (positions.length === 0) return;
-
-  const message = `No field is named for ${positions.join(', ')}: name each column in --columns, with - to skip one`;
-  throw createUnreadableError(line, message, headers.askForColumns());
 }
 
 /** Adds the layout of the file to the first problem that another mapping of the columns can settle. */

@@ -70,7 +70,9 @@ export function parseReadOptions(
     timezone,
     ignore: splitAtCommas(getOption('ignore') ?? ''),
     columns,
-    header: parseChoice('header'),
+    header: /^[1-9]\d*$/.test(getOption('header') ?? '')
+      ? Number(getOption('header'))
+      : parseChoice('header'),
     sheet: getOption('sheet') || undefined,
     percent: parseChoice('percent'),
     controls: parseChoice('controls'),

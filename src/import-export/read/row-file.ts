@@ -1,6 +1,6 @@
 import type { Space, SpaceField } from '../../records/model/space.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import type { ImportLayout } from '../import/report.js';
+import type { ImportLayout, ImportProblem } from '../import/report.js';
 
 /*
  * The types shared by all code that reads an imported file: options, rows and problems. Where a file is ambiguous, the import does
@@ -31,7 +31,9 @@ export type ReadChoice<Name extends keyof typeof readChoices> = (typeof readChoi
 type OptionsWithChoices = { readonly [Name in keyof typeof readChoices]?: ReadChoice<Name> | undefined };
 
 /** How to read a file. For an undefined option, the import detects the value or asks the user. */
-export type FileReadOptions = OptionsWithChoices & {
+export type FileReadOptions = Omit<OptionsWithChoices, 'header'> & {
+  /** Whether the file has a header, or the number of its line. */
+  readonly header?: ReadChoice<'header'> | number | undefined;
   /** The time zone of times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
   readonly timezone?: string | undefined;
   /** The cells that stand for null, one on each line. The empty string alone says that only an empty cell does. */
@@ -44,6 +46,12 @@ export type FileReadOptions = OptionsWithChoices & {
   readonly sheet?: string | undefined;
 };
 
+export interface FileReading {
+  readonly options: FileReadOptions;
+  /** Collects what is guessed or skipped. */
+  readonly warnings: Set<string>;
+}
+
 /** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`, or the parts of a value for `columns`. */
 export interface OptionQuestion {
   readonly option: keyof FileReadOptions | 'reformatted' | 'repeated';
@@ -52,20 +60,9 @@ export interface OptionQuestion {
 
 export type FileLayout = ImportLayout;
 
-export interface FileProblem {
-  /** The line number, from 1. Null if the problem concerns the whole file. */
-  readonly line: number | null;
-  /** The header as the file spells it, or the key in JSON Lines. Null if the problem concerns no single column. */
-  readonly column: string | null;
-  /** Names the value and the fix, but neither line nor column. */
-  readonly message: string;
+/** The message names the value and the fix, but neither line nor column. */
+export interface FileProblem extends ImportProblem {
   readonly question?: OptionQuestion;
-  /** The unique key with which an upsert would avoid the problem. Unlike a question, this needs no answer: the row can be skipped. */
-  readonly upsertBy?: string;
-  /** The space that lacks the row to which the line refers. */
-  readonly missingIn?: string;
-  /** The columns of the file. Only the first problem that the option `columns` can settle has them. */
-  readonly layout?: FileLayout;
 }
 
 /** Ends the message about a cell that has a name, such as `Sales`, in place of the id of another row. */

@@ -1,5 +1,7 @@
+import { toNameStem } from '../folder/derived-names.js';
 import { countFilledCells, isBlank, type CsvRecord } from './csv-records.js';
 import { cellsForNull } from './null-markers.js';
+import { createUnreadableError, type FileReadOptions } from './row-file.js';
 
 /* Finds the delimiter, the titles and the header of a file from the look of its first records, without knowing any field. */
 
@@ -24,13 +26,22 @@ export interface TableShape {
   readonly sparseRows: readonly CsvRecord[];
 }
 
-/** Returns null if the file has no record. */
-export function detectShape(starts: readonly GridStart[]): TableShape | null {
+/** Returns null if the file has no record. @throws UnreadableFileError if `header` is a number, and no record has that line */
+export function detectShape(
+  starts: readonly GridStart[],
+  header: FileReadOptions['header'],
+): TableShape | null {
   const start = chooseDelimiter(starts);
   if (start === undefined) return null;
 
   const { delimiter, records } = start;
-  const titleCount = countTitles(records);
+  const titleCount =
+    typeof header === 'number' ? records.findIndex(({ line }) => line === header) : countTitles(records);
+  if (titleCount < 0 && records.length > 0)
+    throw createUnreadableError(
+      null,
+      `Line ${header} is not among the first ${records.length} lines with cells: correct --header`,
+    );
   const [first, ...below] = records.slice(titleCount);
   if (first === undefined) return null;
 
@@ -109,8 +120,37 @@ function countTitles(records: readonly CsvRecord[]): number {
     const isNarrowHeader = usualCount === 2 && isBlank(record.cells[0] ?? null);
     return hasOnlyWords && !isNarrowHeader && index < records.length - 1;
   };
-  return records.findIndex((record, index) => !isTitle(record, index));
+  const titleCount = records.findIndex((record, index) => !isTitle(record, index));
+  return titleCount + countNotes(records.slice(titleCount));
 }
+
+const measureWidth = ({ cells }: CsvRecord): number => cells.findLastIndex((cell) => !isBlank(cell)) + 1;
+
+/** Counts the records above a header that has two of three signs: it is wider than they are, follows a blank line, or stands above numbers. */
+function countNotes(records: readonly CsvRecord[]): number {
+  const { value: tableWidth } = findMostFrequent(records.map(measureWidth));
+  for (const [index, record] of records.slice(0, -1).entries()) {
+    const above = records.slice(0, index);
+    const previous = above.at(-1);
+    if (above.filter((note) => measureWidth(note) >= tableWidth).length > 1) break;
+    if (previous === undefined || record.cells.some((cell) => classifyCell(cell) !== 'word')) continue;
+
+    const signs = [
+      above.every((note) => measureWidth(note) < measureWidth(record)),
+      record.line > previous.line + 1,
+      judgeFirst(record, records.slice(index + 1)) === 'header',
+    ];
+    if (signs.filter(Boolean).length > 1) return index;
+  }
+  return 0;
+}
+
+/** Matches a word that many headers have, but hardly any row. */
+const headerWord = /(^|_)(id|name|title|code|text|note|description|e_?mail|sku)(_|$)/;
+
+/** True if nothing shows that the first record is a header, as with `France,Paris` above `Italy,Rome`. */
+export const canBeRow = ({ first, firstIs }: TableShape): boolean =>
+  firstIs !== 'header' && !first.cells.some((cell) => headerWord.test(toNameStem(cell ?? '')));
 
 type CellClass = 'missing' | 'number' | 'date' | 'boolean' | 'address' | 'uuid' | 'word';
 

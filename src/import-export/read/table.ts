@@ -1,12 +1,12 @@
 import { isZipArchive, loadWorkbookReader, openContent, type ContentOptions } from './content.js';
-import { chooseHeaderByShape, listTitleWarnings } from './csv-header.js';
+import { chooseHeaderByShape, listTitleWarnings, describeAssumedHeader } from './csv-header.js';
 import { isBlank, type CellKind, type CsvRecord } from './csv-records.js';
 import { GridCells } from './grid-cells.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
 import { listNamedMarkers } from './null-markers.js';
 import { CellMistake, createUnreadableError, type ByteSource, type FileReadOptions } from './row-file.js';
-import { detectShape } from './table-shape.js';
+import { detectShape, canBeRow } from './table-shape.js';
 
 /* Reads a file without a space, by the code that also reads it for an import. */
 
@@ -27,9 +27,6 @@ export interface Table {
   /**
    * The header of each column, trimmed; '' for a column without one. Null if the file has no header. For JSON, the keys; the list
    * grows while records are read.
-   *
-   * If the first row has only words, as have the rows below it, it counts as the header here, while an import that maps all columns by
-   * position asks the user. To spare that question, give the import the option `header`: `no` if this is null, and otherwise `yes`.
    */
   readonly headers: readonly string[] | null;
   /** As the import would set it in CellSettings for this file. */
@@ -42,7 +39,7 @@ export interface Table {
 /** Detects the format, the encoding, the delimiter and the header of a file. Rejects with UnreadableFileError. */
 export async function openTable(source: ByteSource, options: ContentOptions): Promise<Table> {
   const content = await openContent(source, options);
-  const warnings = new Set(content.warning === undefined ? [] : [content.warning]);
+  const { warnings } = content;
   if (content.kind === 'json') return openJsonTable(content.json, options, warnings);
   return openGridTable(content.grid, options, warnings);
 }
@@ -55,31 +52,21 @@ export async function listSheetNames(source: ByteSource): Promise<readonly strin
 }
 
 async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set<string>): Promise<Table> {
-  const shape = detectShape(grid.starts);
+  const shape = detectShape(grid.starts, options.header);
   if (shape === null) throw createUnreadableError(null, 'The file is empty');
-
   const header = chooseHeaderByShape(shape, options.header ?? (shape.firstIs === 'row' ? 'no' : 'yes'));
   const body = await grid.openBody(header);
-  if (body.warning !== undefined) warnings.add(body.warning);
   for (const warning of listTitleWarnings(header)) warnings.add(warning);
+  if (options.header === undefined && (header.isMissing || canBeRow(shape)))
+    warnings.add(describeAssumedHeader(header));
 
-  const gridCells = new GridCells(body, options);
+  const gridCells = new GridCells(body, { options, warnings });
   const isRow = (record: CsvRecord) =>
     gridCells.isBelowHeader(record) && !record.cells.every(isBlank) && !gridCells.repeatsHeader(record);
 
-  function readCell(record: CsvRecord, index: number): string | null | undefined {
-    const cell = record.cells[index] ?? null;
-    if (cell === null) return null;
-    if (gridCells.isHidden(cell)) return undefined;
-    if (!gridCells.looksLikeNullMarker(cell, record.kinds?.[index])) return gridCells.unescape(cell);
-
-    const isNamed = options.null !== undefined || (body.isDump && cell === '\\N');
-    return isNamed && !gridCells.findQuotedStrings(record)[index] ? null : cell;
-  }
-
   function toTableRecord(record: CsvRecord): TableRecord {
     const { line, kinds } = record;
-    const cells = record.cells.map((_, index) => readCell(record, index));
+    const cells = record.cells.map((_, index) => gridCells.read(record, index));
     return kinds === undefined ? { line, cells } : { line, cells, kinds };
   }
 

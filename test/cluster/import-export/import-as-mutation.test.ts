@@ -178,9 +178,11 @@ test('a repeated upsert asks before it adds a row without an id again', async ()
     ],
   });
   expect(await upload(ann, 'payments.csv?upsert&repeated=add', file)).toMatchObject({ added: 1 });
-  expect(placesOf(await upload(ann, 'payments.jsonl?upsert', '{"payee":"Bob"}'))).toEqual([
-    expect.stringContaining('null id: No line has this key'),
-  ]);
+  expect(await upload(ann, 'payments.jsonl?upsert&dry-run', '{"payee":"Bob"}')).toMatchObject({
+    added: 1,
+    problems: [],
+    warnings: [expect.stringContaining('No line has an id')],
+  });
 });
 
 test('a client sets no time of an update, is told so, and does not move the sequence', async () => {

@@ -10,6 +10,11 @@ const cluster = useShardedCluster({
       sharding_key: ['id'],
       fields: fieldsOf('id:unsigned parent_id:unsigned?', { parent_id: { references: 'folders' } }),
     },
+    clerks: {
+      sharding_key: ['id'],
+      fields: fieldsOf('id:unsigned role:string boss_id:unsigned?', { boss_id: { references: 'clerks' } }),
+      checks: { has_boss: { or: [{ role: { eq: 'head' } }, { boss_id: { is_null: false } }] } },
+    },
     shops: { fields: fieldsOf('id:unsigned code:string', { code: { unique: true } }) },
     visits: {
       sharding_key: ['id'],
@@ -54,4 +59,14 @@ test('a label finds its row on any shard', async () => {
   const visits = csvOf('id,shop.code', 20, (id) => `${id},s${21 - id}`);
   expect(await upload(caller, 'visits.csv', visits)).toMatchObject({ added: 20, problems: [] });
   expect(linesOf(await download(caller, 'visits.csv'))[0]).toBe('1,20');
+});
+
+test('parents are written first, also on another shard', async () => {
+  const caller = callerOf(gateway().url);
+  const file = csvOf('id,role,bossId', 40, (id) =>
+    id === 20 ? '20,head,' : `${id},clerk,${id < 20 ? id + 1 : id - 1}`,
+  );
+  expect(await upload(caller, 'clerks.csv', file)).toMatchObject({ added: 40, problems: [] });
+  const withTakenId = await upload(caller, 'clerks.csv', 'id,role,bossId\n5,clerk,50\n50,head,');
+  expect(withTakenId).toMatchObject({ outcome: 'refused', problems: [{ line: 2, column: 'id' }] });
 });

@@ -36,6 +36,28 @@ const spaces = {
     rows: [[1, 'A-1', 10, 1]],
   },
   folders: { fields: fieldsOf('id:unsigned parent_id:unsigned', { parent_id: { references: 'folders' } }) },
+  clerks: {
+    fields: fieldsOf('id:unsigned role:string boss_id:unsigned?', { boss_id: { references: 'clerks' } }),
+    checks: { has_boss: { or: [{ role: { eq: 'head' } }, { boss_id: { is_null: false } }] } },
+  },
+  posts: {
+    read: { or: [{ parent_id: { is_null: true } }, { owner: { claim: 'sub' } }] },
+    write: { owner: { claim: 'sub' } },
+    fields: fieldsOf('id:unsigned owner:string parent_id:unsigned? slug:string?', {
+      owner: { immutable: true, index: true },
+      parent_id: { references: 'posts' },
+      slug: { unique: true },
+    }),
+  },
+  rooms: {
+    fields: fieldsOf('id:unsigned hotel:string next_id:unsigned? code:string?', {
+      hotel: { immutable: true },
+      next_id: { references: 'rooms', same: ['hotel'] },
+      code: { unique: true },
+    }),
+  },
+  tokens: { fields: fieldsOf('id:uuid') },
+  offers: { expires: 'ends_at', fields: fieldsOf('id:unsigned ends_at:datetime?') },
   vaults: {
     fields: fieldsOf('id:unsigned code:unsigned', { code: { permission: 'codes:read' } }),
     rows: [[1, 42]],
@@ -261,4 +283,57 @@ test('a client can ask for events', async () => {
   });
   const events = (await response.text()).trimEnd().split('\n');
   expect(events.map((line) => JSON.parse(line).type)).toEqual(['problem', 'progress', 'done']);
+});
+
+test('parents are written first, so a check sees no placeholder, also in a repeated request', async () => {
+  const file = csvOf('id,role,bossId', 600, (id) => (id === 600 ? '600,head,' : `${id},clerk,${id + 1}`));
+  const send = () => upload(bob, 'clerks.csv', file, { 'idempotency-key': 'clerks' });
+  expect(await send()).toMatchObject({ added: 600, problems: [] });
+  expect(await send()).toMatchObject({ added: 600, problems: [] });
+  expect(await rowsOf('clerks')).toEqual(file.split('\n').slice(1));
+});
+
+test('a private row is never stored without the reference that hides it', async () => {
+  await cluster().evaluate(
+    'instance001',
+    `rawset(_G, 'parents', {})
+    box.space.posts:on_replace(function(_, row) table.insert(parents, row.parent_id or 'none') end)`,
+  );
+  for (const file of ['id,owner,parentId\n1,bob,2\n2,bob,1', 'slug,owner,parent.slug\na,bob,b\nb,bob,'])
+    expect(placesOf(await upload(bob, 'posts.csv?skip-invalid', file))).toEqual([
+      expect.stringContaining('a row-level rule depends on it'),
+    ]);
+
+  expect(await upload(bob, 'posts.csv', 'id,owner,parentId\n1,bob,2\n2,bob,')).toMatchObject({ added: 2 });
+  expect(await cluster().evaluate('instance001', 'return parents')).toEqual(['none', 2]);
+  expect(await upload(bob, 'posts.csv?upsert', 'id,parentId\n1,2\n2,1')).toMatchObject({ updated: 2 });
+});
+
+test.each([
+  'id,hotel,nextId\n1,a,\n2,b,1\n3,a,1',
+  'id,hotel,nextId\n1,a,3\n2,b,3\n3,a,1',
+  'code,hotel,next.code\nx,a,\ny,b,x\nz,a,x',
+])('new lines that contradict same are found before the first write: %j', async (file) => {
+  expect(await upload(bob, 'rooms.csv', file)).toMatchObject({
+    outcome: 'refused',
+    problems: [{ line: 3, message: expect.stringContaining('the same hotel') }],
+  });
+});
+
+test('a value that only some versions of Tarantool store does not make an import partial', async () => {
+  const { added } = await upload(
+    bob,
+    'tokens.csv',
+    `id\n${crypto.randomUUID()}\n11111111-2222-4333-e222-555555555555`,
+  );
+  expect([0, 2]).toContain(added);
+});
+
+test('an import warns of rows that expire at once', async () => {
+  const { warnings } = await upload(
+    bob,
+    'offers.csv',
+    'id,endsAt\n1,2999-01-01T00:00Z\n2,2001-01-01T00:00Z\n3,',
+  );
+  expect(warnings).toEqual(['1 of the rows will expire at once, and be removed. The first is line 3']);
 });

@@ -7,7 +7,6 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { adoptFiles } from '../../../src/cli/adopt-files.js';
 import { CommandArguments, type GivenOption } from '../../../src/cli/command-arguments.js';
-import { deriveMapping } from '../../../src/import-export/folder/matching.js';
 import { openFile } from '../../../src/import-export/read/open-file.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { findSpace } from '../../../src/records/model/space.js';
@@ -58,6 +57,9 @@ describe('types', () => {
     ['area', ['98122', '01581'], { type: 'string' }],
     ['PostalCode', ['98122', '12209'], { type: 'string' }],
     ['contact', ['+4930123456'], { type: 'string' }],
+    ['Teléfono', ['612345678'], { type: 'string' }],
+    ['contact', ['+34 612 345 678'], { type: 'string' }],
+    ['contact', ['612 345 678', '699 000 111'], { type: 'string' }],
     ['home_phone', ['5550100'], { type: 'string' }],
     ['card', ['4006381333931000123'], { type: 'string' }],
     ['active', ['Yes', 'no'], { type: 'boolean' }],
@@ -120,7 +122,7 @@ describe('keys', () => {
       ],
     ],
     [
-      'name,n\nAnn,1\nBob,5',
+      'name,n\nAnn,1\nAnn,5',
       [
         { name: 'id', type: 'unsigned' },
         { name: 'name', type: 'string' },
@@ -228,7 +230,8 @@ describe('references', () => {
     });
     expect(parseDeclaration(spaces).problems).toEqual([]);
     expect(spaces.posts.fields[1]).toMatchObject({ references: 'users', inverse: 'posts_by_users' });
-    expect(text).toContain('a reference would need the name post, which is taken');
+    expect(spaces.notes.fields[2]).toMatchObject({ name: 'post_ref_id', references: 'posts' });
+    expect(text).toContain('the name post is taken');
   });
 });
 
@@ -254,14 +257,16 @@ test('unreadable files and overlong rows are reported, and other files are passe
   );
 });
 
-test('a marker for null applies only to its file, and a string that it hits gets a comment', async () => {
-  const { spaces, text, advice } = await adopt({
-    'scores.csv': 'id,points,note\n1,5,-\n2,-,late\n',
-    'genes.csv': 'id,strand\n1,+\n2,-\n',
+test('a marker for null applies only to its file, and only if no string has it', async () => {
+  const { spaces, advice } = await adopt({
+    'scores.csv': 'id,points\n1,5\n2,-\n',
+    'genes.csv': 'id,strand,length\n1,+,-\n2,-,7\n',
   });
   expect(advice.split('\n')[0]).toBe('npx employee-gateway import data --null scores.csv:-');
-  expect(spaces.genes.fields[1]).toEqual({ name: 'strand', type: 'string' });
-  expect(text).toContain('{ name: note, type: string, is_nullable: true } # Guess: "-" is taken for null');
+  expect(spaces.genes.fields.slice(1)).toEqual([
+    { name: 'strand', type: 'string' },
+    { name: 'length', type: 'string' },
+  ]);
 });
 
 test('an option for a file that does not exist is refused', async () => {
@@ -307,8 +312,7 @@ test('the import reads every row of any table into the proposed space', async ()
     const source = async function* readBytes() {
       yield Buffer.from(csv);
     };
-    const mapping = await deriveMapping(source, space, { format: 'csv' });
-    const file = await openFile(space, source, { format: 'csv', ...mapping });
+    const file = await openFile(space, source, { format: 'csv' });
     for await (const chunk of file.rows()) {
       expect(chunk.flatMap(({ problems }) => problems).filter(({ question }) => !question)).toEqual([]);
       for (const { values, problems } of chunk) {
@@ -320,4 +324,46 @@ test('the import reads every row of any table into the proposed space', async ()
     }
   });
   await fc.assert(property, { numRuns: 20 });
+});
+
+test('commas beside decimal points are text, and a changed spelling has an example', async () => {
+  const { text } = await adopt({
+    'books.csv': 'id,pages,price,day\n1,"1,2",$1.50,24.03.2025\n2,3,$2,\n3,"2,10",$3,',
+  });
+  expect(text).toContain('{ name: pages, type: string }');
+  expect(text).toContain('"$1.50" is stored as 1.50');
+  expect(text).toContain('"24.03.2025" is stored as 2025-03-24');
+});
+
+test('values decide on keys and references', async () => {
+  const { spaces } = await adopt({
+    'airlines.csv': 'carrier,name\nAA,American\nUA,United',
+    'airports.csv': 'faa,altitude\nJFK,13\nEWR,18',
+    'flights.csv': 'year,day,carrier,origin\n2013,1,AA,JFK\n2013,2,AA,EWR\n2014,1,UA,JFK',
+    'constructors.csv': 'constructorId,name\n1,Lotus',
+    'results.csv': 'resultId,constructorId\n1,1\n2,1\n3,1',
+    'sprint_results.csv': 'resultId,constructorId\n1,1\n2,1',
+  });
+  expect(spaces.flights).toMatchObject({
+    key: ['year', 'day'],
+    fields: [{}, {}, { references: 'airlines' }, { references: 'airports' }],
+  });
+  expect(spaces.sprint_results).toEqual({
+    fields: [
+      { name: 'result_id', type: 'unsigned' },
+      { name: 'constructor_ref_id', type: 'unsigned', references: 'constructors' },
+    ],
+  });
+});
+
+test('the report names documents, and a header that can be a row', async () => {
+  const { spaces, report } = await adopt({
+    'capitals.csv': 'France,Paris\nItaly,Rome\nSpain,Madrid',
+    'readme2014.txt': 'Capitals\nof 2014',
+    'sources.txt': 'Where the data is from\nAn atlas\nA globe',
+  });
+  expect(Object.keys(spaces)).toEqual(['capitals']);
+  expect(report).toContain('Line 1 is skipped as the header: "France,Paris"');
+  expect(report).toContain('readme2014.txt: warning: The file is left out');
+  expect(report).toContain('sources.txt: The file looks like a document');
 });

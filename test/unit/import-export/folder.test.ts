@@ -21,7 +21,7 @@ describe('derived names', () => {
   test('headers become distinct names of fields', () => {
     const headers = ['customerID', 'Price (€)', 'Price %', '2019', '', 'constructor', "Owner's name"];
     expect(deriveFieldNames(headers).join(' ')).toBe(
-      'customer_id price price_2 column_2019 column_5 column_constructor owners_name',
+      'customer_id price_eur price_percent column_2019 column_5 column_constructor owners_name',
     );
   });
 

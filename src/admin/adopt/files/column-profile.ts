@@ -1,5 +1,5 @@
-import type { CellSettings } from '../../../import-export/read/cell-settings.js';
 import { splitDateTime } from '../../../base/localized-dates.js';
+import type { CellSettings } from '../../../import-export/read/cell-settings.js';
 import { cellsForNull } from '../../../import-export/read/null-markers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
 import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
@@ -41,6 +41,11 @@ export class ColumnProfile {
   findCandidate(type: CellType): TypeCandidate | undefined {
     const candidate = this.#candidates.get(type);
     return candidate?.hasValues ? candidate : undefined;
+  }
+
+  /** True if the cells fit no type but `string`. */
+  get isText(): boolean {
+    return this.#candidates.size === 0;
   }
 
   /** Adds a cell that is not null. */

@@ -1,11 +1,12 @@
 import { splitDateTime } from '../../../base/localized-dates.js';
 import { normalizeHeader } from '../../../import-export/read/headers.js';
+import { placeholders } from '../../../import-export/read/null-markers.js';
 import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import { fitsInt } from '../../../records/values/number-types.js';
 import { textType } from '../../../records/values/text-type.js';
 import type { ColumnProfile } from './column-profile.js';
 import type { DraftFieldEntry, FieldDraft } from './draft.js';
-import type { Cell, NumberProfile } from './number-profile.js';
+import type { Cell } from './number-profile.js';
 import type { CellType, TypeCandidate } from './probes.js';
 import type { SurveyedColumn, TableSurvey } from './survey.js';
 
@@ -20,7 +21,7 @@ interface TypeChoice {
 
 /** Matches the names of columns whose digits are not a quantity. A later value can begin with a zero, or have a letter. */
 const codeName =
-  /(^|_)(zip(code)?|post(al)?_?code|postal|plz|postleitzahl|cep|(tele|cell)?phone(number)?|tel|telefon|mobile|fax|extension|isbn\d*|issn|ean\d*|upc|gtin|barcode|sku|iban|ssn|version|(dial|dialing|calling)_code)(_(number|no|nr|code))?_?\d*$/;
+  /(^|_)(zip(code)?|post(al)?_?code|postal|plz|postleitzahl|cep|(tele|cell)?phone(number)?|tel|telefoo?n[oe]?|movil|celular|mobile|fax|extension|isbn\d*|issn|ean\d*|upc|gtin|barcode|sku|iban|ssn|version|(dial|dialing|calling)_code)(_(number|no|nr|code))?_?\d*$/;
 
 /** Amounts of money have up to this many digits after the point. More digits suggest a measurement. */
 const maxMoneyFraction = 4;
@@ -40,7 +41,19 @@ export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDr
   const isNullable = filledCount === 0 || filledCount < survey.rowCount || candidate?.hasNulls === true;
 
   const entry: DraftFieldEntry = { name: column.name, ...options, is_nullable: isNullable || undefined };
-  return { entry, column, guesses: [...listNameGuesses(column), ...guesses] };
+  return {
+    entry,
+    column,
+    guesses: [...listNameGuesses(column), ...guesses, ...listRespellings(entry, profile)],
+  };
+}
+
+/** Shows a cell that the field stores in another spelling, if there is such a cell. */
+export function listRespellings({ type }: DraftFieldEntry, profile: ColumnProfile): readonly string[] {
+  // Unlike a decimal, an integer drops the zero of `2.0`.
+  const cellType = type === 'integer' ? 'number' : cellTypesByFieldType.get(type);
+  const example = cellType && profile.findCandidate(cellType)?.respelled;
+  return example ? [`${quoteExcerpt(example.text)} is stored as ${example.value}`] : [];
 }
 
 /** A name has only ASCII letters and digits, so it can be hard to tell which column a field is. */
@@ -79,18 +92,29 @@ const cellTypesByFieldType = new Map<DraftFieldEntry['type'], CellType>([
 ]);
 
 function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
-  const { profile, name } = column;
+  const { profile } = column;
   const chooseStringBecause = (reason: string | null) => chooseString(profile, survey, reason);
   if (profile.valueCount === 0) return chooseStringBecause('the column has no value');
   if (profile.jsonBrackets.has('{') || profile.jsonBrackets.has('[')) return chooseJson(profile);
 
+  // The option `null` applies to all columns, so it would also erase the strings.
+  const sharedMarker = placeholders.find(
+    (marker) =>
+      profile.possibleMarkers.has(marker) &&
+      survey.columns.some((other) => other.profile.isText && other.profile.possibleMarkers.has(marker)),
+  );
+  if (sharedMarker !== undefined && !profile.isText)
+    return chooseStringBecause(
+      `it has "${sharedMarker}", like a column of strings: if that is null in both, use --null`,
+    );
+
   const booleans = profile.findCandidate('boolean');
   if (booleans !== undefined && areClearlyBooleans(booleans))
-    return { options: { type: 'boolean' }, guesses: listBooleanGuesses(booleans), candidate: booleans };
+    return { options: { type: 'boolean' }, guesses: [], candidate: booleans };
 
   const numbers = profile.findCandidate('decimal') ?? profile.findCandidate('number');
   if (numbers !== undefined) {
-    const obstacle = findObstacleToNumber(name, profile.numbers);
+    const obstacle = findObstacleToNumber(column, survey);
     return obstacle === null
       ? { ...chooseNumber(profile), candidate: numbers }
       : chooseStringBecause(obstacle);
@@ -98,8 +122,7 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
 
   for (const type of ['uuid', 'date', 'datetime'] as const) {
     const candidate = profile.findCandidate(type);
-    if (candidate !== undefined)
-      return { options: { type }, guesses: listTimeGuesses(type, candidate), candidate };
+    if (candidate !== undefined) return { options: { type }, guesses: [], candidate };
   }
 
   const { misfit } = profile;
@@ -119,17 +142,20 @@ function areClearlyBooleans({ spellings }: TypeCandidate): boolean {
   return spellings.size === 2 && booleanPairs.some((pair) => pair.every((word) => spellings.has(word)));
 }
 
-function listBooleanGuesses({ spellings }: TypeCandidate): readonly string[] {
-  const words = [...spellings];
-  return words.every((word) => word === 'true' || word === 'false')
-    ? []
-    : [`a boolean, because the column has only ${words.join(' and ')}`];
-}
-
 /** Returns why a column of numbers must be a string, or null. */
-function findObstacleToNumber(name: string, numbers: NumberProfile): string | null {
+function findObstacleToNumber(
+  { name, profile: { numbers } }: SurveyedColumn,
+  { columns }: TableSurvey,
+): string | null {
   if (numbers.codeCell !== null) return describeCell(numbers.codeCell);
   if (codeName.test(name)) return 'its name suggests a code, not a quantity';
+  if (numbers.hasOnlyGroups && String(numbers.min).length === String(numbers.max).length)
+    return 'its digits are grouped like codes';
+
+  const hasPoints = ({ profile }: SurveyedColumn) =>
+    profile.findCandidate('decimal') !== undefined && profile.numbers.decimalSigns.has('.');
+  if (numbers.decimalSigns.has(',') && columns.some(hasPoints))
+    return 'it has commas, but other columns have decimal points';
   if (numbers.currencySymbols.size > 1) return 'the column has several currencies';
 
   const isWhole = numbers.longestFraction === 0 && Number.isFinite(numbers.max);
@@ -141,9 +167,7 @@ function chooseNumber(profile: ColumnProfile): TypeChoice {
   const { numbers } = profile;
   if (profile.findCandidate('decimal') === undefined) return { options: { type: 'number' }, guesses: [] };
 
-  const [currency] = numbers.currencySymbols;
-  if (currency !== undefined)
-    return { options: { type: 'decimal' }, guesses: [`stored without ${currency}`] };
+  if (numbers.currencySymbols.size > 0) return { options: { type: 'decimal' }, guesses: [] };
   if (numbers.unreadCell !== null)
     return {
       options: { type: 'decimal' },
@@ -161,11 +185,6 @@ function chooseNumber(profile: ColumnProfile): TypeChoice {
   }
   const canBeBoolean = numbers.min === 0 && numbers.max <= 1;
   return { options: { type: 'integer' }, guesses: canBeBoolean ? ['only 0 and 1: it can be a boolean'] : [] };
-}
-
-function listTimeGuesses(type: CellType, { spellings }: TypeCandidate): readonly string[] {
-  const hasTimes = [...spellings].some((text) => text.includes(':'));
-  return type === 'date' && hasTimes ? ['a date, because all times are midnight'] : [];
 }
 
 function chooseJson({ jsonBrackets }: ColumnProfile): TypeChoice {

@@ -3,11 +3,11 @@ import { CellMistake } from '../../../import-export/read/row-file.js';
 import type { TableRecord } from '../../../import-export/read/table.js';
 import type { NonEmptyFields } from '../../../records/model/space.js';
 import type { FieldDraft, SpaceDraft } from './draft.js';
-import { trimAdvice } from './field-types.js';
+import { trimAdvice, listRespellings } from './field-types.js';
 import { verbatimField } from './probes.js';
 import type { SurveyedColumn } from './survey.js';
 
-/* Chooses the primary key of a table. The names of the columns suggest candidates, and the first with unique values is chosen. */
+/* Chooses the primary key of a table. The candidates are the columns named as its ids, and then its first columns. Their values decide. */
 
 /** Matches the last word in the name of a column that identifies something, as in `customer_id`, `country_code` and `kundennr`. */
 const identifierEnding = /(?:^|_)(?:id|uuid|guid|key|code|sku|ref|fk|no|nr|num|number)$|_?(?:nr|nummer)$/;
@@ -48,12 +48,18 @@ export function createKeyReader({ position, profile }: SurveyedColumn, type: Key
  * tables refer to its rows. `nouns` has the noun of each space.
  */
 export async function chooseKey(draft: SpaceDraft, nouns: readonly string[]): Promise<KeyIndex | null> {
+  const isNamedAsId = ({ entry }: FieldDraft) => findIdentifiedNoun(entry.name, nouns) !== null;
   for (const key of listCandidateKeys(draft, nouns)) {
+    // A later column that is unique by itself, such as an amount, would make any columns before it a key.
+    const lastPart = key.slice(1).slice(-1);
+    if (!lastPart.every(isNamedAsId) && (await indexRows(draft, lastPart)) instanceof KeyIndex) continue;
+
     const indexOrLine = await indexRows(draft, key);
     if (typeof indexOrLine === 'number') {
-      draft.guesses.push(
-        `${describeKey(key)} cannot be the key, because line ${indexOrLine} repeats a value`,
-      );
+      if (key.every(isNamedAsId))
+        draft.guesses.push(
+          `${describeKey(key)} cannot be the key, because line ${indexOrLine} repeats a value`,
+        );
       continue;
     }
 
@@ -76,40 +82,49 @@ const maxKeyFields = 3;
 /** Lists the possible keys, the most likely first. */
 function listCandidateKeys(draft: SpaceDraft, nouns: readonly string[]): readonly (readonly FieldDraft[])[] {
   const findNoun = ({ entry }: FieldDraft) => findIdentifiedNoun(entry.name, nouns);
-  const identifiers = draft.fields.filter((field) => findNoun(field) !== null && canBeKey(field, draft));
-
-  const ownNouns = ['', draft.noun, draft.name];
-  const ownIds = identifiers.filter((field) => ownNouns.includes(findNoun(field) ?? ''));
-  const namedAsId = ownIds.filter(({ entry }) => entry.name.endsWith('id'));
-  const [firstField] = draft.fields;
+  const areNamedAsIds = (key: readonly FieldDraft[]) => key.every((field) => findNoun(field) !== null);
   // `number` or `code` in a later column can be a house number or a status.
-  const namedAsCode = ownIds.filter((field) => !namedAsId.includes(field) && field === firstField);
+  const ownIds = draft.fields.filter(
+    (field) =>
+      field.entry.name.endsWith('id') &&
+      ['', draft.noun, draft.name].some((noun) => noun === findNoun(field)),
+  );
 
-  const leadingIdentifiers = takeWhile(draft.fields, (field) => identifiers.includes(field));
-  const prefixes = leadingIdentifiers
-    .slice(0, maxKeyFields)
-    .map((_, index) => leadingIdentifiers.slice(0, index + 1));
-  // In a link table, the first reference can be unique by chance. So if it names another space, it is the key only without a second.
-  const startsWithReference = firstField !== undefined && nouns.includes(findNoun(firstField) ?? '');
-  const isLinkTable = startsWithReference && prefixes.length > 1;
-  const leadingKeys = isLinkTable ? prefixes.slice(1) : prefixes;
+  const firstFields = draft.fields.slice(0, maxKeyFields);
+  const prefixes = firstFields.map((_, index) => firstFields.slice(0, index + 1));
+  const likelyPrefixes = prefixes.filter(
+    (key) => areNamedAsIds(key) || (key.length < maxKeyFields && draft.survey.rowCount > 1),
+  );
 
-  const singleKeys = [...namedAsId, ...namedAsCode].map((field) => [field]);
-  const isTried = ([field, second]: readonly FieldDraft[]) =>
-    second === undefined && singleKeys.some(([tried]) => tried === field);
-  return [...singleKeys, ...leadingKeys.filter((key) => !isTried(key))];
+  // In a link table, the first reference can be unique by chance.
+  const [first, second] = firstFields;
+  const startsWithReference =
+    first !== undefined &&
+    nouns.some((noun) => noun !== draft.noun && noun === findNoun(first)) &&
+    !numbersOwnRows(first, draft);
+  const isLinkTable =
+    startsWithReference && second !== undefined && areNamedAsIds([second]) && canBeKey(second, draft);
+  const skipsFirst = isLinkTable || ownIds.some((field) => field === first);
+
+  const keys = [...ownIds.map((field) => [field]), ...likelyPrefixes.slice(skipsFirst ? 1 : 0)];
+  return keys.filter((key) => key.every((field) => canBeKey(field, draft)));
 }
 
-function takeWhile<T>(items: readonly T[], test: (item: T) => boolean): readonly T[] {
-  const end = items.findIndex((item) => !test(item));
-  return end === -1 ? items : items.slice(0, end);
+/** Fewer rows can have the numbers from 1 on by chance. */
+const minNumberedRows = 3;
+
+/** True if a column counts the rows of its table. Such numbers are ids of any longer table too, which proves no reference. */
+export function numbersOwnRows({ entry, column }: FieldDraft, { noun, survey }: SpaceDraft): boolean {
+  const { min, max } = column?.profile.numbers ?? {};
+  const isNamedAfterTable = `${noun}_id`.endsWith(`_${entry.name}`);
+  return min === 1 && (isNamedAfterTable || (max === survey.rowCount && max >= minNumberedRows));
 }
 
 function canBeKey(field: FieldDraft, { survey }: SpaceDraft): boolean {
   if (survey.rowCount === 0) return true;
   const { is_nullable: isNullable, multiline } = field.entry;
   const isComplete = !isNullable && field.column?.profile.valueCount === survey.rowCount;
-  return isComplete && !multiline && findKeyType(field) !== null;
+  return isComplete && !multiline && (findKeyType(field) !== null || field.entry.type === 'date');
 }
 
 /** Resolves to the index, or to the first line that repeats a key. */
@@ -154,7 +169,7 @@ function adaptToKey(field: FieldDraft, { isWholeKey }: { isWholeKey: boolean }):
   }
   if (type !== 'integer') return;
 
-  field.guesses = [];
+  field.guesses = [...listRespellings(field.entry, profile)];
   const { min: lowestId } = profile.numbers;
   if (lowestId < 0) return;
 

@@ -7,7 +7,7 @@ export interface Cell {
 }
 
 /** Matches digits that name something, such as the postal code `01581`, the phone number `+4930123456` or the seat `12E4`. */
-const codeSpelling = /^\s*(0\d|\+\d{6}|\d+E\d+\s*$)/;
+const codeSpelling = /^\s*(0\d|\+(\s?\d){6}|\+\d+\.\d+\.|\d+E\d+\s*$)/;
 /** Captures the digits after the decimal point. `2.0` has none: programs that keep whole numbers as floats write them so. */
 const fractionDigits = /\.(?!0$)(\d+)$/;
 
@@ -22,6 +22,10 @@ export class NumberProfile {
   unreadCell: Cell | null = null;
   /** The first cell that a number would not give back, because of its leading zero or plus sign. */
   codeCell: Cell | null = null;
+  /** The decimal signs of the numbers that have a fraction. */
+  readonly decimalSigns = new Set<string>();
+  /** True while all cells have three or more groups of digits with spaces between them, as phone numbers do. */
+  hasOnlyGroups = true;
   readonly currencySymbols = new Set<string>();
 
   /** `value` is the cell as the import reads it for a `decimal`. */
@@ -34,6 +38,9 @@ export class NumberProfile {
     if (symbol !== undefined) this.currencySymbols.add(symbol);
     if (codeSpelling.test(cell.text)) this.codeCell ??= cell;
 
+    this.hasOnlyGroups &&= /^\d+\s\d+\s[\d\s]+$/.test(cell.text);
+    if (typeof value === 'string' && value.includes('.'))
+      this.decimalSigns.add(/,[^.]*$/.test(cell.text) ? ',' : '.');
     if (value instanceof CellMistake) this.unreadCell ??= cell;
     else this.#measure(String(value));
   }

@@ -1,5 +1,5 @@
-import { createCellReader } from '../../../import-export/read/cells.js';
 import type { CellSettings } from '../../../import-export/read/cell-settings.js';
+import { createCellReader } from '../../../import-export/read/cells.js';
 import { CellMistake } from '../../../import-export/read/row-file.js';
 import { parseDeclaration } from '../../../records/declaration/declaration.js';
 import { findField, findSpace, type SpaceField } from '../../../records/model/space.js';
@@ -50,6 +50,9 @@ export class TypeCandidate {
   /** The first different values, in lower case. */
   readonly spellings = new Set<string>();
 
+  /** The first cell that the type would store in another spelling. */
+  respelled: { readonly text: string; readonly value: StoredValue } | null = null;
+
   constructor(probe: Probe) {
     this.probe = probe;
   }
@@ -59,6 +62,10 @@ export class TypeCandidate {
     const isMistake = value instanceof CellMistake;
     const question = isMistake ? value.question?.option : undefined;
     if (isMistake && question === undefined) return false;
+
+    // A changed value says more than a word for null.
+    if (!isMistake && String(value) !== text.trim() && this.respelled?.value == null)
+      this.respelled = { text, value };
 
     if (value === null || question === 'null') {
       this.hasNulls = true;

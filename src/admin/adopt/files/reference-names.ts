@@ -10,12 +10,14 @@ import { findIdentifiedNoun } from './keys.js';
  * Why a name suggests a space, from the best reason to the weakest:
  * - `noun`: `store_id` for `store`.
  * - `role`: `manager_staff_id` for `staff`.
+ * - `key`: `carrier` for `airlines`, whose key has that name.
  * - `hierarchy`: `parent_id` or `reports_to`, for its own space.
  * - `person`: `support_rep_id` or `created_by`, for a space of people.
  * - `word`: `ship_via` for `shippers`. This counts only if the column has every id of the space.
+ * - `values`: any name, if the ids are strings, which rarely match by chance.
  * - `id`: the name of an id that suggests no space. This leads only to a comment.
  */
-export const nameClues = ['noun', 'role', 'hierarchy', 'person', 'word', 'id'] as const;
+export const nameClues = ['noun', 'role', 'key', 'hierarchy', 'person', 'word', 'values', 'id'] as const;
 export type NameClue = (typeof nameClues)[number];
 
 // These patterns match the end of a name without `_id`. In `parent_count` and `owner_age`, the word is not what the column holds.
@@ -39,13 +41,14 @@ export function findNameClue({ field, source, target }: Link, nouns: readonly st
   const identifiedNoun = findIdentifiedNoun(name, nouns);
   const subject = identifiedNoun ?? name;
   const isOwnSpace = source === target;
-  // A bare `sku` or `code` suggests only a space whose key has the same name. A bare `id` is the key of too many spaces.
-  const isNamedLikeKey = name !== 'id' && name === target.key[0]?.entry.name;
-  if (subject === '') return isNamedLikeKey && !isOwnSpace ? 'noun' : null;
 
   const targetWords = [target.noun, target.name, findKeyNoun(target, nouns)];
   if (targetWords.includes(subject)) return isOwnSpace ? null : 'noun';
   if (identifiedNoun !== null && targetWords.some((word) => subject.endsWith(`_${word}`))) return 'role';
+
+  // A bare `id` is the key of too many spaces, and `column_1` says nothing.
+  const isNamedLikeKey = name === target.key[0]?.entry.name && !/^(id|column_\d+)$/.test(name);
+  if (isNamedLikeKey && !isOwnSpace) return 'key';
 
   const isPeople = personNouns.test(target.noun);
   if (isOwnSpace && (parentWords.test(subject) || (isPeople && superiorWords.test(subject))))
@@ -56,6 +59,8 @@ export function findNameClue({ field, source, target }: Link, nouns: readonly st
   const [firstWord = ''] = subject.split('_');
   const isStem =
     firstWord.length >= minWordLength && firstWord !== target.noun && target.noun.startsWith(firstWord);
+  if ([field, ...target.key].every(({ entry }) => entry.type === 'string' || entry.type === 'uuid'))
+    return 'values';
   if (isStem) return 'word';
   return name.endsWith('_id') ? 'id' : null;
 }

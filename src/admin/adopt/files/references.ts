@@ -3,7 +3,7 @@ import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import type { TableRecord } from '../../../import-export/read/table.js';
 import { listDraftProblems, type FieldDraft, type SpaceDraft } from './draft.js';
 import { findFieldCandidate } from './field-types.js';
-import { createKeyReader, findKeyType, type KeyType } from './keys.js';
+import { createKeyReader, findKeyType, numbersOwnRows, type KeyType } from './keys.js';
 import type { Cell } from './number-profile.js';
 import { findNameClue, nameClues, type NameClue } from './reference-names.js';
 import type { SurveyedColumn } from './survey.js';
@@ -52,6 +52,7 @@ class ReferenceTrial {
   get isConfirmed(): boolean {
     const { clue, target } = this.reference;
     if (this.danglingCell !== null) return false;
+    if (clue === 'values') return this.#usedLines.size > 1;
     if (clue === 'word')
       return this.#usedLines.size > 1 && this.#usedLines.size === target.draft.survey.rowCount;
     return (
@@ -64,7 +65,7 @@ class ReferenceTrial {
 const isWholeKey = (field: FieldDraft, { key }: SpaceDraft): boolean =>
   key.length === 1 && key.includes(field);
 
-const isNamedAfterTarget = (clue: NameClue): boolean => clue === 'noun' || clue === 'role';
+const isNamedAfterTarget = (clue: NameClue): boolean => ['noun', 'role', 'key'].includes(clue);
 
 /** Reads the table, and resolves to its references. A likely reference that the values refute becomes a comment on its field. */
 export async function findReferences(
@@ -98,7 +99,11 @@ function createTrial(link: Omit<Reference, 'clue'>, nouns: readonly string[]): R
   const hasSameType = field.entry.type === target.keyField.entry.type;
   if (isWholeKey(field, source) && (clue !== 'noun' || !hasSameType || !isNamedAfterNoun(field, target)))
     return null;
-  return new ReferenceTrial({ ...link, clue }, field.column, keyType);
+  const isOwnNumber =
+    isWholeKey(field, source) &&
+    numbersOwnRows(field, source) &&
+    (source.survey.rowCount !== target.draft.survey.rowCount || source.noun.endsWith(target.draft.noun));
+  return new ReferenceTrial({ ...link, clue: isOwnNumber ? 'id' : clue }, field.column, keyType);
 }
 
 /** Two tables can have a key of the same name, such as `code`. Only the noun of the space shows which refers to the other. */
@@ -141,8 +146,12 @@ export function declareReference(reference: Reference, drafts: readonly SpaceDra
   const entry = buildReferenceEntry(reference);
   const relationName = entry.name.slice(0, -'_id'.length);
 
-  for (const inverse of [undefined, `${source.name}_by_${relationName}`]) {
-    field.entry = { ...entry, inverse };
+  const inverses = [undefined, `${source.name}_by_${relationName}`];
+  const namings = [entry.name, `${relationName}_ref_id`].flatMap((name) =>
+    inverses.map((inverse) => ({ name, inverse })),
+  );
+  for (const naming of namings) {
+    field.entry = { ...entry, ...naming };
     if (listDraftProblems(listAffectedDrafts(reference, drafts)).length > 0) continue;
 
     const hasValues = Boolean(field.column?.profile.valueCount);
@@ -150,6 +159,7 @@ export function declareReference(reference: Reference, drafts: readonly SpaceDra
       ? `each value is an id of ${target.draft.name}`
       : 'the column has no value to confirm this';
     field.guesses = [isNamedAfterTarget(clue) ? evidence : `${evidence}, but the name does not say so`];
+    if (naming.name !== entry.name) field.guesses.push(`the name ${relationName} is taken in GraphQL`);
     if (isWholeKey(field, source))
       field.guesses.push(`as the key, it allows only one row for each row of ${target.draft.name}`);
     return true;

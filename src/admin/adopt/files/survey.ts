@@ -61,6 +61,14 @@ export async function surveyTable(
   }
 
   const columns = profiles.finish();
+  const isOneSentence = columns.length === 1 && /\s\S+\s/.test(columns[0]?.header ?? '');
+  const isProse = isOneSentence || profiles.overlongLines.size > profiles.rowCount / 4;
+  if (isProse && /\.txt$/i.test(file.fileName) && options.delimiter === undefined)
+    throw createUnreadableError(
+      null,
+      'The file looks like a document: if it is a table, name its --delimiter',
+    );
+
   return {
     file,
     hasHeader: table.headers !== null,
@@ -132,6 +140,7 @@ class TableProfile {
 
   finish(): readonly SurveyedColumn[] {
     const headers = this.#table.headers ?? Array.from(this.#profiles, () => '');
+    if (headers.filter((header) => header !== '').length > maxColumns) throw createTooWideError();
     const names = deriveFieldNames(headers);
     const columns = headers.flatMap((header, position) => {
       const isUnused = header === '' && !this.#profiles[position]?.valueCount;

@@ -9,7 +9,7 @@ import {
   type LabelTarget,
   type RowFile,
 } from '../../read/row-file.js';
-import { findLabelValue, indexFileLabels, type FileLabels } from './file-labels.js';
+import { indexFileBy, type FileLookup } from '../file-lookup.js';
 import { isSelfLabel } from './label-targets.js';
 import { StoredLabels, type IdsByLabel, type LabelFallback } from './stored-labels.js';
 import type { UnresolvedLines } from './unresolved-lines.js';
@@ -21,7 +21,8 @@ export interface LabelContext {
   readonly unresolvedLines: UnresolvedLines;
 }
 
-const noFileLabels: FileLabels = () => undefined;
+const findLabelValue = ({ labels }: FileRow, target: LabelTarget): StoredValue | undefined =>
+  labels?.find((label) => label.target === target)?.value;
 
 /**
  * Turns one column of labels into ids, chunk by chunk, in each pass over a file.
@@ -34,7 +35,7 @@ export class LabelColumn {
   readonly #target: LabelTarget;
   readonly #context: LabelContext;
   readonly #stored: StoredLabels;
-  #fileLabels: Promise<FileLabels> | undefined;
+  #fileLabels: Promise<FileLookup<StoredValue>> | undefined;
   /** The last line that any pass has reached, and the lines up to it whose labels were not found. */
   #lastSeenLine: number;
   readonly #unresolvedLines: Set<number>;
@@ -86,10 +87,14 @@ export class LabelColumn {
     return resolvedRows;
   }
 
-  async #getFileLabels(): Promise<FileLabels> {
+  /** The lookup returns the id that the file gives to the row with a label, or null if that row has no id. */
+  async #getFileLabels(): Promise<FileLookup<StoredValue>> {
     const { job, file } = this.#context;
-    if (!isSelfLabel(this.#target, job.space)) return noFileLabels;
-    this.#fileLabels ??= indexFileLabels(file, this.#target, job.signal);
+    if (!isSelfLabel(this.#target, job.space)) return () => undefined;
+    this.#fileLabels ??= indexFileBy(this.#target.field, file.rows(), ({ values }) => {
+      job.signal.throwIfAborted();
+      return values[job.space.key[0].index] ?? null;
+    });
     return this.#fileLabels;
   }
 

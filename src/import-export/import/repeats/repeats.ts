@@ -1,6 +1,11 @@
 import { toFormerField } from '../../../records/model/former-names.js';
 import type { SpaceField } from '../../../records/model/space.js';
-import { UnreadableFileError, type FileRow, type RowSequence } from '../../read/row-file.js';
+import {
+  UnreadableFileError,
+  createUnreadableError,
+  type FileRow,
+  type RowSequence,
+} from '../../read/row-file.js';
 import type { ImportedRows, ImportJournal } from '../journal.js';
 import { maxFileRows, repeatedChoices, type ImportOptions } from '../options.js';
 import type { ImportPlan } from '../plan.js';
@@ -40,8 +45,7 @@ function hashRow(fields: readonly SpaceField[], { values, pendingReferences = []
 export class RepeatedRowGuard {
   readonly #journal: ImportJournal;
   readonly #options: RepeatsOptions;
-  /** The lines of the rows without an id, in ascending order. `#hashes` has the hash of each row at the same index. */
-  readonly #lines: number[] = [];
+  /** The hash of each row without an id, by its line. The last pass over the file counts, because its labels have their final ids. */
   readonly #hashes: number[] = [];
   #columns: ReadonlyMap<SpaceField, string> = new Map();
   #skippedLines: ReadonlySet<number> = new Set();
@@ -70,27 +74,11 @@ export class RepeatedRowGuard {
     omittedLines: ReadonlySet<number>,
   ): AsyncGenerator<readonly FileRow[]> {
     for await (const rows of plan.file.rows()) {
-      for (const row of rows) this.#rememberHash(plan, row);
+      for (const row of rows) {
+        if (plan.canBeAddedTwice(row)) this.#hashes[row.line] = hashRow(plan.space.fields, row);
+      }
       const selectedRows = rows.filter(({ line }) => !omittedLines.has(line));
       if (selectedRows.length > 0) yield selectedRows;
-    }
-  }
-
-  #rememberHash(plan: ImportPlan, row: FileRow): void {
-    // An import reads the file several times.
-    const wasSeenBefore = row.line <= (this.#lines.at(-1) ?? 0);
-    if (wasSeenBefore || !plan.canBeAddedTwice(row)) return;
-
-    this.#lines.push(row.line);
-    this.#hashes.push(hashRow(plan.space.fields, row));
-  }
-
-  /** Reads the file again, because the ids that its labels stand for have changed. */
-  async renewHashes(plan: ImportPlan): Promise<void> {
-    this.#lines.length = 0;
-    this.#hashes.length = 0;
-    for await (const rows of plan.file.rows()) {
-      for (const row of rows) this.#rememberHash(plan, row);
     }
   }
 
@@ -106,7 +94,7 @@ export class RepeatedRowGuard {
 
   /** Returns what the next import must know about this import. Returns null if no written row could be added a second time. */
   listImported(): ImportedRows | null {
-    const writtenHashes = this.#hashes.filter((_, index) => !this.#skippedLines.has(this.#lines[index] ?? 0));
+    const writtenHashes = this.#hashes.filter((_, line) => !this.#skippedLines.has(line));
     if (writtenHashes.length === 0) return null;
 
     // Unlike `#skippedLines`, the refused lines include rows that are stored but incomplete, because only their references were refused.
@@ -124,22 +112,21 @@ export class RepeatedRowGuard {
     const { previous, answer } = this.#options;
     if (previous === null) return [];
 
-    // Repeating the same command only retries the lines that were skipped.
-    if (previous.relation === 'sameCommand') {
-      const { repeatedLines } = await findRepeatedLines(plan.file, {
-        // Rows with an id are left out too, because the file and the options are unchanged.
-        isCandidate: () => true,
-        wasWritten: createLineMatcher(previous),
-      });
-      return repeatedLines;
-    }
-    if (answer === 'add') return [];
+    // Repeating the same command only retries the lines that were skipped, so it leaves out rows with an id too.
+    const isRetry = previous.relation === 'sameCommand';
+    if (answer === 'add' && !isRetry) return [];
 
-    const { repeatedLines, candidateCount } = await findRepeatedLines(plan.file, {
-      isCandidate: (row) => plan.canBeAddedTwice(row),
-      wasWritten: this.#chooseMatcher(plan, previous),
-    });
-    if (answer === 'skip' || repeatedLines.length === 0) return repeatedLines;
+    const wasWritten = this.#chooseMatcher(plan, previous);
+    const repeatedLines: number[] = [];
+    let candidateCount = 0;
+    for await (const rows of plan.file.rows()) {
+      const candidates = rows.filter((row) => isRetry || plan.canBeAddedTwice(row));
+      candidateCount += candidates.length;
+      // The import will refuse a file with so many rows anyway.
+      if (candidateCount > maxFileRows) return [];
+      repeatedLines.push(...candidates.filter(wasWritten).map(({ line }) => line));
+    }
+    if (isRetry || answer === 'skip' || repeatedLines.length === 0) return repeatedLines;
 
     // Different files, such as the payments of two days, can share some rows by chance. If fewer than half repeat, all rows count as new.
     const isCoincidence = previous.relation === 'otherFile' && repeatedLines.length < candidateCount / 2;
@@ -152,7 +139,8 @@ export class RepeatedRowGuard {
    * the space no longer has: its hashes include these fields, so they would match no row.
    */
   #chooseMatcher(plan: ImportPlan, previous: PreviousImport): RowPredicate {
-    if (previous.content === this.#options.content) return createLineMatcher(previous);
+    const isUnchanged = previous.relation === 'sameCommand' || previous.content === this.#options.content;
+    if (isUnchanged) return createLineMatcher(previous);
 
     const fields = listFieldsWithPreviousNames(plan, previous);
     const lostNames = previous.fields.filter((name) => !fields.some((field) => field.name === name));
@@ -163,25 +151,6 @@ export class RepeatedRowGuard {
 }
 
 type RowPredicate = (row: FileRow) => boolean;
-
-/** Reads the whole file, counts the candidate rows, and lists the lines of the candidates that were written before. */
-async function findRepeatedLines(
-  file: RowSequence,
-  { isCandidate, wasWritten }: { isCandidate: RowPredicate; wasWritten: RowPredicate },
-): Promise<{ readonly repeatedLines: readonly number[]; readonly candidateCount: number }> {
-  const repeatedLines: number[] = [];
-  let candidateCount = 0;
-  for await (const rows of file.rows()) {
-    for (const row of rows) {
-      if (!isCandidate(row)) continue;
-      candidateCount += 1;
-      if (wasWritten(row)) repeatedLines.push(row.line);
-    }
-    // The import will refuse a file with so many rows anyway.
-    if (candidateCount > maxFileRows) return { repeatedLines: [], candidateCount };
-  }
-  return { repeatedLines, candidateCount };
-}
 
 /** Returns the fields with the names that they had in the previous import, because the hash of a row includes these names. */
 const listFieldsWithPreviousNames = ({ space }: ImportPlan, previous: ImportedRows): readonly SpaceField[] =>
@@ -230,9 +199,7 @@ function askAboutRepeats(
   const fact = `This row repeats the previous import, which ${path} records (${share} rows without an id do)`;
   const advice = 'use --repeated skip to add only the other rows, or --repeated add to add all of them again';
   const question = { option: 'repeated', choices: repeatedChoices } as const;
-  return new UnreadableFileError([
-    { line: lines[0] ?? null, column: null, message: `${fact}: ${advice}`, question },
-  ]);
+  return createUnreadableError(lines[0] ?? null, `${fact}: ${advice}`, question);
 }
 
 function askAboutLostFields(names: readonly string[], { path }: PreviousImport): Error {

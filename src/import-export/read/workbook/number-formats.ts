@@ -11,6 +11,10 @@ export type NumberFormat =
       readonly kind: 'number';
       readonly minIntegerDigits: number;
       readonly minFractionDigits: number;
+      /** The zeros that stand before each number, as in the format `"0"#`. */
+      readonly leadingZeros?: string;
+      /** The other text that the format shows, such as `$` or `kg`. */
+      readonly unit?: string;
       /** For a format such as `[<=99999]00000;00000-0000`: the numbers that it applies to, and the format of all others. */
       readonly condition?: { readonly holds: (value: number) => boolean; readonly otherwise: NumberFormat };
     };
@@ -19,7 +23,9 @@ export const generalFormat: NumberFormat = { kind: 'number', minIntegerDigits: 1
 
 /** The formats that a workbook uses without declaring them (ECMA-376, 18.8.30), each reduced to what matters here. */
 const builtInFormats: readonly (readonly [code: string, ids: readonly number[]])[] = [
-  ['0.00', [2, 4, 7, 8, 39, 40, 43, 44]],
+  ['$0', [5, 6]],
+  ['$0.00', [7, 8]],
+  ['0.00', [2, 4, 39, 40, 43, 44]],
   ['0%', [9, 10]],
   ['yyyy-mm-dd', [14, 15, 16, 17, 27, 28, 29, 30, 31, 36, 50, 51, 54, 57, 58]],
   // The ids 34, 35, 52, 53, 55 and 56 are times in some East Asian locales, and dates in others. A large time is read as a date.
@@ -36,13 +42,26 @@ const literalParts = /"[^"]*"|[\\_*].|\[(?![hms]+\])[^\]]*\]/gi;
 /** The longest format that Excel accepts. */
 const maxCodeLength = 255;
 
+/** Matches a currency such as `[$€-407]`, quoted text and an escaped character, and captures what they show; or a part that shows no text. */
+const formatParts = /\[\$([^\]-]*)[^\]]*\]|"([^"]*)"|\\(.)|[_*].|\[[^\]]*\]|;.*|general|[0#?]/gi;
+
+function parseShownText(code: string): { leadingZeros: string; unit: string } {
+  const [zeroLiteral = ''] = /^("0+"|\\0)+/.exec(code) ?? [];
+  const text = code.slice(zeroLiteral.length, maxCodeLength).replaceAll(formatParts, '$1$2$3');
+  return {
+    leadingZeros: zeroLiteral.replaceAll(/\D/g, ''),
+    unit: text.replaceAll(/[^\p{L}\p{Sc}\d%]/gu, ''),
+  };
+}
+
 export function parseNumberFormat(code: string): NumberFormat {
   // Later sections are for negative numbers, zero and text.
   const [pattern = ''] = code.slice(0, maxCodeLength).replaceAll(literalParts, '').split(';');
-  if (/general/i.test(pattern)) return generalFormat;
   if (pattern.includes('%')) return { kind: 'percent' };
   if (/\[[hms]+\]/i.test(pattern)) return { kind: 'duration' };
-  if (isDateFormat(pattern) && /[a-z]/i.test(pattern)) {
+  // Letters beside digits are a unit, as in `0.00 USD`. The only digits of a time are its fractions of a second.
+  const hasDigits = /[0#?]|general/i.test(pattern.replace(/s[.,]0+/i, ''));
+  if (!hasDigits && isDateFormat(pattern) && /[a-z]/i.test(pattern)) {
     if (!/[hs]/i.test(pattern)) return { kind: 'date' };
     return { kind: /[yd]/i.test(pattern) ? 'dateTime' : 'time' };
   }
@@ -56,6 +75,7 @@ export function parseNumberFormat(code: string): NumberFormat {
     kind: 'number',
     minIntegerDigits,
     minFractionDigits,
+    ...parseShownText(code),
     ...parseCondition(code.slice(0, maxCodeLength)),
   };
 }
@@ -92,7 +112,7 @@ export function formatNumberCell(stored: string, format: NumberFormat): string {
 
   const [, sign = '', integer, fraction = ''] = /^(-?)(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
   if (integer === undefined) return text;
-  const paddedInteger = sign + integer.padStart(format.minIntegerDigits, '0');
+  const paddedInteger = sign + (format.leadingZeros ?? '') + integer.padStart(format.minIntegerDigits, '0');
   const paddedFraction = fraction.padEnd(format.minFractionDigits, '0');
   return paddedFraction === '' ? paddedInteger : `${paddedInteger}.${paddedFraction}`;
 }

@@ -21,6 +21,8 @@ export interface SheetEntry {
 export interface WorkbookIndex {
   readonly sheets: readonly SheetEntry[];
   readonly dateSystem: DateSystem;
+  /** True if the program that wrote the file has left its formulas to the spreadsheet that opens it. */
+  readonly needsCalculation: boolean;
   readonly stringsPath: string | undefined;
   readonly stylesPath: string | undefined;
 }
@@ -86,9 +88,11 @@ export async function readWorkbookIndex(archive: Archive): Promise<WorkbookIndex
 
   const sheets: SheetEntry[] = [];
   let dateSystem: DateSystem = 1900;
+  let needsCalculation = false;
   await readXml(archive.readText(workbookPath), {
     onOpen(name, getAttributes) {
       if (name === 'workbookPr' && /^(1|true)$/.test(getAttributes()['date1904'] ?? '')) dateSystem = 1904;
+      if (name === 'calcPr') needsCalculation = /^(1|true)$/.test(getAttributes()['fullCalcOnLoad'] ?? '');
       if (name !== 'sheet') return;
 
       const { name: sheetName = '', state = 'visible', ...others } = getAttributes();
@@ -102,7 +106,8 @@ export async function readWorkbookIndex(archive: Archive): Promise<WorkbookIndex
 
   const findPath = (wanted: string) =>
     relationships.find(({ type, path }) => type === wanted && archive.has(path))?.path;
-  return { sheets, dateSystem, stringsPath: findPath('sharedStrings'), stylesPath: findPath('styles') };
+  const paths = { stringsPath: findPath('sharedStrings'), stylesPath: findPath('styles') };
+  return { sheets, dateSystem, needsCalculation, ...paths };
 }
 
 /** Bounds the memory. A workbook whose cells use more strings exceeds the size limit anyway. */

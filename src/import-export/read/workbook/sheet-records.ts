@@ -1,20 +1,15 @@
 import { isBlank, type CellKind, type CsvRecord } from '../csv-records.js';
-import { createUnreadableError, maxFileBytes } from '../row-file.js';
+import { createUnreadableError, maxFileBytes, quoteExcerpt } from '../row-file.js';
 import { createDamagedError, createTooLargeError } from './archive.js';
-import {
-  formatDateCell,
-  formatNumberCell,
-  generalFormat,
-  type DateSystem,
-  type NumberFormat,
-} from './number-formats.js';
+import { formatDateCell, formatNumberCell, generalFormat, type NumberFormat } from './number-formats.js';
+import type { WorkbookIndex } from './parts.js';
 import { parseXml, StringCollector, type Attributes, type XmlListener } from './xml.js';
 
 /** What the cells of a sheet refer to. */
-export interface SheetContext {
+export interface SheetContext extends Pick<WorkbookIndex, 'dateSystem' | 'needsCalculation'> {
   readonly strings: readonly string[];
   readonly formats: readonly NumberFormat[];
-  readonly dateSystem: DateSystem;
+  readonly warnings: Set<string>;
 }
 
 /** Bounds the memory, because a few bytes can put a cell into the last of 16,384 columns. */
@@ -47,6 +42,8 @@ class SheetListener implements XmlListener {
   #rowCount = 0;
   /** The cells of the current row, by the index of their column. */
   readonly #cells = new Map<number, Cell>();
+  /** The first currency in each column. */
+  readonly #currencies = new Map<number, string>();
   #columnIndex = -1;
   #cellAttributes: Attributes = {};
   #hasFormula = false;
@@ -127,12 +124,15 @@ class SheetListener implements XmlListener {
   #readCell(stored: string): Cell | null {
     const { t: type = 'n', r: reference = '' } = this.#cellAttributes;
     if (type === 'inlineStr') return { text: stored, kind: 'string' };
-    if (stored === '') {
-      // The type `str` is for a formula whose result is a string, which can be empty.
-      if (!this.#hasFormula || type === 'str') return null;
-      const message = `The formula in ${reference.slice(0, 10)} has no saved result: open the file in a spreadsheet, and save it`;
+    // The type `str` is for a formula whose result is a string, which can be empty. A program that computes nothing saves 0.
+    const lacksResult = this.#context.needsCalculation
+      ? /^0?$/.test(stored) && type !== 'b'
+      : stored === '' && type !== 'str';
+    if (this.#hasFormula && lacksResult) {
+      const message = `The formula in ${reference.slice(0, 10)} has no saved result: open the file in a spreadsheet, recalculate it, and save it`;
       throw createUnreadableError(this.#line, message);
     }
+    if (stored === '') return null;
 
     if (type === 'n') return this.#readNumber(stored);
     if (type === 'b') return { text: String(stored === '1' || stored === 'true'), kind: 'boolean' };
@@ -144,12 +144,26 @@ class SheetListener implements XmlListener {
     return { text, kind: 'string' };
   }
 
+  /** A number is read without the text of its format. Only the one currency of a column goes without saying. */
+  #warnOfUnit(unit: string): void {
+    const index = this.#columnIndex;
+    if (!this.#currencies.has(index) && /\p{Sc}/u.test(unit)) this.#currencies.set(index, unit);
+    const currency = this.#currencies.get(index);
+    if (unit === currency) return;
+
+    const units = [currency ?? [], unit].flat().map(quoteExcerpt).join(' and ');
+    this.#context.warnings.add(
+      `The numbers of column ${index + 1} are read without the ${units} of their format`,
+    );
+  }
+
   #readNumber(stored: string): Cell {
     const value = Number(stored);
     if (!Number.isFinite(value)) return { text: stored, kind: 'string' };
 
     const { formats, dateSystem } = this.#context;
     const format = formats[Number(this.#cellAttributes['s'] ?? 0)] ?? generalFormat;
+    if (format.kind === 'number' && format.unit) this.#warnOfUnit(format.unit);
     const isDate = format.kind !== 'number' && format.kind !== 'percent';
     const date = isDate ? formatDateCell(value, format, dateSystem) : null;
     if (date === null) return { text: formatNumberCell(stored, format), kind: 'number' };

@@ -20,14 +20,21 @@ export async function listFilledSheetNames(source: ByteSource): Promise<readonly
 }
 
 /** Opens the sheet that the option `sheet` names, or the only sheet with cells. Rejects with UnreadableFileError. */
-export async function openSheetGrid(source: ByteSource, options: FileReadOptions): Promise<Grid> {
+export async function openSheetGrid(
+  source: ByteSource,
+  options: FileReadOptions,
+  warnings: Set<string>,
+): Promise<Grid> {
   const archive = await Archive.open(source);
-  const { sheets, dateSystem, stringsPath, stylesPath } = await readWorkbookIndex(archive);
+  const { sheets, stringsPath, stylesPath, ...settings } = await readWorkbookIndex(archive);
   const sheet = await chooseSheet(archive, sheets, options.sheet);
+  for (const { name } of sheets.filter((other) => !other.isVisible && other !== sheet))
+    warnings.add(`The hidden sheet ${quoteExcerpt(name)} is left out`);
 
   const strings = await readSharedStrings(archive, stringsPath);
   const formats = await readNumberFormats(archive, stylesPath);
-  const readSheet = () => parseSheet(archive.readText(sheet.path), { strings, formats, dateSystem });
+  const readSheet = () =>
+    parseSheet(archive.readText(sheet.path), { strings, formats, warnings, ...settings });
 
   async function openBody(header: CsvHeader): Promise<GridBody> {
     const listedWidth = header.isMissing ? (options.columns?.length ?? 0) : 0;

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { encoderFactories } from '../../../../src/import-export/export/encoders.js';
 import { rewriteFlagsAsParameters } from '../../../../src/import-export/import/options.js';
 import { spaceWith } from '../../spaces/declared.js';
 import { read, type Options } from './reading.js';
@@ -18,12 +19,11 @@ async function readNotes(content: string, options?: Options) {
 }
 
 test.each([
-  ['name,note\na,NULL', 'NULL'],
   ['name\tnote\na\t\\N', '\\N'],
-  ['name;note\na;null', 'null'],
-  ['name,extra\na,NULL', 'NULL'],
-  ['"name","note"\n"a","NULL"', 'NULL'],
-  ['\uFEFFName,Note\r\na,NULL', 'NULL'],
+  ['name,note,count\na,NULL,NULL', 'NULL'],
+  ['name,count,extra\na,NULL,NULL', 'NULL'],
+  ['"name","note","count"\n"a","NULL","NULL"', 'NULL'],
+  ['\uFEFFName,Note,Count\r\na,NULL,NULL', 'NULL'],
   ['name\tcount\n"a\tNULL', 'NULL'],
   ['name\tcount\na\\\\b\t\\N', '\\N'],
 ])('%j is a question that --null answers', async (content, marker) => {
@@ -57,9 +57,8 @@ test('an export needs no option, and a warning says how its NULL was read', asyn
   expect((await read(space, content)).warnings).toEqual([expect.stringContaining('name it with --null')]);
 });
 
-test('backslashes that can be escapes are a question, unless another one is none', async () => {
+test('backslashes that can be escapes stay, unless an option makes the file a dump', async () => {
   const content = 'name\tnote\na\tC:\\new';
-  expect((await read(space, content)).problems).toMatchObject([{ line: 2, question: { option: 'escapes' } }]);
   expect(await readNotes(content, { escapes: 'none' })).toEqual(['C:\\new']);
   expect(await readNotes(content, { escapes: 'backslash' })).toEqual(['C:\new']);
   expect(await readNotes(`${content}\nb\tC:\\Users\nc\tNULL`, { null: 'NULL' })).toEqual([
@@ -104,3 +103,26 @@ test.each(['NULL', '\\N'])('a dump with %s comes in right', async (marker) => {
     { numRuns: 50 },
   );
 });
+
+test.each([
+  ['null', '--null'],
+  ['NULL', '--null'],
+  ['C:\\temp\\new', '--escapes backslash'],
+  ["'-' is a dash", 'kept as a quote'],
+])('without another sign of a dump or an export, %s stays as it is, with a warning', async (note, advice) => {
+  const content = `name\tnote\na\t${note}`;
+  expect(await readNotes(content)).toEqual([note]);
+  expect((await read(space, content)).warnings).toEqual([expect.stringContaining(advice)]);
+});
+
+test.each(['comma', 'tab'])(
+  'an export with the delimiter %s keeps its markers, also without its byte order mark',
+  async (delimiter) => {
+    const columns = space.fields.slice(1, 3).map((field) => ({ field, title: field.graphqlName }));
+    const encoder = encoderFactories.csv(columns, new Map([['delimiter', delimiter]]));
+    const notes = ['NULL', 'null', '\\N', null, 'C:\\new', "'-' is a dash"];
+    const content = encoder.head + encoder.encodeRows(notes.map((note) => ['a', note]));
+    expect(await readNotes(content)).toEqual(notes);
+    expect(await readNotes(content.slice(1))).toEqual(notes);
+  },
+);

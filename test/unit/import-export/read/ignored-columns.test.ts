@@ -46,14 +46,15 @@ test('a row whose values are ignored names is not taken for the header', async (
 });
 
 test.each([
-  ['id,salary\n1,5', 'salery', '1 salary'],
-  ['id,salary\n1,5', 'slaary', '1 salary'],
-  ['id,Discount\n1,5', 'Discount %', '1 Discount'],
-  ['{"id":1}\n{"salary":5}', 'salery', 'null salary'],
-])('in %j, the missing name %j stops the import: it nearly spells a column', async (content, list, place) => {
-  const { rows, messages } = await readIgnoring(content, list);
-  expect(rows).toEqual([]);
-  expect(messages).toEqual([expect.stringContaining(`${place}: The file has no column "${list}" to ignore`)]);
+  ['id,salary\n1,5', 'salarys'],
+  ['id,Discount\n1,5', 'Discount %'],
+  ['{"salary":5}', 'salery'],
+])('in %j, the missing name %j is a warning, although it nearly spells a column', async (content, list) => {
+  expect(await readIgnoring(content, list)).toEqual({
+    rows: [expect.arrayContaining([5])],
+    messages: [],
+    warnings: [`The file has no column "${list}" to ignore`],
+  });
 });
 
 test('another missing name is a warning, and every column that is skipped without its exact name is named', async () => {
@@ -61,9 +62,9 @@ test('another missing name is a warning, and every column that is skipped withou
     rows: [[undefined, 5]],
     messages: [],
     warnings: [
-      'The column "My Notes" is skipped for --ignore "my_notes"',
       'The file has no column "remarks" to ignore',
       'The file has no column "#9" to ignore',
+      'The column "My Notes" is skipped for --ignore "my_notes"',
       'The column "updatedAt" is skipped: the database sets its values',
       'Line 1 is skipped as a title: "Staff"',
     ],

@@ -43,7 +43,7 @@ test.each<[string, Options, string, string]>([
   ['Article,Status\na,Status\nb,x', mapped('name,-'), 'header', 'can be a header or a row'],
   ['{"name":"a"}', mapped('Preis=price'), 'columns', 'The file has no column "Preis"'],
   ['a,b,c\n1,x,2', mapped('id,name'), 'columns', 'The file has 3 columns, but the list has 2'],
-  ['1,x', mapped('#1=id'), 'columns', 'No field is named for #2'],
+  ['1,x', mapped('#1=id'), 'ignore', 'name its field with --columns "#2=FIELD"'],
   ['1,x', mapped('id,title'), 'columns', '"title" is not a field of things'],
   ['id\n1', mapped('Title=name'), 'columns', 'The file has no column "Title"'],
   ['{"a":1}', mapped('id'), 'columns', 'The keys of JSON have no positions'],
@@ -81,7 +81,10 @@ test('several markers can stand for null', async () => {
     [undefined, null, null],
     [undefined, '#REF!', null],
   ]);
-  expect(warnings).toEqual([expect.stringContaining('"#REF!" in the column "name" is read as a string')]);
+  expect(warnings).toEqual([
+    '"-" is read as no value also among the strings of "name"',
+    expect.stringContaining('"#REF!" in the column "name" is read as a string'),
+  ]);
 });
 
 test('an import that skips invalid rows skips such cells without a question', async () => {
@@ -121,10 +124,10 @@ test('a header below a preamble that looks like a row is not imported', async ()
 });
 
 test.each(['name,price\na,1', '{"name":"a","price":1}'])(
-  'a typo in a column to skip stops %j',
+  'a typo in a column to skip is a warning in %j',
   async (content) => {
-    expect((await read(space, content, mapped('prise=-'))).messages).toEqual([
-      expect.stringContaining('correct the name if it means "price"'),
+    expect((await read(space, content, mapped('prise=-'))).warnings).toEqual([
+      expect.stringContaining('no column "prise"'),
     ]);
   },
 );
@@ -134,6 +137,7 @@ test('with --null -, the other cells that could be null are named in warnings', 
   expect((await read(notes, 'id,note\n1,\n2,NULL\n3,-', { null: '-' })).warnings).toEqual([
     expect.stringContaining('"" in the column "note" is read as a string'),
     expect.stringContaining('"NULL" in the column "note" is read as a string'),
+    expect.stringContaining('"-" is read as no value'),
   ]);
 });
 

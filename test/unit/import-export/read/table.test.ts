@@ -5,6 +5,9 @@ import { readTable } from './reading.js';
 test.each<[string, readonly string[] | null, number]>([
   ['a,b\n1,x\n2,y', ['a', 'b'], 2],
   ['1,x\n2,y', null, 2],
+  ['Source,Office,2024\na,b,c,d\nx,1,2,3\ny,4,5,6', ['a', 'b', 'c', 'd'], 2],
+  ['Made by,Ann,draft\n\na,b,c\nx,1,2\ny,4,5', ['a', 'b', 'c'], 2],
+  ['Made by,Ann,draft\na,b,c\nx,1,2\ny,4,5', ['Made by', 'Ann', 'draft'], 3],
   ['Country,2019,2020\nPeru,1.5,2.5\nChad,3.5,4', ['Country', '2019', '2020'], 2],
   ['Peru,2019,2020\nChad,2001,2003', null, 2],
   ['Prices, net\n\nname;price;vat\nLamp;1,5;7\nDesk;2,5;7', ['name', 'price', 'vat'], 2],
@@ -67,3 +70,12 @@ test('a JSON array has its objects in rising lines, however it is printed and cu
     { numRuns: 40 },
   );
 }, 60_000);
+
+test('the line of the header can be named', async () => {
+  const content = 'Made by,Ann,draft\na,b,c\nx,y,z';
+  expect(await readTable(content, { header: 2 })).toMatchObject({
+    headers: ['a', 'b', 'c'],
+    cells: [['x', 'y', 'z']],
+  });
+  await expect(readTable(content, { header: 9 })).rejects.toThrow('correct --header');
+});

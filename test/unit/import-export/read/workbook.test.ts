@@ -33,6 +33,10 @@ test.each([
   ['400.5', '[h]:mm', '9612:00:00'],
   ['-0.0625', '[mm]', '-01:30:00'],
   ['0.000966435185185', 'mm:ss.0', '00:01:23.500'],
+  ['1234.5', '#,##0.00 USD', '1234.50'],
+  ['12', '0 m', '12'],
+  ['301234', '"0"#', '0301234'],
+  ['49', '\\0\\00', '0049'],
   ['12.345', '0.00', '12.345'],
   ['7', '0" days"', '7'],
   ['0.5288', '0.00%', '52.88%'],
@@ -114,7 +118,13 @@ test('a marker for null matches a number whatever zeros its format adds', async 
 
 test('a row of empty strings does not widen the table', async () => {
   const xml = Readable.from(['<sheetData><row><c r="AMJ1" t="inlineStr"/></row></sheetData>']);
-  const chunks = parseSheet(xml, { strings: [], formats: [], dateSystem: 1900 });
+  const chunks = parseSheet(xml, {
+    strings: [],
+    formats: [],
+    dateSystem: 1900,
+    needsCalculation: false,
+    warnings: new Set(),
+  });
   expect(await Readable.from(chunks).toArray()).toEqual([]);
 });
 
@@ -129,7 +139,7 @@ test('an export keeps the string NULL, and the format of each cell in a column',
   const content = await buffer(encodeWorkbook(Readable.from([rows]), { name: 'things', columns }));
   expect(await read(space, content)).toMatchObject({
     values: rows.map((row) => [undefined, ...row]),
-    warnings: [expect.stringContaining('as in an export')],
+    warnings: [expect.stringContaining('is read as a string')],
   });
 });
 
@@ -146,4 +156,42 @@ test.each([
   const columns = space.fields.slice(1).map((field) => ({ field, title: field.graphqlName }));
   const content = await buffer(encodeWorkbook(Readable.from([[['a', price]]]), { name: 'things', columns }));
   expect((await read(space, content)).values).toEqual([[undefined, 'a', price]]);
+});
+
+test.each([
+  [['"$"#,##0', '[$¥-411]#,##0'], ['"$" and "¥"']],
+  [
+    ['0" kg"', 'General" g"'],
+    ['"kg"', '"g"'],
+  ],
+  [['"$"#,##0', '_($* #,##0.00_);[Red]0'], []],
+])('the formats %j in one column give warnings of %j', async (formats, units) => {
+  const rows = [textCells('price'), '<c s="1"><v>10</v></c>', '<c s="2"><v>1000</v></c>'];
+  const { warnings } = await read(space, zipOf(workbookParts({ A: rows }, { formats })));
+  expect(warnings).toEqual(units.map((unit) => expect.stringContaining(unit)));
+});
+
+test.each([
+  ['1', 0, 1],
+  ['1', 6, 0],
+  ['0', 0, 0],
+])('with fullCalcOnLoad=%s, the result %i of a formula gives %i problems', async (flag, result, count) => {
+  const saved = workbookParts({ A: [header, `<c r="B2"><f>C2*D2</f><v>${result}</v></c>`] });
+  const index = String(saved['xl/workbook.xml']).replace(
+    '</sheets>',
+    `</sheets><calcPr fullCalcOnLoad="${flag}"/>`,
+  );
+  expect((await read(space, zipOf({ ...saved, 'xl/workbook.xml': index }))).problems).toHaveLength(count);
+});
+
+test('parts in UTF-16 are read, and a hidden sheet is named', async () => {
+  const texts = workbookParts({ A: [header, textCells('Öl')], Old: [header] }, { hidden: 'Old' });
+  const entries = Object.entries(texts).map(([path, text], at) => {
+    const bytes = Buffer.from(`\uFEFF${text}`, 'utf16le');
+    return [path, at % 2 === 0 ? bytes : bytes.swap16()];
+  });
+  expect(await read(space, zipOf(Object.fromEntries(entries)))).toMatchObject({
+    values: [[undefined, 'Öl', null]],
+    warnings: ['The hidden sheet "Old" is left out'],
+  });
 });

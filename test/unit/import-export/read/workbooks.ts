@@ -1,7 +1,7 @@
 import { crc32, deflateRawSync } from 'node:zlib';
 
 /** Builds a ZIP archive. `statedSize` makes the directory lie about the unpacked size of each part. */
-export function zipOf(parts: Readonly<Record<string, string>>, statedSize?: number): Buffer {
+export function zipOf(parts: Readonly<Record<string, string | Buffer>>, statedSize?: number): Buffer {
   const bodies: Buffer[] = [];
   const directory: Buffer[] = [];
   let offset = 0;

@@ -1,0 +1,84 @@
+import { explainViolation } from '../../records/model/constraint-texts.js';
+import type { Rule } from '../../records/model/rule.js';
+import {
+  findField,
+  isRequired,
+  type SpaceField,
+  type Space,
+  type Constraint,
+} from '../../records/model/space.js';
+import type { FileJob } from '../file-job.js';
+import { UnreadableFileError, type FileProblem, type FileRow } from '../read/row-file.js';
+import { indexFileBy, type FileLookup } from './file-lookup.js';
+import type { ImportPlan } from './plan.js';
+import { createKeyNormalizer } from './stored-rows.js';
+
+/* The checks of references to rows that are only in a file so far. A trial on the nodes cannot see such rows. */
+
+/** Returns a function that resolves to the problems of the rows that contradict their referenced lines in the fields of `same`. */
+export function createSameCheck(plan: ImportPlan, constraint: Constraint) {
+  const [reference, ...sharedFields] = constraint.fields;
+  const target = plan.selfReferences.includes(reference) ? plan : plan.siblings.get(reference)?.getRows();
+  const normalizers = sharedFields.map(createKeyNormalizer);
+  const lookups = new Map<SpaceField, FileLookup<readonly (string | null | undefined)[]>>();
+
+  /** A value that the file does not give is unknown if it can come from a stored row or from a token. */
+  const readSharedValues = ({ values }: FileRow, space: Space) =>
+    sharedFields.map(({ name }, position) => {
+      const field = findField(name, space);
+      const value = values[field.index] ?? null;
+      const isUnknown =
+        value === null && (plan.upsertKey !== null || field.preset !== null || isRequired(space, field));
+      return isUnknown ? undefined : normalizers[position]?.([value ?? field.default]);
+    });
+
+  return async (row: FileRow): Promise<readonly FileProblem[]> => {
+    const label = row.labels?.find((each) => each.target.reference === reference);
+    const value = label?.value ?? plan.getValueOrFallback(row, reference);
+    if (target === undefined || value === null || row.problems.length > 0) return [];
+
+    const field = label?.target.field ?? target.space.key[0];
+    const lookUp =
+      lookups.get(field) ??
+      (await indexFileBy(field, target.file.rows(), (other) => readSharedValues(other, target.space)));
+    lookups.set(field, lookUp);
+
+    const expected = lookUp(value) ?? [];
+    const differs = readSharedValues(row, plan.space).some(
+      (own, position) => own !== undefined && expected[position] !== undefined && own !== expected[position],
+    );
+    return differs
+      ? [plan.createProblem(row, [reference], explainViolation(constraint, reference, 'new'))]
+      : [];
+  };
+}
+
+/** True if a rule can allow more for the placeholder of a reference than for its value. A null that is only followed allows less. */
+function canPlaceholderGrant(reference: SpaceField, { space, context }: FileJob): boolean {
+  function canGrant(rule: Rule, spaceName: string, isNegated: boolean): boolean {
+    if (typeof rule === 'boolean' || rule.kind === 'permission') return false;
+    if ('rules' in rule) return rule.rules.some((part) => canGrant(part, spaceName, isNegated));
+    if (rule.kind === 'not') return canGrant(rule.rule, spaceName, true);
+    if (rule.kind === 'relation' && canGrant(rule.rule, rule.space, isNegated)) return true;
+
+    const owner = rule.kind === 'relation' && rule.isList ? rule.space : spaceName;
+    const fieldName = rule.kind === 'relation' ? rule.by : rule.field;
+    if (owner !== (space.renamedTo ?? space.name) || fieldName !== reference.name) return false;
+    return rule.kind === 'condition' || isNegated || !reference.isNullable;
+  }
+  return context.spaces.some(({ name, rules }) =>
+    [...rules.values()].some((rule) => canGrant(rule, name, false)),
+  );
+}
+
+/** @throws UnreadableFileError if a new row needs a placeholder, with which a row-level rule could show it to other users */
+export function assertSafePlaceholders(plan: ImportPlan, row: FileRow, job: FileJob): void {
+  const field = plan.listPlaceholders(row).find((reference) => canPlaceholderGrant(reference, job));
+  if (field === undefined) return;
+
+  const advice = row.pendingReferences?.includes(field)
+    ? 'give the referenced row an id, or import it first'
+    : 'break the cycle with another value, and then correct that value with --upsert';
+  const reason = `can only be set after the row is added, but a row-level rule depends on it: ${advice}`;
+  throw new UnreadableFileError([plan.createProblem(row, [field], reason)]);
+}
