@@ -1,5 +1,5 @@
-import { BadInputError } from '../../base/errors.js';
-import { type FileFormat, fileFormats } from '../../import-export/file-job.js';
+import { fileFormats, type FileFormat } from '../../import-export/file-job.js';
+import { parseChoice } from '../../import-export/read/options.js';
 import type { CommandArguments } from '../command-arguments.js';
 
 /**
@@ -7,10 +7,7 @@ import type { CommandArguments } from '../command-arguments.js';
  * @throws BadInputError
  */
 export function chooseFileFormat(path: string, args: CommandArguments): FileFormat {
-  const name = args.getValue('--format') ?? findFormatByExtension(path);
-  const format = fileFormats.find((supported) => supported === name);
-  if (format === undefined) throw new BadInputError('--format', `must be one of ${fileFormats.join(', ')}`);
-  return format;
+  return parseChoice('--format', args.getValue('--format'), fileFormats) ?? findFormatByExtension(path);
 }
 
 function findFormatByExtension(path: string): FileFormat {

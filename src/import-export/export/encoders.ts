@@ -4,6 +4,7 @@ import type { SpaceField } from '../../records/model/space.js';
 import { fieldTypes, getFieldType } from '../../records/values/field-types.js';
 import type { FileFormat, FileJob } from '../file-job.js';
 import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
+import { parseChoice } from '../read/options.js';
 import type { ExportColumn } from './request.js';
 
 /** One row: a value for each column, as the API returns it in JSON. Undefined stands for a value that the caller may not read. */
@@ -34,8 +35,10 @@ const needsQuotes = /^$|^\s|\s$|[,;\t\r\n]|^(NULL|null|\\N)$/;
 const byteOrderMark = '\uFEFF';
 
 const createCsvEncoder: CreateEncoder = (columns, parameters) => {
-  const delimiter = lookUpChoice('delimiter', parameters.get('delimiter') || 'comma', delimiters);
-  const decimalSign = lookUpChoice('decimal', parameters.get('decimal') || 'point', decimalSigns);
+  const delimiterName = parseChoice('delimiter', parameters.get('delimiter'), ['comma', 'semicolon', 'tab']);
+  const delimiter = delimiters[delimiterName ?? 'comma'];
+  const decimalSign =
+    decimalSigns[parseChoice('decimal', parameters.get('decimal'), ['point', 'comma']) ?? 'point'];
   const formatters = columns.map(({ field }) => createCellFormatter(field, decimalSign));
   const titles = columns.map(({ title }) => title);
 
@@ -68,13 +71,6 @@ function createCellFormatter(field: SpaceField, decimalSign: string): (value: un
   const isNumber = fieldTypes[field.type].numberKind !== undefined;
   if (isNumber) return (value) => String(value).replace('.', decimalSign);
   return (value) => escapeText(String(value));
-}
-
-function lookUpChoice(option: string, given: string, choices: Readonly<Record<string, string>>): string {
-  const chosen = Object.hasOwn(choices, given) ? choices[given] : undefined;
-  if (chosen === undefined)
-    throw new BadInputError(option, `must be one of ${Object.keys(choices).join(', ')}`);
-  return chosen;
 }
 
 /** @throws BadInputError */

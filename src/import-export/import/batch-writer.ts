@@ -4,7 +4,7 @@ import type { Write } from '../../records/query/write.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow, FileProblem } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
-import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
+import { sendInParts, type RowStep } from './parts.js';
 import type { ImportPlan } from './plan.js';
 import type { ImportBatch, ImportRun } from './run.js';
 import { StoredRows } from './stored-rows.js';
@@ -68,7 +68,9 @@ export class BatchWriter {
       result.added += addedCount;
       result.updated += part.length - addedCount;
     });
-    for (const refusal of refusals) result.problems.push(this.#explainRefusal(refusal));
+    const suffix = this.#isReferencePass ? ': the row was written without its references to other lines' : '';
+    for (const { row, fields, reason } of refusals)
+      result.problems.push(this.#plan.createProblem(row, fields, reason + suffix));
     return result;
   }
 
@@ -161,14 +163,5 @@ export class BatchWriter {
     const addedByUpserts = outcome.added.length;
     const addedDirectly = part.filter(({ step }) => step.kind === 'add').length;
     return addedByUpserts + addedDirectly;
-  }
-
-  #explainRefusal(refusal: RowRefusal): FileProblem {
-    const { row } = refusal;
-    if ('limitError' in refusal) return { line: row.line, column: null, message: refusal.limitError.message };
-
-    const { fields, reason } = refusal.mistake;
-    const suffix = this.#isReferencePass ? ': the row was written without its references to other lines' : '';
-    return this.#plan.createProblem(row, fields, reason + suffix);
   }
 }

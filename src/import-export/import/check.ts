@@ -5,9 +5,8 @@ import { readBatches, batchTimeoutMs } from './batches.js';
 import { estimateChangeBytes } from './change-bytes.js';
 import {
   listFieldsChangedByRow,
-  findStoredRows,
   buildPreviewRow,
-  toUpdateTargets,
+  findUpdateTargets,
   type UpdateTarget,
 } from './differences.js';
 import { assertCsvHasNeededColumns, assertPermitted, checkAndIndexRow } from './file-check.js';
@@ -190,8 +189,8 @@ export class ImportCheck {
     const { plan } = this;
     const { job, options, isByOperator } = this.#context;
     const store = await job.beginBatch(batchTimeoutMs);
-    const storedRows = isEmpty ? [] : await findStoredRows(plan, rows, store);
-    const targets = await toUpdateTargets(storedRows, { job, store });
+    const targets = isEmpty ? [] : await findUpdateTargets(plan, rows, { job, store });
+    const storedRows = targets.map((target) => target?.stored ?? null);
 
     const problems: FileProblem[] = [];
     // A spreadsheet can have reformatted strings, such as `01581` to `1581`.

@@ -7,8 +7,8 @@ import type { Store } from '../../records/store/store.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { jsonScalar, parseStoredJson } from '../../records/values/json.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import type { FileRow } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
+import type { FileRow } from '../read/row-file.js';
 import type { ImportPlan } from './plan.js';
 import type { PreviewRow } from './report.js';
 import { StoredRows } from './stored-rows.js';
@@ -22,12 +22,17 @@ export interface UpdateTarget {
   readonly hiddenFields: readonly SpaceField[];
 }
 
-/** Finds the fields of each stored row that permissions or row-level rules hide from the caller. Null entries stay null. */
-export async function toUpdateTargets(
-  rows: readonly (MaskedRow | null)[],
+/** Resolves to the stored row that each row of a file updates, or null for a new row. The list is empty if the import only adds. */
+export async function findUpdateTargets(
+  plan: ImportPlan,
+  rows: readonly FileRow[],
   { job, store }: { readonly job: FileJob; readonly store: Store },
 ): Promise<readonly (UpdateTarget | null)[]> {
-  const { space } = job;
+  const { space, upsertKey } = plan;
+  if (upsertKey === null) return [];
+
+  const lookups = rows.map((row) => plan.getCertainKeyParts(row, upsertKey));
+  const storedRows = await new StoredRows(store, space).find(upsertKey, lookups);
   const deniedFields = space.fields.filter(
     ({ graphqlName }) => !job.allows(`${space.names.type}.${graphqlName}`),
   );
@@ -41,20 +46,7 @@ export async function toUpdateTargets(
     return { stored, hiddenFields };
   }
 
-  return Promise.all(rows.map(toTarget));
-}
-
-/** Resolves to the stored row that each row of a file updates, or null for a new row. The list is empty if the import only adds. */
-export async function findStoredRows(
-  plan: ImportPlan,
-  rows: readonly FileRow[],
-  store: Store,
-): Promise<readonly (MaskedRow | null)[]> {
-  const { space, upsertKey } = plan;
-  if (upsertKey === null) return [];
-
-  const lookups = rows.map((row) => plan.getCertainKeyParts(row, upsertKey));
-  return new StoredRows(store, space).find(upsertKey, lookups);
+  return Promise.all(storedRows.map(toTarget));
 }
 
 /** Returns the stored value of a field. Returns undefined if it is hidden from the caller, or does not fit the field's type. */

@@ -1,15 +1,9 @@
 import type { SpaceField } from '../../records/model/space.js';
 import { toEqualityKey } from '../../records/model/values.js';
-import type { FileRow, RowSequence } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
+import type { FileRow, RowSequence } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
-import {
-  changesStoredValue,
-  findStoredRows,
-  readVisibleValue,
-  toUpdateTargets,
-  type UpdateTarget,
-} from './differences.js';
+import { changesStoredValue, readVisibleValue, findUpdateTargets, type UpdateTarget } from './differences.js';
 import type { ImportOptions } from './options.js';
 import { findForbiddenFields, type ForbiddenFields } from './permissions.js';
 import type { ImportPlan } from './plan.js';
@@ -30,14 +24,18 @@ interface ImportContext {
  * These adjustments depend only on stored values that the import does not change. So a resumed import gets the same rows.
  */
 export function preserveStoredValues(file: RowSequence, context: ImportContext): RowSequence {
-  const { options, forbidden } = context;
+  const { plan, job, options, forbidden } = context;
   const hasForbiddenFields = forbidden.forValues.length > 0 || forbidden.forNulls.length > 0;
   if (options.reformatted !== 'keep' && !hasForbiddenFields) return file;
 
   return {
     async *rows() {
       for await (const rows of file.rows()) {
-        const targets = needsStoredRows(rows, context) ? await findTargets(rows, context) : [];
+        const hasForbiddenValues = rows.some((row) => findForbiddenFields(row, forbidden).length > 0);
+        const needsTargets =
+          plan.upsertKey !== null && (options.reformatted === 'keep' || hasForbiddenValues);
+        const store = needsTargets ? await job.beginBatch(batchTimeoutMs) : null;
+        const targets = store === null ? [] : await findUpdateTargets(plan, rows, { job, store });
         yield rows.map((row, index) => {
           const target = targets[index] ?? null;
           const restoredRow = restoreReformattedStrings(row, target, context);
@@ -46,21 +44,6 @@ export function preserveStoredValues(file: RowSequence, context: ImportContext):
       }
     },
   };
-}
-
-function needsStoredRows(rows: readonly FileRow[], { plan, options, forbidden }: ImportContext): boolean {
-  if (plan.upsertKey === null) return false;
-  return options.reformatted === 'keep' || rows.some((row) => findForbiddenFields(row, forbidden).length > 0);
-}
-
-/** Resolves to the "target" of each row: the stored row that it updates, or null if it is new. */
-async function findTargets(
-  rows: readonly FileRow[],
-  { plan, job }: ImportContext,
-): Promise<readonly (UpdateTarget | null)[]> {
-  const store = await job.beginBatch(batchTimeoutMs);
-  const storedRows = await findStoredRows(plan, rows, store);
-  return toUpdateTargets(storedRows, { job, store });
 }
 
 function restoreReformattedStrings(

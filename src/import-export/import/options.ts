@@ -3,7 +3,7 @@ import { findFieldByAnyName } from '../../records/model/former-names.js';
 import { getOrderName, type NonEmptyFields, type Space } from '../../records/model/space.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
 import type { FileJob } from '../file-job.js';
-import { parseReadOptions, readOptionNames } from '../read/options.js';
+import { parseChoice, parseReadOptions, readOptionNames } from '../read/options.js';
 import { maxFileBytes, type FileReadOptions } from '../read/row-file.js';
 
 export { maxFileBytes };
@@ -72,22 +72,14 @@ export function parseImportOptions({ space, parameters }: FileJob): ImportOption
     return text !== 'false';
   }
 
-  /** Returns undefined if the option is missing or empty. */
-  function parseChoice<Choice extends string>(name: ImportParameter, choices: readonly Choice[]) {
-    const text = parameters.get(name);
-    const choice = choices.find((candidate) => candidate === text);
-    if (text && !choice) throw new BadInputError(name, `must be ${choices.join(' or ')}`);
-    return choice;
-  }
-
   const defaultKey = parseSwitch('upsert') ? space.key : null;
   const givenKey = parameters.get('by');
   return {
     isDryRun: parseSwitch('dry-run'),
     skipsInvalid: parseSwitch('skip-invalid'),
     upsertKey: givenKey === undefined ? defaultKey : parseUpsertKey(space, givenKey),
-    reformatted: parseChoice('reformatted', reformattedChoices),
-    repeated: parseChoice('repeated', repeatedChoices),
+    reformatted: parseChoice('reformatted', parameters.get('reformatted'), reformattedChoices),
+    repeated: parseChoice('repeated', parameters.get('repeated'), repeatedChoices),
     read: parseReadOptions((name) => parameters.get(name)),
   };
 }

@@ -20,10 +20,10 @@ export interface RowStep {
   readonly step: WriteStep;
 }
 
-/** A row that the nodes have refused, with the reason: a mistake in the row, or a limit that this single row exceeds. */
-export type RowRefusal = RowStep & ({ readonly mistake: RowMistake } | { readonly limitError: Error });
-
-export interface RowMistake extends Pick<InputError, 'code' | 'reason'> {
+/** A row that the nodes have refused: for a mistake, or because this single row exceeds a limit. */
+export interface RowRefusal extends RowStep {
+  readonly code: InputError['code'] | 'LIMIT';
+  readonly reason: string;
   /** The name of the violated constraint, if there is one. */
   readonly constraint?: string | undefined;
   /** Empty if the mistake concerns the whole row. */
@@ -82,8 +82,9 @@ function decideRecovery(error: unknown, rowSteps: readonly RowStep[]): Recovery 
 
 /** Halves a transaction that is too large. A single row that is too large is given up. */
 function recoverFromLimit(limitError: Error, rowSteps: readonly RowStep[]): Recovery {
+  const mistake = { code: 'LIMIT', reason: `exceeds a limit: ${limitError.message}`, fields: [] } as const;
   if (rowSteps.length === 1)
-    return { refusals: rowSteps.map((rowStep) => ({ ...rowStep, limitError })), parts: [] };
+    return { refusals: rowSteps.map((rowStep) => ({ ...rowStep, ...mistake })), parts: [] };
 
   const half = Math.ceil(rowSteps.length / 2);
   return { refusals: [], parts: [rowSteps.slice(0, half), rowSteps.slice(half)] };
@@ -97,32 +98,20 @@ function recoverFromInvalidRows(error: RecordError | BadInputError, rowSteps: re
   if (lists.length > 1) return { refusals: [], parts: lists };
 
   const inputErrors = error instanceof RecordError ? error.details.errors : error.errors;
-  const errorsByPath = groupByStepPath(inputErrors);
-  const refusals = rowSteps.flatMap((rowStep) =>
-    toRefusals(rowStep, errorsByPath.get(rowStep.step.path) ?? []),
-  );
+  const rowStepsByPath = new Map(rowSteps.map((rowStep) => [rowStep.step.path, rowStep]));
+  const refusals = inputErrors.flatMap(({ field: path, code, reason, constraint }) => {
+    // An error names the path of a step, such as `17`, or of a field: `17.email`.
+    const [stepPath = '', fieldName] = path.split('.');
+    const rowStep = rowStepsByPath.get(stepPath);
+    if (rowStep === undefined) return [];
+    const fields = rowStep.step.space.fields.filter(({ graphqlName }) => graphqlName === fieldName);
+    return { ...rowStep, fields, code, reason, constraint };
+  });
   if (refusals.length === 0) throw error;
 
   const refusedRows = new Set(refusals.map(({ row }) => row));
   const remainingSteps = rowSteps.filter(({ row }) => !refusedRows.has(row));
   return { refusals, parts: [remainingSteps] };
-}
-
-/** An error names the path of a step, such as `17`, or of a field: `17.email`. */
-function groupByStepPath(errors: readonly InputError[]): ReadonlyMap<string, readonly InputError[]> {
-  const groups = new Map<string, readonly InputError[]>();
-  for (const error of errors) {
-    const [stepPath = ''] = error.field.split('.', 1);
-    groups.set(stepPath, [...(groups.get(stepPath) ?? []), error]);
-  }
-  return groups;
-}
-
-function toRefusals({ row, step }: RowStep, rowErrors: readonly InputError[]): readonly RowRefusal[] {
-  return rowErrors.map(({ field: path, code, reason, constraint }) => {
-    const fields = step.space.fields.filter(({ graphqlName }) => path === `${step.path}.${graphqlName}`);
-    return { row, step, mistake: { fields, code, reason, constraint } };
-  });
 }
 
 /** The nodes take a transaction as a sequence of lists. Each list has up to `maxSteps` consecutive steps of one kind. */

@@ -7,7 +7,7 @@ import { TrialPassedError, type Write } from '../../records/query/write.js';
 import type { Store } from '../../records/store/store.js';
 import { idAdvice, type FileRow, type FileProblem } from '../read/row-file.js';
 import { formatKeyNames } from './options.js';
-import { sendInParts, type RowStep, type RowMistake, type RowRefusal } from './parts.js';
+import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
 import type { ImportPlan } from './plan.js';
 
 /*
@@ -86,17 +86,16 @@ async function tryWrite(store: Store, write: Write): Promise<void> {
  * its invalid values.
  */
 function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext): boolean {
-  if ('limitError' in refusal) return true;
-  const { row, step, mistake } = refusal;
+  const { row, step } = refusal;
 
-  if (mistake.code === 'NOT_FOUND')
-    return !mistake.fields.some((field) => plan.writesReferencedRow(row, field));
+  if (refusal.code === 'NOT_FOUND')
+    return !refusal.fields.some((field) => plan.writesReferencedRow(row, field));
 
   const isIncomplete =
     row.problems.length > 0 || plan.requiredFields.some(({ index }) => row.values[index] === null);
-  if (mistake.code === 'VIOLATED') return !isIncomplete;
+  if (refusal.code === 'VIOLATED') return !isIncomplete;
 
-  if (mistake.code === 'FORBIDDEN') {
+  if (refusal.code === 'FORBIDDEN') {
     // A row-level rule that reads the imported space may depend on other rows of the file.
     const rules = [store.ruleOfStep(step, 'add'), store.ruleOfStep(step, 'update')];
     const rulesReadImportedSpace = rules
@@ -109,27 +108,24 @@ function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext):
 
 function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
   const { row } = refusal;
-  if ('limitError' in refusal) return { line: row.line, column: null, message: refusal.limitError.message };
-
-  const { mistake } = refusal;
-  if (mistake.code === 'FORBIDDEN')
+  if (refusal.code === 'FORBIDDEN')
     return plan.createProblem(row, [], 'is not allowed: the rules do not let your token write it');
 
-  const [field] = mistake.fields;
-  if (mistake.code === 'NOT_FOUND' && field?.references != null)
+  const [field] = refusal.fields;
+  if (refusal.code === 'NOT_FOUND' && field?.references != null)
     return explainMissingRow(plan, row, field, field.references);
 
-  const takenKey = findTakenKey(plan, mistake);
+  const takenKey = findTakenKey(plan, refusal);
   if (takenKey !== undefined) return explainTakenKey(plan, row, takenKey);
 
   // A check can refuse the missing value of a deferred reference, although the cell has a value.
-  const constraint = plan.space.constraints.find(({ name }) => name === mistake.constraint);
+  const constraint = plan.space.constraints.find(({ name }) => name === refusal.constraint);
   const isDeferred = field !== undefined && plan.listDeferredReferences(row).includes(field);
   const explanation =
     constraint?.kind === 'check' && isDeferred
       ? '. The row is first written without this reference, because the referenced row is written later'
       : '';
-  return plan.createProblem(row, mistake.fields, mistake.reason + explanation);
+  return plan.createProblem(row, refusal.fields, refusal.reason + explanation);
 }
 
 function explainMissingRow(plan: ImportPlan, row: FileRow, field: SpaceField, target: string): FileProblem {
@@ -150,7 +146,7 @@ function explainMissingRow(plan: ImportPlan, row: FileRow, field: SpaceField, ta
 }
 
 /** Returns the unique key that a row violates. Returns undefined for any other mistake, and if several keys have the reported field. */
-function findTakenKey(plan: ImportPlan, { code, fields }: RowMistake): NonEmptyFields | undefined {
+function findTakenKey(plan: ImportPlan, { code, fields }: RowRefusal): NonEmptyFields | undefined {
   if (code !== 'EXISTS') return undefined;
 
   const candidates = plan.uniqueIndexes.filter(({ key }) => fields.some((field) => key.includes(field)));

@@ -1,7 +1,7 @@
 import { BadInputError, getErrorMessage } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
 import { toHalfWidth } from '../../base/localized-numbers.js';
-import { type SpaceField } from '../../records/model/space.js';
+import type { SpaceField } from '../../records/model/space.js';
 import { parseValueToStore } from '../../records/model/values.js';
 import { toEnumMemberName } from '../../records/values/enum-type.js';
 import { getFieldType, fieldTypes, type TypeName } from '../../records/values/field-types.js';
@@ -23,8 +23,6 @@ import { CellMistake, readChoices } from './row-file.js';
  */
 
 type CellReader = (cell: string) => StoredValue | CellMistake;
-/** Gets each invalid cell, and returns its final value or mistake. */
-type Recover = (cell: string, mistake: CellMistake) => StoredValue | CellMistake;
 type CreateParser = (settings: CellSettings, field: SpaceField) => CellParser;
 
 const parserFactories: Readonly<Record<Exclude<TypeName, 'string'>, CreateParser>> = {
@@ -47,32 +45,27 @@ const parserFactories: Readonly<Record<Exclude<TypeName, 'string'>, CreateParser
 /** Returns the function that parses and validates the cells of one column. */
 export function createCellReader(field: SpaceField, header: string, settings: CellSettings): CellReader {
   const column = { field, header, settings };
-  const recover: Recover = (cell, mistake) => retryWithoutControls(cell, mistake, { ...column, read });
-  const read: CellReader =
+  const read =
     field.type === 'string'
-      ? createStringReader(column, recover)
-      : createParsingReader(column, parserFactories[field.type], recover);
-  return read;
+      ? createStringReader(column)
+      : createParsingReader(column, parserFactories[field.type]);
+
+  return (cell) => {
+    const value = read(cell);
+    if (!(value instanceof CellMistake)) return value;
+
+    // An invalid cell is read again without its control characters. If that helps, the user decides.
+    const cleanedCell = cleanControlCharacters(cell, field, settings.controls ?? 'remove');
+    const cleanedValue = cleanedCell === cell ? value : read(cleanedCell);
+    if (settings.controls !== undefined || cleanedValue instanceof CellMistake) return cleanedValue;
+
+    const fact = value.reason.startsWith('must not contain') ? value.reason : 'has a control character';
+    const reason = `${fact}. Use --controls remove to drop such characters, or --controls space to replace them`;
+    return askUnlessSkipped(reason, { option: 'controls', choices: readChoices.controls }, settings);
+  };
 }
 
-/** Reads an invalid cell again without its control characters, if the user has chosen so. Otherwise asks, if that would help. */
-function retryWithoutControls(
-  cell: string,
-  mistake: CellMistake,
-  { field, settings, read }: CellColumn & { readonly read: CellReader },
-): StoredValue | CellMistake {
-  const cleanedCell = cleanControlCharacters(cell, field, settings.controls ?? 'remove');
-  if (cleanedCell === cell) return mistake;
-
-  const value = read(cleanedCell);
-  if (settings.controls !== undefined || value instanceof CellMistake) return value;
-
-  const fact = mistake.reason.startsWith('must not contain') ? mistake.reason : 'has a control character';
-  const reason = `${fact}. Use --controls remove to drop such characters, or --controls space to replace them`;
-  return askUnlessSkipped(reason, { option: 'controls', choices: readChoices.controls }, settings);
-}
-
-function createParsingReader(column: CellColumn, createParser: CreateParser, recover: Recover): CellReader {
+function createParsingReader(column: CellColumn, createParser: CreateParser): CellReader {
   const { field, header, settings } = column;
   // A header such as `Hired at (UTC)`, which the web console writes, sets the time zone of its column.
   const columnSettings = /\(UTC\)/i.test(header) ? { ...settings, zone: utcOffsets } : settings;
@@ -92,14 +85,11 @@ function createParsingReader(column: CellColumn, createParser: CreateParser, rec
     if (isDateTime && typeof input === 'string') return input;
 
     const value = validateCellInput(input, field);
-    if (!(value instanceof CellMistake)) return value;
-
-    const mistake = reconsiderInvalidCell(text, value, column);
-    return mistake === null ? null : recover(cell, mistake);
+    return value instanceof CellMistake ? reconsiderInvalidCell(text, value, column) : value;
   };
 }
 
-function createStringReader(column: CellColumn, recover: Recover): CellReader {
+function createStringReader(column: CellColumn): CellReader {
   const { field } = column;
   const emptyValue = chooseEmptyValue(field);
   const matchEnumValue = field.values === null ? null : createEnumMatcher(field.values);
@@ -111,8 +101,7 @@ function createStringReader(column: CellColumn, recover: Recover): CellReader {
     const value = validateCellInput(input, field);
     if (!(value instanceof CellMistake)) return value;
     // A cell of only white space counts as empty, unless the field accepts that string.
-    const mistake = cell.trim() === '' ? null : reconsiderInvalidString(cell, value, column);
-    return mistake === null ? null : recover(cell, mistake);
+    return cell.trim() === '' ? null : reconsiderInvalidString(cell, value, column);
   };
 }
 

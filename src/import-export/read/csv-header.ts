@@ -48,7 +48,7 @@ export function findHeader(starts: readonly GridStart[], search: HeaderSearch): 
   const isByPosition = mapping.columns.length > 0 && !mapping.usesHeaders;
   // Fields such as `column_1` were proposed for a file without a header.
   const hasNumberedFields = shape?.firstIs === 'row' && headers.findDerived('1') !== undefined;
-  if (named !== undefined && (!(isByPosition || hasNumberedFields) || outweighsShape(named, shape, search)))
+  if (named !== undefined && (!(isByPosition || hasNumberedFields) || outweighsShape(named, search)))
     return chooseNamedHeader(named, shape, search);
 
   if (shape === null) {
@@ -78,17 +78,8 @@ const namesMostFields = (record: CsvRecord, headers: HeaderMatcher): boolean =>
   countFieldNames(record, headers) > countFilledCells(record) / 2;
 
 /** A file that is mapped by position can lack a header, and any row can have a word such as `note`. So one name is not enough. */
-function outweighsShape(
-  { record, delimiter, recordsBelow }: Candidate,
-  shape: TableShape | null,
-  { headers, mapping, options }: HeaderSearch,
-): boolean {
+function outweighsShape({ record, recordsBelow }: Candidate, { headers, mapping }: HeaderSearch): boolean {
   const hasManyNames = countFieldNames(record, headers) > 1 && namesMostFields(record, headers);
-  if (options.header === 'yes' && shape !== null) {
-    // Fields that were proposed for a file are named after the header that the shape gives. That header must stay.
-    const isBelowFirst = delimiter === shape.delimiter && record.line > shape.first.line;
-    return hasManyNames && isBelowFirst && countFieldNames(shape.first, headers) === 0;
-  }
 
   const isMapped = (index: number) =>
     mapping.columns.some(({ source }) => source === formatPositionName(index));

@@ -62,18 +62,7 @@ function splitCells(text: string, delimiter: string): readonly string[] {
 
 /** Replaces the backslash escapes in a cell. An unknown escape only loses its backslash, and a backslash at the end stays. */
 export function unescapeDumpCell(cell: string): string {
-  const parts: string[] = [];
-  let restStart = 0;
-  let backslash = cell.indexOf('\\');
-  while (backslash >= 0 && backslash < cell.length - 1) {
-    const character = cell.charAt(backslash + 1);
-    const replacement = escapedCharacters[character] ?? character;
-    parts.push(cell.slice(restStart, backslash) + replacement);
-
-    restStart = backslash + 2;
-    backslash = cell.indexOf('\\', restStart);
-  }
-  return parts.join('') + cell.slice(restStart);
+  return cell.replaceAll(/\\(.)/gs, (_, character: string) => escapedCharacters[character] ?? character);
 }
 
 /**

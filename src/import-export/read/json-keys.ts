@@ -1,8 +1,8 @@
 import type { FileReadContext } from './columns.js';
 import { matchNames, type ColumnMatch } from './csv-columns.js';
 import { isPositionName } from './ignored-columns.js';
-import { maxKeys, type JsonRecords } from './json-records.js';
-import { CellMistake } from './row-file.js';
+import type { JsonRecords } from './json-records.js';
+import { openJsonTable } from './table.js';
 
 /** Reads the whole file if the field of a key can depend on the other keys. Otherwise the match is empty. Rejects with UnreadableFileError. */
 export async function matchKeys(json: JsonRecords, context: FileReadContext): Promise<ColumnMatch> {
@@ -26,15 +26,9 @@ export async function matchKeys(json: JsonRecords, context: FileReadContext): Pr
 
 /** Resolves to the trimmed keys of all lines. Skips invalid lines, which are reported when the rows are read. */
 async function collectKeys(json: JsonRecords): Promise<readonly string[]> {
-  const keys = new Set<string>();
-  for await (const records of json.read()) {
-    for (const record of records) {
-      const object = json.parse(record);
-      if (object instanceof CellMistake) continue;
-      for (const key in object.values) {
-        if (keys.size < maxKeys) keys.add(key.trim());
-      }
-    }
+  const table = openJsonTable(json, {}, new Set());
+  for await (const _ of table.records()) {
+    // Reading adds the keys to the headers.
   }
-  return [...keys];
+  return table.headers ?? [];
 }

@@ -35,14 +35,8 @@ export const repeatableOptions: ReadonlyMap<string, string> = new Map([
 export function parseReadOptions(
   getOption: (name: keyof FileReadOptions) => string | null | undefined,
 ): FileReadOptions {
-  /** Returns undefined if the option is missing or empty. */
-  function parseChoice<Name extends keyof typeof readChoices>(name: Name): ReadChoice<Name> | undefined {
-    const text = getOption(name)?.toLowerCase();
-    const choices: readonly ReadChoice<Name>[] = readChoices[name];
-    const choice = choices.find((candidate) => candidate === text);
-    if (text && !choice) throw new BadInputError(name, `must be one of ${choices.join(', ')}`);
-    return choice;
-  }
+  const choose = <Name extends keyof typeof readChoices>(name: Name) =>
+    parseChoice<ReadChoice<Name>>(name, getOption(name), readChoices[name]);
 
   const timezone = getOption('timezone') || undefined;
   const isUnknownZone = timezone !== undefined && loadTimeZoneOffsets(timezone) === null;
@@ -59,24 +53,33 @@ export function parseReadOptions(
 
   // An option that is not given must be undefined, so that the digest of an import stays the same when an option is added.
   return {
-    encoding: parseChoice('encoding'),
-    delimiter: parseChoice('delimiter'),
-    escapes: parseChoice('escapes'),
+    encoding: choose('encoding'),
+    delimiter: choose('delimiter'),
+    escapes: choose('escapes'),
     // Unlike in the other options, the empty string is a value here: it says that only an empty cell stands for null.
     null: getOption('null') ?? undefined,
-    decimal: parseChoice('decimal'),
-    dates: parseChoice('dates'),
-    century: parseChoice('century'),
+    decimal: choose('decimal'),
+    dates: choose('dates'),
+    century: choose('century'),
     timezone,
     ignore: splitAtCommas(getOption('ignore') ?? ''),
     columns,
-    header: /^[1-9]\d*$/.test(getOption('header') ?? '')
-      ? Number(getOption('header'))
-      : parseChoice('header'),
+    header: /^[1-9]\d*$/.test(getOption('header') ?? '') ? Number(getOption('header')) : choose('header'),
     sheet: getOption('sheet') || undefined,
-    percent: parseChoice('percent'),
-    controls: parseChoice('controls'),
+    percent: choose('percent'),
+    controls: choose('controls'),
   };
 }
 
 const splitAtCommas = (list: string): readonly string[] => list.split(',').filter((item) => item !== '');
+
+/** Returns undefined if the option is missing or empty. @throws BadInputError */
+export function parseChoice<Choice extends string>(
+  name: string,
+  text: string | null | undefined,
+  choices: readonly Choice[],
+): Choice | undefined {
+  const choice = choices.find((candidate) => candidate === text?.toLowerCase());
+  if (text && !choice) throw new BadInputError(name, `must be one of ${choices.join(', ')}`);
+  return choice;
+}

@@ -66,7 +66,9 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
 
   function toTableRecord(record: CsvRecord): TableRecord {
     const { line, kinds } = record;
-    const cells = record.cells.map((_, index) => gridCells.read(record, index));
+    // As in an import, a cell beyond the header is a surplus cell, even if it stands for null.
+    const width = header.isMissing ? Infinity : header.cells.length;
+    const cells = record.cells.map((cell, index) => (index < width ? gridCells.read(record, index) : cell));
     return kinds === undefined ? { line, cells } : { line, cells, kinds };
   }
 

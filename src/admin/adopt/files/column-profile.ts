@@ -2,6 +2,7 @@ import { splitDateTime } from '../../../base/localized-dates.js';
 import type { CellSettings } from '../../../import-export/read/cell-settings.js';
 import { cellsForNull } from '../../../import-export/read/null-markers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
+import type { TypeName } from '../../../records/values/field-types.js';
 import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
 import { NumberProfile, type Cell } from './number-profile.js';
 import { cellTypes, createProbe, TypeCandidate, type CellType } from './probes.js';
@@ -30,7 +31,7 @@ export class ColumnProfile {
   /** The first characters of the cells that are JSON objects or arrays. Any other value adds the empty string. */
   readonly jsonBrackets = new Set<string>();
   readonly numbers = new NumberProfile();
-  readonly #candidates: Map<CellType, TypeCandidate>;
+  readonly #candidates: Map<TypeName, TypeCandidate>;
 
   constructor(header: string, settings: CellSettings) {
     const createCandidate = (type: CellType) => new TypeCandidate(createProbe(type, header, settings));
@@ -38,7 +39,7 @@ export class ColumnProfile {
   }
 
   /** Returns undefined unless the column has values, and they all fit the type. */
-  findCandidate(type: CellType): TypeCandidate | undefined {
+  findCandidate(type: TypeName): TypeCandidate | undefined {
     const candidate = this.#candidates.get(type);
     return candidate?.hasValues ? candidate : undefined;
   }
@@ -90,5 +91,5 @@ export class ColumnProfile {
 }
 
 /** The import takes `2026-01-31T00:00+01:00` as a date, but only a `datetime` keeps its offset. */
-const losesOffset = (type: CellType, text: string): boolean =>
+const losesOffset = (type: TypeName, text: string): boolean =>
   type === 'date' && text.includes(':') && splitDateTime(text).offset !== null;

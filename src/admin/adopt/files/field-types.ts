@@ -2,12 +2,13 @@ import { splitDateTime } from '../../../base/localized-dates.js';
 import { normalizeHeader } from '../../../import-export/read/headers.js';
 import { placeholders } from '../../../import-export/read/null-markers.js';
 import { quoteExcerpt } from '../../../import-export/read/row-file.js';
+import { isIntegerType } from '../../../records/values/field-types.js';
 import { fitsInt } from '../../../records/values/number-types.js';
 import { textType } from '../../../records/values/text-type.js';
 import type { ColumnProfile } from './column-profile.js';
 import type { DraftFieldEntry, FieldDraft } from './draft.js';
 import type { Cell } from './number-profile.js';
-import type { CellType, TypeCandidate } from './probes.js';
+import type { TypeCandidate } from './probes.js';
 import type { SurveyedColumn, TableSurvey } from './survey.js';
 
 /* Chooses the type and the limits of a field, so that it holds each cell of its column unchanged. */
@@ -15,8 +16,6 @@ import type { SurveyedColumn, TableSurvey } from './survey.js';
 interface TypeChoice {
   readonly options: Omit<DraftFieldEntry, 'name'>;
   readonly guesses: readonly string[];
-  /** Missing for a string and for JSON. */
-  readonly candidate?: TypeCandidate;
 }
 
 /** Matches the names of columns whose digits are not a quantity. A later value can begin with a zero, or have a letter. */
@@ -34,7 +33,8 @@ const describeCell = ({ line, text }: Cell): string => `line ${line} has ${quote
 
 export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDraft {
   const { profile } = column;
-  const { options, guesses, candidate } = chooseType(column, survey);
+  const { options, guesses } = chooseType(column, survey);
+  const candidate = profile.findCandidate(isIntegerType(options.type) ? 'decimal' : options.type);
 
   const blanksAreNull = options.min !== 0 || options.type !== 'string';
   const filledCount = profile.valueCount + (blanksAreNull ? 0 : profile.blankCount);
@@ -51,8 +51,7 @@ export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDr
 /** Shows a cell that the field stores in another spelling, if there is such a cell. */
 export function listRespellings({ type }: DraftFieldEntry, profile: ColumnProfile): readonly string[] {
   // Unlike a decimal, an integer drops the zero of `2.0`.
-  const cellType = type === 'integer' ? 'number' : cellTypesByFieldType.get(type);
-  const example = cellType && profile.findCandidate(cellType)?.respelled;
+  const example = profile.findCandidate(type === 'integer' ? 'number' : type)?.respelled;
   return example ? [`${quoteExcerpt(example.text)} is stored as ${example.value}`] : [];
 }
 
@@ -64,8 +63,7 @@ function listNameGuesses({ header, name }: SurveyedColumn): readonly string[] {
 
 /** Returns what is known about the cells as values of the field's type. Undefined for a string and for JSON. */
 export function findFieldCandidate({ entry: { type }, column }: FieldDraft): TypeCandidate | undefined {
-  const cellType = cellTypesByFieldType.get(type);
-  return cellType === undefined ? undefined : column?.profile.findCandidate(cellType);
+  return column?.profile.findCandidate(isIntegerType(type) ? 'decimal' : type);
 }
 
 /** True if the import needs the option `timezone` for the field. */
@@ -79,17 +77,6 @@ export function hasLocalTimes(field: FieldDraft): boolean {
     [...candidate.spellings].some((text) => splitDateTime(text).offset === null);
   return hasHiddenQuestion || candidate.questions.has('timezone');
 }
-
-const cellTypesByFieldType = new Map<DraftFieldEntry['type'], CellType>([
-  ['boolean', 'boolean'],
-  ['unsigned', 'decimal'],
-  ['integer', 'decimal'],
-  ['decimal', 'decimal'],
-  ['number', 'number'],
-  ['uuid', 'uuid'],
-  ['date', 'date'],
-  ['datetime', 'datetime'],
-]);
 
 function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
   const { profile } = column;
@@ -110,20 +97,16 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
 
   const booleans = profile.findCandidate('boolean');
   if (booleans !== undefined && areClearlyBooleans(booleans))
-    return { options: { type: 'boolean' }, guesses: [], candidate: booleans };
+    return { options: { type: 'boolean' }, guesses: [] };
 
   const numbers = profile.findCandidate('decimal') ?? profile.findCandidate('number');
   if (numbers !== undefined) {
     const obstacle = findObstacleToNumber(column, survey);
-    return obstacle === null
-      ? { ...chooseNumber(profile), candidate: numbers }
-      : chooseStringBecause(obstacle);
+    return obstacle === null ? chooseNumber(profile) : chooseStringBecause(obstacle);
   }
 
-  for (const type of ['uuid', 'date', 'datetime'] as const) {
-    const candidate = profile.findCandidate(type);
-    if (candidate !== undefined) return { options: { type }, guesses: [], candidate };
-  }
+  const type = (['uuid', 'date', 'datetime'] as const).find((each) => profile.findCandidate(each));
+  if (type !== undefined) return { options: { type }, guesses: [] };
 
   const { misfit } = profile;
   const isSurprise = misfit !== null && misfit.valuesAbove >= minValuesForMisfitNote;

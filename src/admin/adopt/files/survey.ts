@@ -41,20 +41,14 @@ export interface TableSurvey {
   records(): AsyncIterable<readonly TableRecord[]>;
 }
 
-interface SurveyContext {
-  readonly signal: AbortSignal;
-  /** The overlong rows that an earlier survey has found. An extra cell such as `NULL` is not seen once it is read as null. */
-  readonly knownOverlongLines: ReadonlySet<number>;
-}
-
 /** Rejects with UnreadableFileError. */
 export async function surveyTable(
   file: FolderTable,
   options: ContentOptions,
-  { signal, knownOverlongLines }: SurveyContext,
+  signal: AbortSignal,
 ): Promise<TableSurvey> {
   const table = await openTable(file.source, options);
-  const profiles = new TableProfile(table, options, knownOverlongLines);
+  const profiles = new TableProfile(table, options);
   for await (const records of table.records()) {
     signal.throwIfAborted();
     for (const record of records) profiles.add(record);
@@ -103,13 +97,12 @@ function isOverlong({ cells }: TableRecord, { headers }: Table): boolean {
 class TableProfile {
   rowCount = 0;
   lastRecord: TableRecord | null = null;
-  readonly overlongLines: Set<number>;
+  readonly overlongLines = new Set<number>();
   readonly #table: Table;
   readonly #settings: CellSettings;
   readonly #profiles: ColumnProfile[] = [];
 
-  constructor(table: Table, options: ContentOptions, knownOverlongLines: ReadonlySet<number>) {
-    this.overlongLines = new Set(knownOverlongLines);
+  constructor(table: Table, options: ContentOptions) {
     this.#table = table;
     this.#settings = {
       ...options,

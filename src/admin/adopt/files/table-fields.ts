@@ -1,7 +1,6 @@
 import type { FolderTable } from '../../../import-export/folder/folder.js';
 import type { ContentOptions } from '../../../import-export/read/content.js';
 import { nullMarkers as dumpMarkers } from '../../../import-export/read/null-markers.js';
-import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import type { FieldDraft } from './draft.js';
 import { draftField, findFieldCandidate } from './field-types.js';
 import { surveyTable, type TableSurvey } from './survey.js';
@@ -24,23 +23,18 @@ export async function draftFields(
   table: FolderTable,
   { getOptions, signal }: TableReading,
 ): Promise<TableFields> {
-  async function readWith(
-    nullMarkers: readonly string[],
-    knownOverlongLines: ReadonlySet<number>,
-  ): Promise<TableFields> {
-    const survey = await surveyTable(table, getOptions(table, nullMarkers), { signal, knownOverlongLines });
+  async function readWith(nullMarkers: readonly string[]): Promise<TableFields> {
+    const survey = await surveyTable(table, getOptions(table, nullMarkers), signal);
     return { survey, fields: survey.columns.map((column) => draftField(column, survey)), nullMarkers };
   }
 
-  const literal = await readWith([], new Set());
+  const literal = await readWith([]);
   const hasUserDecided = getOptions(table, []).null !== undefined;
   const nullMarkers = hasUserDecided ? [] : [...new Set(literal.fields.flatMap(listLikelyMarkers))];
   if (nullMarkers.length === 0) return literal;
 
   // A marker also changes how the import reads empty cells and backslashes, so the table is read again.
-  const marked = await readWith(nullMarkers, literal.survey.overlongLines);
-  for (const field of marked.fields) noteLostStrings(field, literal, nullMarkers);
-  return marked;
+  return readWith(nullMarkers);
 }
 
 /** `NULL` stands for null in any column. A cell such as `-` does so only among numbers, dates and the like. */
@@ -48,17 +42,4 @@ function listLikelyMarkers(field: FieldDraft): readonly string[] {
   const possibleMarkers = [...(field.column?.profile.possibleMarkers ?? [])];
   const isTyped = findFieldCandidate(field) !== undefined;
   return possibleMarkers.filter((marker) => isTyped || dumpMarkers.includes(marker));
-}
-
-/** A marker applies to all columns of its file, also to a column of strings in which `-` can be a value. */
-function noteLostStrings(field: FieldDraft, literal: TableFields, nullMarkers: readonly string[]): void {
-  const literalField = literal.fields.find(({ column }) => column?.position === field.column?.position);
-  if (literalField === undefined) return;
-
-  const ownMarkers = listLikelyMarkers(literalField);
-  const lostStrings = nullMarkers.filter(
-    (marker) => literalField.column?.profile.possibleMarkers.has(marker) && !ownMarkers.includes(marker),
-  );
-  for (const text of lostStrings)
-    field.guesses.push(`${quoteExcerpt(text)} is taken for null, as in other columns of the file`);
 }
