@@ -200,7 +200,8 @@ export class ImportCheck {
       const keyQuestions = await askAboutReformattedKeys(plan, unmatchedRows, store);
       problems.push(...valueQuestions, ...keyQuestions);
     }
-    if (this.isFullCheck) problems.push(...(await tryRows(rows, storedRows, { plan, store, isByOperator })));
+    if (this.isFullCheck)
+      problems.push(...(await tryRows(rows, storedRows, { plan, store, isEmpty, isByOperator })));
     return { problems, targets };
   }
 

@@ -5,6 +5,7 @@ import { listRelationFilters } from '../../records/query/filter.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
 import { TrialPassedError, type Write } from '../../records/query/write.js';
 import type { Store } from '../../records/store/store.js';
+import { fieldTypes } from '../../records/values/field-types.js';
 import { idAdvice, type FileRow, type FileProblem } from '../read/row-file.js';
 import { formatKeyNames } from './options.js';
 import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
@@ -18,6 +19,8 @@ import type { ImportPlan } from './plan.js';
 interface TrialContext {
   readonly plan: ImportPlan;
   readonly store: Store;
+  /** True if the space had no rows when the check began. */
+  readonly isEmpty: boolean;
   /** True for an import from the command line, to which `transitions` do not apply. */
   readonly isByOperator: boolean;
 }
@@ -38,7 +41,8 @@ export async function tryRows(
     const stored = storedRows[index] ?? null;
     const problem = findLookupProblem(plan, row, stored);
     if (problem !== null) problems.push(problem);
-    else if (canBeSent(plan, row)) rowSteps.push({ row, step: plan.buildStep(row, stored) });
+    else if (needsTrial(row, context) && canBeSent(plan, row))
+      rowSteps.push({ row, step: plan.buildStep(row, stored) });
   }
 
   const refusals = await sendInParts(rowSteps, (write) =>
@@ -69,6 +73,19 @@ function canBeSent(plan: ImportPlan, row: FileRow): boolean {
   const isMissing = (field: SpaceField) =>
     plan.requiredFields.includes(field) && plan.getValueOrFallback(row, field) === null;
   return !shardingKey.some(isMissing);
+}
+
+/** False if a trial can find nothing. That saves about a third of the time for the first import into a simple space. */
+function needsTrial(row: FileRow, { plan, isEmpty }: TrialContext): boolean {
+  const { space } = plan;
+  if (!isEmpty || space.isExisting || space.hasRules || space.constraints.length > 0) return true;
+
+  return space.fields.some((field) => {
+    if (plan.getValueOrFallback(row, field) === null) return false;
+    // Only the node knows which UUIDs and which JSON its version of Tarantool stores.
+    if (field.type === 'uuid' || fieldTypes[field.type].input === 'json') return true;
+    return field.references !== null && !plan.writesReferencedRow(row, field);
+  });
 }
 
 /** Resolves if the write passes all checks, which the store signals with TrialPassedError. */

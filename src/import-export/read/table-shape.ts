@@ -146,7 +146,7 @@ function countNotes(records: readonly CsvRecord[]): number {
 }
 
 /** Matches a word that many headers have, but hardly any row. */
-const headerWord = /(^|_)(id|name|title|code|text|note|description|e_?mail|sku)(_|$)/;
+const headerWord = /(^|_)(id|name|title|code|text|note|description|e_?mail|sku|type|date)(_|$)/;
 
 /** True if nothing shows that the first record is a header, as with `France,Paris` above `Italy,Rome`. */
 export const canBeRow = ({ first, firstIs }: TableShape): boolean =>

@@ -367,3 +367,11 @@ test('the report names documents, and a header that can be a row', async () => {
   expect(report).toContain('readme2014.txt: warning: The file is left out');
   expect(report).toContain('sources.txt: The file looks like a document');
 });
+
+test('row numbers are no reference to a table that has the same column', async () => {
+  const { spaces } = await adopt({
+    'goals.csv': 'key_id,goal_id\n1,a\n2,b\n3,c',
+    'squads.csv': 'key_id,n\n1,5\n2,5\n3,5\n4,5',
+  });
+  expect(spaces.goals.fields[1]).toEqual({ name: 'key_id', type: 'integer' });
+});

@@ -17,6 +17,7 @@ const cluster = useCluster({
         fields: fieldsOf('id:unsigned manager_id:unsigned?', { manager_id: { references: 'staff' } }),
       },
       staff: { fields: fieldsOf('id:unsigned store_id:unsigned', { store_id: { references: 'stores' } }) },
+      steps: { fields: fieldsOf('id:unsigned next_id:unsigned?', { next_id: { references: 'steps' } }) },
       towns: { fields: fieldsOf('id:unsigned name:string'), rows: [[9000, 'Oslo']] },
       notes: { fields: fieldsOf('id:unsigned text:string'), rows: [[1, 'first']] },
       prices: { fields: fieldsOf('id:unsigned cents:unsigned tags:map?'), rows: [[1, 100]] },
@@ -109,4 +110,13 @@ test('rows with ids that are gone are skipped only with --force-resume', async (
   const output = await expectExit(launchImport('towns', '--force-resume'), 0);
   expect(output).toContain('warning: towns no longer has 500 lines');
   expect(await evaluate('return box.space.towns:count()')).toBe(101);
+});
+
+test('an import that writes its last lines first continues with the lines above them', async () => {
+  await createFolder('steps', {
+    'steps.csv': csvOf('id,next', 600, (id) => `${id},${id < 600 ? id + 1 : ''}`),
+  });
+  await interruptAt('withIds:101', 'steps');
+  expect(await expectExit(launchImport('steps'), 0)).toContain('600 added');
+  expect(await evaluate('return box.space.steps:count()')).toBe(600);
 });

@@ -124,7 +124,11 @@ function canBeKey(field: FieldDraft, { survey }: SpaceDraft): boolean {
   if (survey.rowCount === 0) return true;
   const { is_nullable: isNullable, multiline } = field.entry;
   const isComplete = !isNullable && field.column?.profile.valueCount === survey.rowCount;
-  return isComplete && !multiline && (findKeyType(field) !== null || field.entry.type === 'date');
+  return (
+    isComplete &&
+    !multiline &&
+    (findKeyType(field) !== null || ['date', 'datetime'].includes(field.entry.type))
+  );
 }
 
 /** Resolves to the index, or to the first line that repeats a key. */

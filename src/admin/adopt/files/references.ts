@@ -99,10 +99,13 @@ function createTrial(link: Omit<Reference, 'clue'>, nouns: readonly string[]): R
   const hasSameType = field.entry.type === target.keyField.entry.type;
   if (isWholeKey(field, source) && (clue !== 'noun' || !hasSameType || !isNamedAfterNoun(field, target)))
     return null;
-  const isOwnNumber =
-    isWholeKey(field, source) &&
-    numbersOwnRows(field, source) &&
-    (source.survey.rowCount !== target.draft.survey.rowCount || source.noun.endsWith(target.draft.noun));
+  // A first column of row numbers is a reference only if it names the target. As a key, it must also have each id of the target.
+  const extendsTarget =
+    source.survey.rowCount === target.draft.survey.rowCount && !source.noun.endsWith(target.draft.noun);
+  const isSuggested = isWholeKey(field, source)
+    ? extendsTarget
+    : isNamedAfterNoun(field, target) || field.column.position > 0;
+  const isOwnNumber = numbersOwnRows(field, source) && !isSuggested;
   return new ReferenceTrial({ ...link, clue: isOwnNumber ? 'id' : clue }, field.column, keyType);
 }
 
