@@ -5,7 +5,6 @@ import { listRelationFilters } from '../../records/query/filter.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
 import { TrialPassedError, type Write } from '../../records/query/write.js';
 import type { Store } from '../../records/store/store.js';
-import { fieldTypes } from '../../records/values/field-types.js';
 import { idAdvice, type FileRow, type FileProblem } from '../read/row-file.js';
 import { formatKeyNames } from './options.js';
 import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
@@ -75,6 +74,9 @@ function canBeSent(plan: ImportPlan, row: FileRow): boolean {
   return !shardingKey.some(isMissing);
 }
 
+/** Each version of Tarantool stores all valid values of these types. The range of other types, such as `uuid`, depends on the node. */
+const portableTypes = ['string', 'boolean', 'unsigned', 'integer', 'number', 'double', 'date'];
+
 /** False if a trial can find nothing. That saves about a third of the time for the first import into a simple space. */
 function needsTrial(row: FileRow, { plan, isEmpty }: TrialContext): boolean {
   const { space } = plan;
@@ -82,8 +84,7 @@ function needsTrial(row: FileRow, { plan, isEmpty }: TrialContext): boolean {
 
   return space.fields.some((field) => {
     if (plan.getValueOrFallback(row, field) === null) return false;
-    // Only the node knows which UUIDs and which JSON its version of Tarantool stores.
-    if (field.type === 'uuid' || fieldTypes[field.type].input === 'json') return true;
+    if (!portableTypes.includes(field.type)) return true;
     return field.references !== null && !plan.writesReferencedRow(row, field);
   });
 }

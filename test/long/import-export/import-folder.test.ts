@@ -68,7 +68,7 @@ const countRows = (...spaces: readonly string[]) =>
 
 test('all questions come at once, also those behind other questions, and an answer can be for one file', async () => {
   const folder = await createFolder('questions', {
-    'events.csv': 'id,at,note,extra\n1,03/04/25 13:00,NULL,x\n',
+    'events.csv': 'id,at,note,extra\n1,03/04/25 13:00,\\N,x\n',
     'visits.csv': 'id,event,day\n1,1,03/04/2025\n',
     'unknown.csv': 'a\n1\n',
   });
@@ -81,7 +81,7 @@ test('all questions come at once, also those behind other questions, and an answ
   expect(await countRows('events', 'visits')).toEqual([0, 0]);
 
   const answers =
-    '--ignore events.csv:extra --dates visits.csv:mdy --dates dmy --century 2000 --timezone UTC --null NULL';
+    '--ignore events.csv:extra --dates visits.csv:mdy --dates dmy --century 2000 --timezone UTC --null \\N';
   expect(await run(folder, ...answers.split(' '))).toMatchObject({
     code: 0,
     output: expect.stringContaining('2 files: Imported 2 rows'),

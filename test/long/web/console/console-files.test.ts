@@ -230,7 +230,7 @@ test('only the user says whether a first line of words is a header', async () =>
   await dialog(page).locator('input:indeterminate').waitFor();
 });
 
-test('a guessed encoding can be corrected, and NULL and a lost zero are questions', async () => {
+test('a guessed encoding and NULL can be corrected, and a lost zero is a question', async () => {
   const page = await visit('#space=towns');
   const buffer = Buffer.from('id,name,zip,note\n1,W\xEAgry,1581,NULL\n', 'latin1');
   await chooseFile(page, 'towns.csv', buffer);
