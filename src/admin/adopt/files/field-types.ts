@@ -125,6 +125,9 @@ function areClearlyBooleans({ spellings }: TypeCandidate): boolean {
   return spellings.size === 2 && booleanPairs.some((pair) => pair.every((word) => spellings.has(word)));
 }
 
+const hasPoints = ({ profile }: SurveyedColumn): boolean =>
+  profile.findCandidate('decimal') !== undefined && profile.numbers.decimalSigns.has('.');
+
 /** Returns why a column of numbers must be a string, or null. */
 function findObstacleToNumber(
   { name, profile: { numbers } }: SurveyedColumn,
@@ -135,8 +138,6 @@ function findObstacleToNumber(
   if (numbers.hasOnlyGroups && String(numbers.min).length === String(numbers.max).length)
     return 'its digits are grouped like codes';
 
-  const hasPoints = ({ profile }: SurveyedColumn) =>
-    profile.findCandidate('decimal') !== undefined && profile.numbers.decimalSigns.has('.');
   if (numbers.decimalSigns.has(',') && columns.some(hasPoints))
     return 'it has commas, but other columns have decimal points';
   if (numbers.currencySymbols.size > 1) return 'the column has several currencies';
