@@ -2,8 +2,9 @@ import { stringify } from 'csv-stringify/sync';
 import { BadInputError } from '../../base/errors.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { fieldTypes, getFieldType } from '../../records/values/field-types.js';
-import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
 import type { FileFormat, FileJob } from '../file-job.js';
+import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
+import { parseChoice } from '../read/options.js';
 import type { ExportColumn } from './request.js';
 
 /** One row: a value for each column, as the API returns it in JSON. Undefined stands for a value that the caller may not read. */
@@ -25,16 +26,19 @@ const decimalSigns = { point: '.', comma: ',' };
 
 /**
  * Matches a cell that is empty, begins or ends with white space, or has any delimiter or a line break. Quotes distinguish the empty
- * string from null. They also keep a cell intact for programs that trim cells, or that expect another delimiter.
+ * string and a string such as `NULL` from null.
+ * They also keep a cell intact for programs that trim cells, or that expect another delimiter.
  */
-const needsQuotes = /^$|^\s|\s$|[,;\t\r\n]/;
+const needsQuotes = /^$|^\s|\s$|[,;\t\r\n]|^(NULL|null|\\N)$/;
 
 /** Without the byte order mark, Excel reads a file as Windows-1252. */
 const byteOrderMark = '\uFEFF';
 
 const createCsvEncoder: CreateEncoder = (columns, parameters) => {
-  const delimiter = lookUpChoice('delimiter', parameters.get('delimiter') || 'comma', delimiters);
-  const decimalSign = lookUpChoice('decimal', parameters.get('decimal') || 'point', decimalSigns);
+  const delimiterName = parseChoice('delimiter', parameters.get('delimiter'), ['comma', 'semicolon', 'tab']);
+  const delimiter = delimiters[delimiterName ?? 'comma'];
+  const decimalSign =
+    decimalSigns[parseChoice('decimal', parameters.get('decimal'), ['point', 'comma']) ?? 'point'];
   const formatters = columns.map(({ field }) => createCellFormatter(field, decimalSign));
   const titles = columns.map(({ title }) => title);
 
@@ -67,13 +71,6 @@ function createCellFormatter(field: SpaceField, decimalSign: string): (value: un
   const isNumber = fieldTypes[field.type].numberKind !== undefined;
   if (isNumber) return (value) => String(value).replace('.', decimalSign);
   return (value) => escapeText(String(value));
-}
-
-function lookUpChoice(option: string, given: string, choices: Readonly<Record<string, string>>): string {
-  const chosen = Object.hasOwn(choices, given) ? choices[given] : undefined;
-  if (chosen === undefined)
-    throw new BadInputError(option, `must be one of ${Object.keys(choices).join(', ')}`);
-  return chosen;
 }
 
 /** @throws BadInputError */

@@ -1,12 +1,14 @@
 import { splitDateTime } from '../../../base/localized-dates.js';
 import { normalizeHeader } from '../../../import-export/read/headers.js';
+import { placeholders } from '../../../import-export/read/null-markers.js';
 import { quoteExcerpt } from '../../../import-export/read/row-file.js';
+import { isIntegerType } from '../../../records/values/field-types.js';
 import { fitsInt } from '../../../records/values/number-types.js';
 import { textType } from '../../../records/values/text-type.js';
 import type { ColumnProfile } from './column-profile.js';
 import type { DraftFieldEntry, FieldDraft } from './draft.js';
-import type { Cell, NumberProfile } from './number-profile.js';
-import type { CellType, TypeCandidate } from './probes.js';
+import type { Cell } from './number-profile.js';
+import type { TypeCandidate } from './probes.js';
 import type { SurveyedColumn, TableSurvey } from './survey.js';
 
 /* Chooses the type and the limits of a field, so that it holds each cell of its column unchanged. */
@@ -14,13 +16,11 @@ import type { SurveyedColumn, TableSurvey } from './survey.js';
 interface TypeChoice {
   readonly options: Omit<DraftFieldEntry, 'name'>;
   readonly guesses: readonly string[];
-  /** Missing for a string and for JSON. */
-  readonly candidate?: TypeCandidate;
 }
 
 /** Matches the names of columns whose digits are not a quantity. A later value can begin with a zero, or have a letter. */
 const codeName =
-  /(^|_)(zip(code)?|post(al)?_?code|postal|plz|postleitzahl|cep|(tele|cell)?phone(number)?|tel|telefon|mobile|fax|extension|isbn\d*|issn|ean\d*|upc|gtin|barcode|sku|iban|ssn|version|(dial|dialing|calling)_code)(_(number|no|nr|code))?_?\d*$/;
+  /(^|_)(zip(code)?|post(al)?_?code|postal|plz|postleitzahl|cep|(tele|cell)?phone(number)?|tel|telefoo?n[oe]?|movil|celular|mobile|fax|extension|isbn\d*|issn|ean\d*|upc|gtin|barcode|sku|iban|ssn|version|(dial|dialing|calling)_code)(_(number|no|nr|code))?_?\d*$/;
 
 /** Amounts of money have up to this many digits after the point. More digits suggest a measurement. */
 const maxMoneyFraction = 4;
@@ -33,14 +33,26 @@ const describeCell = ({ line, text }: Cell): string => `line ${line} has ${quote
 
 export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDraft {
   const { profile } = column;
-  const { options, guesses, candidate } = chooseType(column, survey);
+  const { options, guesses } = chooseType(column, survey);
+  const candidate = profile.findCandidate(isIntegerType(options.type) ? 'decimal' : options.type);
 
   const blanksAreNull = options.min !== 0 || options.type !== 'string';
   const filledCount = profile.valueCount + (blanksAreNull ? 0 : profile.blankCount);
   const isNullable = filledCount === 0 || filledCount < survey.rowCount || candidate?.hasNulls === true;
 
   const entry: DraftFieldEntry = { name: column.name, ...options, is_nullable: isNullable || undefined };
-  return { entry, column, guesses: [...listNameGuesses(column), ...guesses] };
+  return {
+    entry,
+    column,
+    guesses: [...listNameGuesses(column), ...guesses, ...listRespellings(entry, profile)],
+  };
+}
+
+/** Shows a cell that the field stores in another spelling, if there is such a cell. */
+export function listRespellings({ type }: DraftFieldEntry, profile: ColumnProfile): readonly string[] {
+  // Unlike a decimal, an integer drops the zero of `2.0`.
+  const example = profile.findCandidate(type === 'integer' ? 'number' : type)?.respelled;
+  return example ? [`${quoteExcerpt(example.text)} is stored as ${example.value}`] : [];
 }
 
 /** A name has only ASCII letters and digits, so it can be hard to tell which column a field is. */
@@ -51,8 +63,7 @@ function listNameGuesses({ header, name }: SurveyedColumn): readonly string[] {
 
 /** Returns what is known about the cells as values of the field's type. Undefined for a string and for JSON. */
 export function findFieldCandidate({ entry: { type }, column }: FieldDraft): TypeCandidate | undefined {
-  const cellType = cellTypesByFieldType.get(type);
-  return cellType === undefined ? undefined : column?.profile.findCandidate(cellType);
+  return column?.profile.findCandidate(isIntegerType(type) ? 'decimal' : type);
 }
 
 /** True if the import needs the option `timezone` for the field. */
@@ -67,40 +78,35 @@ export function hasLocalTimes(field: FieldDraft): boolean {
   return hasHiddenQuestion || candidate.questions.has('timezone');
 }
 
-const cellTypesByFieldType = new Map<DraftFieldEntry['type'], CellType>([
-  ['boolean', 'boolean'],
-  ['unsigned', 'decimal'],
-  ['integer', 'decimal'],
-  ['decimal', 'decimal'],
-  ['number', 'number'],
-  ['uuid', 'uuid'],
-  ['date', 'date'],
-  ['datetime', 'datetime'],
-]);
-
 function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
-  const { profile, name } = column;
+  const { profile } = column;
   const chooseStringBecause = (reason: string | null) => chooseString(profile, survey, reason);
   if (profile.valueCount === 0) return chooseStringBecause('the column has no value');
   if (profile.jsonBrackets.has('{') || profile.jsonBrackets.has('[')) return chooseJson(profile);
 
+  // The option `null` applies to all columns, so it would also erase the strings.
+  const sharedMarker = placeholders.find(
+    (marker) =>
+      profile.possibleMarkers.has(marker) &&
+      survey.columns.some((other) => other.profile.isText && other.profile.possibleMarkers.has(marker)),
+  );
+  if (sharedMarker !== undefined && !profile.isText)
+    return chooseStringBecause(
+      `it has "${sharedMarker}", like a column of strings: if that is null in both, use --null`,
+    );
+
   const booleans = profile.findCandidate('boolean');
   if (booleans !== undefined && areClearlyBooleans(booleans))
-    return { options: { type: 'boolean' }, guesses: listBooleanGuesses(booleans), candidate: booleans };
+    return { options: { type: 'boolean' }, guesses: [] };
 
   const numbers = profile.findCandidate('decimal') ?? profile.findCandidate('number');
   if (numbers !== undefined) {
-    const obstacle = findObstacleToNumber(name, profile.numbers);
-    return obstacle === null
-      ? { ...chooseNumber(profile), candidate: numbers }
-      : chooseStringBecause(obstacle);
+    const obstacle = findObstacleToNumber(column, survey);
+    return obstacle === null ? chooseNumber(profile) : chooseStringBecause(obstacle);
   }
 
-  for (const type of ['uuid', 'date', 'datetime'] as const) {
-    const candidate = profile.findCandidate(type);
-    if (candidate !== undefined)
-      return { options: { type }, guesses: listTimeGuesses(type, candidate), candidate };
-  }
+  const type = (['uuid', 'date', 'datetime'] as const).find((each) => profile.findCandidate(each));
+  if (type !== undefined) return { options: { type }, guesses: [] };
 
   const { misfit } = profile;
   const isSurprise = misfit !== null && misfit.valuesAbove >= minValuesForMisfitNote;
@@ -119,17 +125,21 @@ function areClearlyBooleans({ spellings }: TypeCandidate): boolean {
   return spellings.size === 2 && booleanPairs.some((pair) => pair.every((word) => spellings.has(word)));
 }
 
-function listBooleanGuesses({ spellings }: TypeCandidate): readonly string[] {
-  const words = [...spellings];
-  return words.every((word) => word === 'true' || word === 'false')
-    ? []
-    : [`a boolean, because the column has only ${words.join(' and ')}`];
-}
+const hasPoints = ({ profile }: SurveyedColumn): boolean =>
+  profile.findCandidate('decimal') !== undefined && profile.numbers.decimalSigns.has('.');
 
 /** Returns why a column of numbers must be a string, or null. */
-function findObstacleToNumber(name: string, numbers: NumberProfile): string | null {
+function findObstacleToNumber(
+  { name, profile: { numbers } }: SurveyedColumn,
+  { columns }: TableSurvey,
+): string | null {
   if (numbers.codeCell !== null) return describeCell(numbers.codeCell);
   if (codeName.test(name)) return 'its name suggests a code, not a quantity';
+  if (numbers.hasOnlyGroups && String(numbers.min).length === String(numbers.max).length)
+    return 'its digits are grouped like codes';
+
+  if (numbers.decimalSigns.has(',') && columns.some(hasPoints))
+    return 'it has commas, but other columns have decimal points';
   if (numbers.currencySymbols.size > 1) return 'the column has several currencies';
 
   const isWhole = numbers.longestFraction === 0 && Number.isFinite(numbers.max);
@@ -141,9 +151,7 @@ function chooseNumber(profile: ColumnProfile): TypeChoice {
   const { numbers } = profile;
   if (profile.findCandidate('decimal') === undefined) return { options: { type: 'number' }, guesses: [] };
 
-  const [currency] = numbers.currencySymbols;
-  if (currency !== undefined)
-    return { options: { type: 'decimal' }, guesses: [`stored without ${currency}`] };
+  if (numbers.currencySymbols.size > 0) return { options: { type: 'decimal' }, guesses: [] };
   if (numbers.unreadCell !== null)
     return {
       options: { type: 'decimal' },
@@ -161,11 +169,6 @@ function chooseNumber(profile: ColumnProfile): TypeChoice {
   }
   const canBeBoolean = numbers.min === 0 && numbers.max <= 1;
   return { options: { type: 'integer' }, guesses: canBeBoolean ? ['only 0 and 1: it can be a boolean'] : [] };
-}
-
-function listTimeGuesses(type: CellType, { spellings }: TypeCandidate): readonly string[] {
-  const hasTimes = [...spellings].some((text) => text.includes(':'));
-  return type === 'date' && hasTimes ? ['a date, because all times are midnight'] : [];
 }
 
 function chooseJson({ jsonBrackets }: ColumnProfile): TypeChoice {

@@ -41,26 +41,28 @@ export interface TableSurvey {
   records(): AsyncIterable<readonly TableRecord[]>;
 }
 
-interface SurveyContext {
-  readonly signal: AbortSignal;
-  /** The overlong rows that an earlier survey has found. An extra cell such as `NULL` is not seen once it is read as null. */
-  readonly knownOverlongLines: ReadonlySet<number>;
-}
-
 /** Rejects with UnreadableFileError. */
 export async function surveyTable(
   file: FolderTable,
   options: ContentOptions,
-  { signal, knownOverlongLines }: SurveyContext,
+  signal: AbortSignal,
 ): Promise<TableSurvey> {
   const table = await openTable(file.source, options);
-  const profiles = new TableProfile(table, options, knownOverlongLines);
+  const profiles = new TableProfile(table, options);
   for await (const records of table.records()) {
     signal.throwIfAborted();
     for (const record of records) profiles.add(record);
   }
 
   const columns = profiles.finish();
+  const isOneSentence = columns.length === 1 && /\s\S+\s/.test(columns[0]?.header ?? '');
+  const isProse = isOneSentence || profiles.overlongLines.size > profiles.rowCount / 4;
+  if (isProse && /\.txt$/i.test(file.fileName) && options.delimiter === undefined)
+    throw createUnreadableError(
+      null,
+      'The file looks like a document: if it is a table, name its --delimiter',
+    );
+
   return {
     file,
     hasHeader: table.headers !== null,
@@ -95,13 +97,12 @@ function isOverlong({ cells }: TableRecord, { headers }: Table): boolean {
 class TableProfile {
   rowCount = 0;
   lastRecord: TableRecord | null = null;
-  readonly overlongLines: Set<number>;
+  readonly overlongLines = new Set<number>();
   readonly #table: Table;
   readonly #settings: CellSettings;
   readonly #profiles: ColumnProfile[] = [];
 
-  constructor(table: Table, options: ContentOptions, knownOverlongLines: ReadonlySet<number>) {
-    this.overlongLines = new Set(knownOverlongLines);
+  constructor(table: Table, options: ContentOptions) {
     this.#table = table;
     this.#settings = {
       ...options,
@@ -132,6 +133,7 @@ class TableProfile {
 
   finish(): readonly SurveyedColumn[] {
     const headers = this.#table.headers ?? Array.from(this.#profiles, () => '');
+    if (headers.filter((header) => header !== '').length > maxColumns) throw createTooWideError();
     const names = deriveFieldNames(headers);
     const columns = headers.flatMap((header, position) => {
       const isUnused = header === '' && !this.#profiles[position]?.valueCount;
