@@ -1,7 +1,26 @@
 /** Returns a thrown value as an Error, because JavaScript can throw any value. */
-export const asError = (value: unknown): Error => (value instanceof Error ? value : new Error(String(value)));
+export const asError = (value: unknown): Error =>
+  value instanceof Error ? value : new Error(getErrorMessage(value));
 
-export const getErrorMessage = (error: unknown): string => asError(error).message;
+/** Returns the message of any thrown value. An object without a message is described by its keys, because its values can be secret. */
+export function getErrorMessage(error: unknown): string {
+  if (typeof error !== 'object' || error === null) return String(error);
+  try {
+    const message: unknown = Reflect.get(error, 'message');
+    if (typeof message === 'string') return message;
+    if (message instanceof Error) return getErrorMessage(message);
+    if (message != null) return JSON.stringify(message) ?? unreadableMessage;
+
+    const text: unknown = Reflect.get(error, 'toString')?.call(error);
+    if (typeof text === 'string' && text !== '[object Object]') return text;
+    return `An object without a message was thrown: { ${Object.keys(error).join(', ')} }`;
+  } catch {
+    // A getter has thrown, or the message has a cycle.
+    return unreadableMessage;
+  }
+}
+
+const unreadableMessage = 'An error was thrown whose message cannot be read';
 
 /**
  * The problem with one input field. Clients get a list of these in `extensions.errors`:

@@ -1,4 +1,4 @@
-import { asError } from '../base/errors.js';
+import { getErrorMessage } from '../base/errors.js';
 import { asObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
 import type { TaskFailure } from '../records/protocol/task-calls.js';
@@ -25,13 +25,14 @@ export function describeFailure(thrown: unknown): TaskFailure {
       message: `Another write has changed the ${thrown.read.space.name} that the task has read. If the task does not depend on these values, declare isolation: 'none'`,
     };
 
-  const error = asError(thrown);
-  const { code = asObject(asObject(error)['extensions'])['code'] } = asObject(error);
+  const { code, extensions, name, cause } = asObject(thrown);
+  const codes = [code, asObject(extensions)['code'], name];
+  const messages = [getErrorMessage(thrown)];
   // `fetch` says only "fetch failed", and has the reason in its cause.
-  const message = error.cause instanceof Error ? `${error.message}: ${error.cause.message}` : error.message;
+  if (asObject(cause)['message'] != null) messages.push(getErrorMessage(cause));
   return {
-    code: (typeof code === 'string' ? code : error.name).slice(0, maxCodeLength),
-    message: message.slice(0, maxMessageLength),
+    code: (codes.find((each) => typeof each === 'string') ?? 'Error').slice(0, maxCodeLength),
+    message: messages.join(': ').slice(0, maxMessageLength),
   };
 }
 
