@@ -73,14 +73,14 @@ local function run_job(space, job)
     until last_row == nil
 end
 
--- Stores the default of a field in the rows without a value. `options` has `next_batch` and `is_hidden` of a BackfillJob.
-local function store_default(space, field, options)
+-- Stores the default of a field in the rows without a value. Clients see no change, so the log gets none. `next_batch` is optional.
+local function store_default(space, field, next_batch)
     run_job(space, {
         number = field.number,
         compute_value = function() return stamps.choose_default(field) end,
         should_write = is_missing,
-        next_batch = options.next_batch,
-        is_hidden = options.is_hidden,
+        next_batch = next_batch,
+        is_hidden = true,
     })
 end
 
@@ -91,16 +91,16 @@ function backfill.default(space, field, index)
     if not field.has_default then
         return
     end
-    local options = {is_hidden = field.defaults_to_now}
+    local next_batch
     if index then
-        options.next_batch = function() return index:select({box.NULL}, {limit = MAX_ROWS}) end
+        next_batch = function() return index:select({box.NULL}, {limit = MAX_ROWS}) end
     end
-    store_default(space, field, options)
+    store_default(space, field, next_batch)
 end
 
 -- Stores the default that the rows without a value have shown so far, so that they keep it when the declared default changes.
 function backfill.store_implied_default(space, field)
-    store_default(space, field, {is_hidden = true})
+    store_default(space, field)
 end
 
 -- Replaces each value at a position with change(value). A result of nil keeps the value, and box.NULL clears it.
@@ -165,7 +165,7 @@ local function store_default_in_bucket(space, field, bucket)
             end
             return rows
         end
-        store_default(space, field, {next_batch = next_batch, is_hidden = true})
+        store_default(space, field, next_batch)
     end
 end
 
