@@ -32,6 +32,11 @@ function retention.configure(given)
     }
 end
 
+-- The share of the log's capacity that this many entries with this many bytes take.
+function retention.get_share(rows, bytes)
+    return math.max(rows / settings.max_rows, bytes / settings.max_bytes)
+end
+
 -- Moves to the next entry of a space, which has `number` and `bytes`. `at` is the time of the one after it.
 local function advance(queue)
     queue.number, queue.bytes, queue.at = queue.next_number, queue.next_bytes, math.huge
