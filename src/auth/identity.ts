@@ -18,6 +18,8 @@ export interface Identity {
    * cached identity outlives a release. AccessPolicy adds those of config.yaml.
    */
   readonly permissions: { has(permission: string): boolean };
+  /** True for a command whose writes cause no tasks with `on`. */
+  readonly skipsTasks?: boolean;
   /** Absent if `access` of config.yaml does not apply to the client. */
   readonly grantee?: Grantee;
   /**

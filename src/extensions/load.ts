@@ -18,7 +18,7 @@ import { findPluginFiles, findPluginProblem, parsePlugins } from './plugins.js';
 import { findRouteConflicts, parseRoute, type Route } from './routes/route.js';
 import { shareGraphQL } from './shared-graphql.js';
 import { findSources } from './sources.js';
-import { findTaskConflicts, parseTaskKind, type TaskKind } from './tasks/task-kind.js';
+import { findScheduleWarnings, findTaskConflicts, parseTaskKind, type TaskKind } from './tasks/task-kind.js';
 import { findNameConflicts } from './type-defs.js';
 
 /*
@@ -153,6 +153,7 @@ async function loadOperations(
   problems.push(...findNameConflicts(operations, project.spaces), ...findTaskConflicts(tasks));
   problems.push(...findRouteConflicts(routes));
   if (problems.length > 0) throw new OperatorError('Invalid operations', [...new Set(problems)]);
+  for (const warning of findScheduleWarnings(tasks)) context.warn(warning);
   return { operations, tasks, routes };
 }
 

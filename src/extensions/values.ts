@@ -32,6 +32,7 @@ export function toPlainRow({ fields }: Space, row: Row): Input {
     } catch {
       // The getter throws the same error again, but only if the operation uses this field.
       Object.defineProperty(plain, field.graphqlName, {
+        configurable: true,
         enumerable: true,
         get: () => readPlainValue(row, field),
       });

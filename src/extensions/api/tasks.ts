@@ -21,7 +21,7 @@ interface TaskOptions<Written extends SpaceName> {
   readonly concurrency?: number;
   /** For how long a failing task is retried; three days by default. With 0, it is tried once. */
   readonly retryForMs?: number;
-  /** How many of these tasks can be stored; a million by default. */
+  /** How many of these tasks can wait or run; a million by default. */
   readonly maxQueued?: number;
   /** How many bytes these tasks can take; by default an eighth of the memory of a node. */
   readonly maxQueuedBytes?: number;

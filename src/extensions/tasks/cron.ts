@@ -1,14 +1,29 @@
 import { Cron } from 'croner';
 
+/** Returns how an expression that was written for another scheduler means other times here, or null. */
+export function findDialectProblem(expression: string): string | null {
+  const fields = expression.trim().split(/\s+/);
+  // `?` stands for a day of the month or of the week. At these positions, the fields begin with minutes.
+  if (fields.length === 6 && (fields[2] === '?' || fields[4] === '?'))
+    return 'six fields begin with seconds here, and not with minutes as at AWS. Leave out the year, and write * for ?';
+
+  const weekday = fields[fields.length === 5 ? 4 : 5] ?? '';
+  if (fields.includes('?') && /^\d/.test(weekday))
+    return 'the weekday 1 is Monday here, and Sunday at AWS and in Quartz. Write names, such as MON';
+  return null;
+}
+
 /** The times of a cron expression in a time zone. All times are milliseconds since 1970. */
 export class CronTimes {
   /** Differs between two schedules if their times can differ. */
   readonly text: string;
+  readonly expression: string;
   readonly #cron: Cron;
 
   /** @throws Error if the expression or the time zone is invalid, or if the expression has no future time */
   constructor(expression: string, timeZone: string) {
     this.text = `${expression} ${timeZone}`;
+    this.expression = expression;
     // Without a function, this object starts no timer.
     this.#cron = new Cron(expression, { timezone: timeZone });
     if (this.#cron.getPattern() === undefined) throw new Error('it is a date');

@@ -12,6 +12,14 @@ const scalarsByName = new Map(
   [...specifiedScalarTypes, ...fieldScalars].map((scalar) => [scalar.name, scalar]),
 );
 
+/** Stored arguments can have an enum value that a release has removed since. */
+type Origin = 'new' | 'stored';
+
+interface Place {
+  readonly path: string;
+  readonly origin: Origin;
+}
+
 /**
  * Returns the arguments as the function of the task gets them. Drops undeclared ones, which another release can have stored.
  * @throws TypeError if they do not fit the declaration
@@ -19,8 +27,9 @@ const scalarsByName = new Map(
 export function parseTaskArguments(
   json: string,
   { name, args }: NamedCode & { readonly args: ShapesByName },
+  origin: Origin = 'new',
 ): Input {
-  const coerced = coerceFields(args, JSON.parse(json), `The arguments of ${name}`);
+  const coerced = coerceFields(args, JSON.parse(json), { path: `The arguments of ${name}`, origin });
   try {
     return parseOperationArguments(args, coerced);
   } catch (cause) {
@@ -29,26 +38,28 @@ export function parseTaskArguments(
   }
 }
 
-function coerceFields(shapes: ShapesByName, given: unknown, path: string): Input {
+function coerceFields(shapes: ShapesByName, given: unknown, { path, origin }: Place): Input {
   if (!isObject(given) || Array.isArray(given)) throw new TypeError(`${path} must be an object`);
 
   const entries = Object.entries(shapes).map(([name, shape]) => [
     name,
-    coerce(shape, given[name], `${path}: ${name}`),
+    coerce(shape, given[name], { path: `${path}: ${name}`, origin }),
   ]);
   return Object.fromEntries(entries);
 }
 
-function coerce(shape: TypeShape, value: unknown, path: string): unknown {
-  if (shape.kind === 'nullable') return value == null ? value : coerce(shape.of, value, path);
+function coerce(shape: TypeShape, value: unknown, place: Place): unknown {
+  const { path, origin } = place;
+  if (shape.kind === 'nullable') return value == null ? value : coerce(shape.of, value, place);
   if (value == null) throw new TypeError(`${path} is missing`);
-  if ('fields' in shape) return coerceFields(shape.fields, value, path);
+  if ('fields' in shape) return coerceFields(shape.fields, value, place);
 
   if (shape.kind === 'list') {
     if (!Array.isArray(value)) throw new TypeError(`${path} must be a list`);
-    return value.map((item, index) => coerce(shape.of, item, `${path}[${index}]`));
+    return value.map((item, index) => coerce(shape.of, item, { path: `${path}[${index}]`, origin }));
   }
   if (shape.kind === 'enum') {
+    if (origin === 'stored' && typeof value === 'string') return value;
     if (shape.names.some((name) => name === value)) return value;
     throw new TypeError(`${path} must be one of ${shape.names.join(', ')}`);
   }
