@@ -3,6 +3,7 @@ import { listProjectPermissions } from '../auth/permission-names.js';
 import type { Clock } from '../base/clock.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { encodeQueueLimits, type KindsRequest } from '../records/protocol/task-calls.js';
+import { taskSubject } from '../records/query/history.js';
 import type { StoreCaller } from '../records/store/access.js';
 import { createStores } from '../records/store/store.js';
 import { getFirstShard } from '../shards/shards.js';
@@ -13,8 +14,8 @@ export interface TaskProject extends AccessSource {
   readonly tasks: readonly TaskKind[];
 }
 
-/** A task has no caller, so no rule applies. `history` shows this subject. */
-const taskCaller: StoreCaller = { subject: 'task', permissions: { has: () => true }, claims: null };
+/** A task has no caller, so no rule applies. */
+const taskCaller: StoreCaller = { subject: taskSubject, permissions: { has: () => true }, claims: null };
 
 /** The tasks of one version of a project, with all that their attempts need. */
 export class ServedTasks implements AttemptScope {

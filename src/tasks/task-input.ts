@@ -1,9 +1,11 @@
+import { isObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
 import { addFormerProperties } from '../extensions/database/plain-rows.js';
 import { parseTaskArguments } from '../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
-import { toPlainRow } from '../extensions/values.js';
+import { toPlainRow, toPlainValue } from '../extensions/values.js';
 import { isNameOfSpace } from '../records/model/former-names.js';
+import { readFormerValue } from '../records/model/logged-values.js';
 import { parseRows, Row } from '../records/model/row.js';
 import { findSpace, type Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
@@ -33,12 +35,26 @@ export function buildTaskInput(
 
 function parseStoredArguments(json: string, kind: TaskKind): Input {
   try {
-    return parseTaskArguments(json, kind);
+    return parseTaskArguments(json, kind, 'stored');
   } catch (cause) {
     throw new TypeError(`This task was stored with other arguments than ${kind.name} declares now`, {
       cause,
     });
   }
+}
+
+/** A value that a release has made invalid stays as it was. No write can correct a past change, so an error would repeat in each attempt. */
+function toFormerPlainRow(space: Space, row: Row): Input {
+  const plain = toPlainRow(space, row);
+  for (const field of space.fields) {
+    const throwsWhenRead = Object.getOwnPropertyDescriptor(plain, field.graphqlName)?.get !== undefined;
+    if (!throwsWhenRead && !isObject(Row.raw(row, field))) continue;
+
+    const value = toPlainValue(readFormerValue(row, field));
+    // An object stands for a value of another program that the node cannot send.
+    if (!isObject(value)) Object.defineProperty(plain, field.graphqlName, { value, writable: true });
+  }
+  return plain;
 }
 
 function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space): Input {
@@ -53,7 +69,7 @@ function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space)
           space.fields.filter(({ isKey }) => !isKey),
         )
       : row;
-    return addFormerProperties(space, toPlainRow(space, shownRow));
+    return addFormerProperties(space, toFormerPlainRow(space, shownRow));
   }
   const at = new Date(change.at).toISOString();
   const plain = { kind: change.kind, at, before: toPlain(change.before), after: toPlain(change.after) };

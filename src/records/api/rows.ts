@@ -118,8 +118,9 @@ function createFieldResolver(field: SpaceField): (row: Row) => unknown {
   const readStored = Row.readerOf(field);
   const read = (row: Row): unknown => {
     const value = readStored(row);
-    // A row from the history can predate a change of the field's type. The database then sends `{}` as the value.
-    const hasWrongType = typeof value === 'object' && value !== null && isDeepStrictEqual(value, {});
+    // A row from the history can predate a change of the field's type. The database then sends `{}` or `{ former }`.
+    const hasWrongType =
+      typeof value === 'object' && value !== null && ('former' in value || isDeepStrictEqual(value, {}));
     return hasWrongType ? new InvalidStoredValueError(field) : value;
   };
   return Object.assign(read, { read });

@@ -33,6 +33,8 @@ export interface AdminArguments {
   change_one: { readonly action: TaskAction; readonly id: string };
   change_batch: StoredTaskSelection & { readonly action: TaskAction; readonly began_at?: number };
   set_pause: { readonly is_paused: boolean };
+  list_followers: { readonly hash: string | null; readonly awaited?: Readonly<Record<string, true>> };
+  skip_backlog: { readonly kind: string };
 }
 
 /** The ranges of the buckets that a shard had when it replied. Absent without sharding. */
@@ -63,6 +65,16 @@ const taskListSchema = z.object({ tasks: z.array(storedTaskSchema), buckets });
 /** The records that canceled tasks leave on other shards: records/tasks/forwarding.lua. */
 const forwarded = z.array(z.object({ id: z.string(), attempt: z.number(), bucket: z.number() }));
 
+/** A kind that follows the changes of a space: records/tasks/followers.lua. */
+const followerSchema = z.object({
+  name: z.string(),
+  space: z.string(),
+  backlog: z.number(),
+  /** The kinds of changes that make tasks. Absent if no running gateway has the follower. */
+  kinds: z.record(z.string(), z.boolean()).optional(),
+});
+export type Follower = z.infer<typeof followerSchema>;
+
 export const adminReplySchemas = {
   summarize: z.object({ kinds: z.array(kindSummarySchema), is_paused: z.boolean(), buckets }),
   list: taskListSchema,
@@ -83,4 +95,6 @@ export const adminReplySchemas = {
     buckets,
   }),
   set_pause: z.object({}),
+  list_followers: z.object({ followers: z.array(followerSchema) }),
+  skip_backlog: z.object({ is_follower: z.boolean(), skipped: z.number() }),
 } satisfies Record<keyof AdminArguments, z.ZodType>;

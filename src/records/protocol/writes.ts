@@ -97,12 +97,14 @@ export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline:
 
 /** Longer subjects are truncated, because the change log stores the subject with each changed row. OpenID Connect has the same limit. */
 const maxSubjectLength = 255;
+/** In place of the depth of a task: records/tasks/change_tasks.lua. */
+const skippedDepth = -1;
 
 /** Builds the argument list of `records.write`. Older nodes ignore the last two arguments, `author` and `extras`. */
 export function buildWriteArguments(
   write: Write,
   request: WriteRequest,
-  { subject, operation }: Author,
+  { subject, operation, skipsTasks }: Author,
 ): readonly unknown[] {
   // All spaces have the same hash of the declaration, so any space will do. If the write changes no space, a read supplies one.
   const anySpace = write.spaces[0] ?? write.reads?.[0]?.read.space;
@@ -111,6 +113,7 @@ export function buildWriteArguments(
   const options = null;
   const author: unknown[] = [subject.slice(0, maxSubjectLength), operation];
   if (write.completes !== undefined) author.push(write.completes.depth);
+  else if (skipsTasks === true) author.push(skippedDepth);
   const args = [request, options, declarationHash, author];
 
   const extras = encodeExtras(write);

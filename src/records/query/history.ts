@@ -8,7 +8,12 @@ export interface Author {
   readonly subject: string;
   /** The name of the mutation, `@transaction`, `import` or `undo`. */
   readonly operation: string;
+  /** True for a write that causes no tasks with `on`. Not read back from the log. */
+  readonly skipsTasks?: boolean | undefined;
 }
+
+/** The subject of the writes of tasks. */
+export const taskSubject = 'task';
 
 /** Selects changes of one space. All conditions must match; both times are included. */
 export interface HistoryFilter {

@@ -44,6 +44,8 @@ export interface StoreCaller {
   readonly permissions: Permissions;
   /** The claims of the caller's token. Null if no rules apply to the caller. */
   readonly claims: Claims | null;
+  /** True if the caller's writes cause no tasks with `on`. */
+  readonly skipsTasks?: boolean;
 }
 
 /** What the rules of a space add to each of its reads. */

@@ -262,7 +262,7 @@ export class Store {
    */
   write(requested: Write, idempotencyKey: string, operation: string): Promise<MaskedWritten>;
   write(requested: Write, idempotencyKey: string, operation: string): Promise<CommittedWrite> {
-    const { subject, permissions } = this.#caller;
+    const { subject, permissions, skipsTasks } = this.#caller;
     const { writer, privatePermissions } = this.#services;
     const write = this.#access?.restrictWrite(requested) ?? requested;
 
@@ -272,7 +272,7 @@ export class Store {
     const seesEverything = !isCallerSpecific && privatePermissions.every((name) => permissions.has(name));
     const repeatableBy = seesEverything || write.isRepeatableByAnyone === true ? null : subject;
 
-    const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation } };
+    const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation, skipsTasks } };
     const writing = writer(write, attempt, this.#operation);
     return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
   }

@@ -78,3 +78,9 @@ export const addTasks = `local wanted = ...
     for _ = first, math.min(first + 999, wanted.count) do queue.add(task) end
     require('replicaset.leadership').commit()
   end`;
+
+/** Lua that is true if a kind with `on` has read the whole change log, and has only failed tasks. */
+export const isKindIdle = `local kinds = box.space['records.task_kinds']
+  local kind = kinds and kinds.index[0] and kinds:get(...)
+  local space, cursor = next(kind and kind.cursors or {})
+  return space ~= nil and cursor == require('records.changes.log').last(space).number and kind.rows == kind.failed`;

@@ -106,10 +106,13 @@ describe('an enqueued task', () => {
     await askForDeposits('account: 5, count: 10');
     await probe.waitForCalls('deposit', 3);
 
+    // A task that has timed out would leave room for another.
+    await lua(`require('records.tasks.pause').begin()`);
     await gateway.ask('mutation { a: ask(name: "slow") b: ask(name: "slow") }');
     await expect(gateway.ask('mutation { ask(name: "slow") }')).rejects.toMatchObject({
       extensions: { code: 'TASK_QUEUE_FULL', task: 'slow', retryable: true },
     });
+    await lua(`require('records.tasks.pause').finish()`);
     expect(await waitForState('slow', 'failed')).toMatchObject({ code: 'TIMEOUT' });
     expect(probe.listCalls('slow').some(({ signal }) => signal.aborted)).toBe(true);
     expect(probe.listCalls('deposit')).toHaveLength(3);

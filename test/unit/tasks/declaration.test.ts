@@ -1,9 +1,15 @@
 import { expect, test } from 'vitest';
 import { t } from '../../../src/extensions/api.js';
 import { EnqueuedTasks } from '../../../src/extensions/database/enqueued-tasks.js';
-import { findTaskConflicts, parseTaskKind, type TaskKind } from '../../../src/extensions/tasks/task-kind.js';
+import {
+  findScheduleWarnings,
+  findTaskConflicts,
+  parseTaskKind,
+  type TaskKind,
+} from '../../../src/extensions/tasks/task-kind.js';
 import { parseTaskArguments } from '../../../src/extensions/tasks/task-arguments.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { buildTaskInput } from '../../../src/tasks/task-input.js';
 
 const { spaces } = parseDeclaration({ notes: { fields: [{ name: 'id', type: 'unsigned' }] } });
 
@@ -28,6 +34,27 @@ test.each([
   ['Schedule', { cron: '@daily', timeZone: 'Berlin' }, 'send.timeZone: must be the name of a time zone'],
 ] as const)('%s %j is refused', (root, declaration, problem) => {
   expect(parse(root, declaration)).toEqual([expect.stringContaining(problem)]);
+});
+
+test.each([
+  ['0 12 * * ? *', ['begin with seconds']],
+  ['0/15 8 ? * 2 *', ['begin with seconds']],
+  ['0 0 12 ? * 2', ['the weekday 1 is Monday']],
+  ['0 0 12 * * ?', []],
+  ['0 0 12 ? * MON', []],
+  ['0 12 * * * *', []],
+  ['0 12 * * 1', []],
+  ['0 12 ? * MON-FRI *', ['Leave out the year']],
+])('the cron expression %s gets the messages %j', (cron, texts) => {
+  const kind = parse('Schedule', { cron });
+  const messages = Array.isArray(kind) ? kind : findScheduleWarnings([kind]);
+  expect(messages).toEqual(texts.map((text) => expect.stringContaining(text)));
+});
+
+test('a stored task gets an enum value that its arguments no longer declare', () => {
+  const kind = declare({ args: { levels: t.list(t.enum('Level', ['LOW'])) } });
+  const task = { id: '', kind: kind.name, attempt: 1, depth: 0, bucket: 1, args: '{"levels":["HIGH"]}' };
+  expect(buildTaskInput(task, kind, spaces)).toEqual({ levels: ['HIGH'] });
 });
 
 test('two tasks cannot have one name', () => {

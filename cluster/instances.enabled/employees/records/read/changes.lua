@@ -51,7 +51,7 @@ local function to_wire(space, entries)
         entries[i] = box.tuple.is(entry) and entry:totable() or entry
         for number = 5, 6 do
             if entry[4] == 'change' and entries[i][number] ~= nil then
-                entries[i][number] = wire.row(space, entries[i][number])
+                entries[i][number] = wire.logged_row(space, entries[i][number])
             end
         end
     end

@@ -5,6 +5,7 @@ local admission = require('replicaset.joins.admission')
 local buckets = require('records.catalog.buckets')
 local declared_kinds = require('records.tasks.declared_kinds')
 local fiber = require('fiber')
+local followers = require('records.tasks.followers')
 local forwarding = require('records.tasks.forwarding')
 local inspection = require('records.tasks.inspection')
 local leadership = require('replicaset.leadership')
@@ -37,6 +38,7 @@ local TRANSACTIONS = {
     change_one = admin.change_one,
     change_batch = admin.change_batch,
     set_pause = admin.set_pause,
+    skip_backlog = followers.skip,
 }
 
 -- Each changes nothing, and returns the fields of its reply.
@@ -45,10 +47,11 @@ local READS = {
     list = inspection.list,
     find = inspection.find,
     find_unrecorded = inspection.find_unrecorded,
+    list_followers = followers.list,
 }
 
 -- The transactions of operators, which must not create the spaces in a project without tasks.
-local NEEDS_NO_SPACES = validation.set({'change_one', 'change_batch', 'set_pause'})
+local NEEDS_NO_SPACES = validation.set({'change_one', 'change_batch', 'set_pause', 'skip_backlog'})
 
 -- Returns when a claim would change something, or after a while. Taking no tasks itself, it cannot give them to a gateway that has
 -- frozen or stopped meanwhile.

@@ -1,14 +1,25 @@
 -- Makes a task for each matching entry of the change log, for the kinds that are declared with `on`. The cursor of a kind advances in
 -- the transaction that adds its tasks, so each change gets exactly one task.
+--
+-- A full kind leaves the changes in the log. If the tasks of one row keep it full, the other rows would wait for days, or lose their
+-- changes. Then that row gives up its oldest blocked tasks instead, and keeps the newest.
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local history = require('records.changes.history')
+local json = require('json')
 local log = require('records.changes.log')
+local long_lanes = require('records.tasks.long_lanes')
+local losses = require('records.tasks.losses')
 local queue = require('records.tasks.queue')
 local recorder = require('records.changes.recorder')
+local retention = require('records.changes.retention')
 local storage = require('records.tasks.storage')
+local wire = require('records.values.wire')
 
-local change_tasks = {}
+local change_tasks = {
+    -- The depth of a change that an operator has made with --skip-tasks.
+    SKIPPED_DEPTH = -1,
+}
 
 -- Positions in an entry of the change log: changes/log.lua.
 local NUMBER = 2
@@ -26,6 +37,10 @@ local BATCH = {entries = 500, bytes = 2 ^ 20}
 local MAX_DEPTH = 32
 -- Leaves room in a tuple for the other fields of a task, and for its error.
 local TUPLE_RESERVE_BYTES = 8192
+-- A row whose task fails can keep this share of a full kind.
+local FAIR_SHARE = 1 / 10
+-- Unread changes that take this share of the log are about to be dropped.
+local URGENT_LOG_SHARE = 1 / 2
 
 ---@class Subscription What one kind follows on this shard.
 ---@field kind DeclaredKind
@@ -60,11 +75,17 @@ local function find_position_at(space_name, time)
     return 0
 end
 
+---@param subscription Subscription
+local function starts_anew(subscription)
+    return storage.get_extras(storage.read_kind(subscription.kind.name)).starts_anew == true
+end
+
 -- A new kind begins with the changes since its gateway has loaded it, so that it misses no write through that gateway.
 ---@param subscription Subscription
 local function find_start(subscription, stored_cursor)
-    if stored_cursor == nil then
-        return find_position_at(subscription.space.name, 1e6 * clock.time() - 1000 * subscription.kind.on.age_ms)
+    if stored_cursor == nil or starts_anew(subscription) then
+        local position = find_position_at(subscription.space.name, 1e6 * clock.time() - 1000 * subscription.kind.on.age_ms)
+        return math.max(position, stored_cursor or 0)
     elseif stored_cursor == FROM_THE_BEGINNING then
         return find_position_at(subscription.space.name, 0)
     end
@@ -80,6 +101,7 @@ function change_tasks.take_over(kinds)
             cursors[space_name] = FROM_THE_BEGINNING
         end
         storage.update_kind(kind.name, {{'=', 'cursors', cursors}})
+        storage.set_extra(kind.name, 'starts_anew', storage.get_extras(kind).starts_anew)
     end
 end
 
@@ -94,35 +116,29 @@ local function store_cursor(subscription, number)
     local cursors = storage.read_kind(subscription.kind.name).cursors
     cursors[subscription.space.name] = number
     storage.update_kind(subscription.kind.name, {{'=', 'cursors', cursors}})
+    storage.set_extra(subscription.kind.name, 'starts_anew', nil)
 end
 
 -- Returns the number of log entries that the kind has not looked at.
 ---@param subscription Subscription
 function change_tasks.count_backlog(subscription)
     local cursor = read_cursor(subscription)
-    if cursor == nil then
+    if cursor == nil or starts_anew(subscription) then
         return 1
     end
     return math.max(0, log.last(subscription.space.name)[NUMBER] - cursor)
 end
 
--- Returns a bucket of this shard, or nil if it has none.
-local function find_any_bucket()
-    if storage.has_bucket(buckets.HOME) then
-        return buckets.HOME
-    end
-    local row = box.space._bucket.index.status:min('active')
-    return row and row.id
+-- Rounds up to a second.
+local function format_time(milliseconds)
+    return os.date('!%Y-%m-%dT%H:%M:%SZ', math.ceil(milliseconds / 1000))
 end
 
--- A gap is reported as a failed task, so operators see it wherever they see failures.
 ---@param subscription Subscription
 local function report_gap(subscription, entry)
-    local time = os.date('!%Y-%m-%dT%H:%M:%SZ', math.ceil(tonumber(entry[AT]) / 1e6))
     local message = ('The change log lacks changes of %s from before %s, so they have no tasks. Compare the rows by other means')
-        :format(subscription.space.declared_name, time)
-    local failure = {code = 'CHANGES_MISSED', message = message}
-    queue.add({kind = subscription.kind.name, payload = {}, bucket = find_any_bucket(), failure = failure})
+        :format(subscription.space.declared_name, format_time(tonumber(entry[AT]) / 1000))
+    losses.report(subscription.kind.name, 'gap', {code = 'CHANGES_MISSED', message = message})
 end
 
 local function classify(entry)
@@ -156,7 +172,7 @@ local function add_task(subscription, entry, leaving_bucket)
     end
     if task.bucket == nil or (task.bucket ~= leaving_bucket and not storage.has_bucket(task.bucket)) then
         -- The row has left while no gateway had this kind. Its task is made all the same, but is not ordered with the newer ones.
-        task.bucket = leaving_bucket or find_any_bucket()
+        task.bucket = leaving_bucket or storage.find_any_bucket()
     end
 
     if queue.measure(task.payload) + TUPLE_RESERVE_BYTES > box.cfg.memtx_max_tuple_size then
@@ -178,39 +194,144 @@ local function is_gap(entry)
     return entry[KIND] == 'reset' or entry[KIND] == 'erased'
 end
 
--- True if the kind can take more tasks.
 ---@param subscription Subscription
-function change_tasks.has_room(subscription)
-    return not queue.is_full(subscription.kind.name, subscription.kind) and find_any_bucket() ~= nil
+local function needs_task(subscription, entry)
+    local is_known_change = entry[KIND] == 'change' and not is_gap(entry)
+    return is_known_change and entry[DEPTH] ~= change_tasks.SKIPPED_DEPTH and subscription.kind.on.kinds[classify(entry)] == true
 end
 
--- Makes the tasks of the next batch of entries, in the open transaction. Pauses at the limits of the kind. Returns true if the cursor
--- has advanced.
+-- Returns the number of the last entry that the log has dropped.
+local function find_last_dropped(space_name)
+    return log.index():min(space_name)[NUMBER] - 1
+end
+
+-- Estimates the share of the log that the entries after a cursor take.
+local function estimate_unread_share(space_name, cursor)
+    local unread = log.last(space_name)[NUMBER] - cursor
+    local count, bytes = 0, 0
+    for _, entry in log.index():pairs(space_name, {iterator = 'REQ'}):take(math.min(unread, BATCH.entries)) do
+        count = count + 1
+        bytes = bytes + entry:bsize()
+    end
+    return retention.get_share(unread, unread * bytes / math.max(1, count))
+end
+
+-- True if all entries after a cursor are known to need no task outside one lane.
+---@param subscription Subscription
+local function is_only_lane_waiting(subscription, cursor, lane)
+    local space = subscription.space
+    for _, entry in ipairs((log.read(space.name, cursor, BATCH))) do
+        local key = needs_task(subscription, entry) and (history.encode_changed_key(space, entry) or '')
+        if key and change_tasks.get_lane(space.name, key) ~= lane then
+            return false
+        end
+        cursor = entry[NUMBER]
+    end
+    return cursor == log.last(space.name)[NUMBER]
+end
+
+-- For a full kind: returns the lane that must make room for the entries after a cursor. Returns nil if these can wait.
+---@param subscription Subscription
+local function find_lane_to_shorten(subscription, cursor)
+    local lane = long_lanes.find_longest(subscription.kind)
+    if lane == nil then
+        return nil
+    end
+    local holds_up_others = lane.is_failing and lane.share > FAIR_SHARE and not is_only_lane_waiting(subscription, cursor, lane.name)
+    if holds_up_others or estimate_unread_share(subscription.space.name, cursor) >= URGENT_LOG_SHARE then
+        return lane.name
+    end
+    return nil
+end
+
+---@param subscription Subscription
+---@param task Task
+local function report_dropped_task(subscription, task)
+    local change = task.payload.change
+    -- The kind can have followed another space before.
+    local space = subscription.space
+    local row_name = 'A row of ' .. change.space
+    if change.space == space.name then
+        local row = change.after ~= nil and change.after or change.before
+        row_name = ('%s %s'):format(space.declared_name, json.encode(wire.id(space.key, row)))
+    end
+    local message = ('%s has filled the queue, so tasks of its changes before %s were dropped. Its newest change keeps its task')
+        :format(row_name, format_time(change.at))
+    losses.report(task.kind, task.lane, {code = 'CHANGES_MISSED', message = message})
+end
+
+-- Removes superseded tasks of a lane until the kind has room.
+---@param subscription Subscription
+local function shorten_lane(subscription, lane)
+    local kind = subscription.kind
+    local last_removed
+    for _ = 1, BATCH.entries do
+        local task = queue.is_full(kind.name, kind) and long_lanes.find_superseded(kind.name, lane)
+        if not task then
+            break
+        end
+        queue.remove(task)
+        last_removed = task
+    end
+    if last_removed ~= nil then
+        report_dropped_task(subscription, last_removed)
+    end
+end
+
+-- True if make_batch() would change something.
+---@param subscription Subscription
+function change_tasks.has_work(subscription)
+    if change_tasks.count_backlog(subscription) == 0 or storage.find_any_bucket() == nil then
+        return false
+    end
+    local cursor = read_cursor(subscription)
+    if cursor == nil or starts_anew(subscription) or not queue.is_full(subscription.kind.name, subscription.kind) then
+        return true
+    end
+    return cursor < find_last_dropped(subscription.space.name) or find_lane_to_shorten(subscription, cursor) ~= nil
+end
+
+-- Makes the tasks of the entries after a cursor, while the kind has room. Returns the new cursor.
+---@param subscription Subscription
+local function add_tasks(subscription, cursor, leaving_bucket)
+    local kind = subscription.kind
+    local long_lane
+    for _, entry in ipairs((log.read(subscription.space.name, cursor, BATCH))) do
+        if is_gap(entry) then
+            report_gap(subscription, entry)
+        elseif needs_task(subscription, entry) then
+            if long_lane == nil and queue.is_full(kind.name, kind) then
+                long_lane = find_lane_to_shorten(subscription, cursor)
+            end
+            if long_lane ~= nil then
+                shorten_lane(subscription, long_lane)
+            end
+            if queue.is_full(kind.name, kind) then
+                break
+            end
+            add_task(subscription, entry, leaving_bucket)
+        end
+        cursor = entry[NUMBER]
+    end
+    return cursor
+end
+
+-- Makes the tasks of the next batch of entries, in the open transaction. Returns true if the cursor has advanced.
 ---@param subscription Subscription
 ---@param leaving_bucket integer? The bucket that the open transaction begins to send.
 function change_tasks.make_batch(subscription, leaving_bucket)
     local name = subscription.space.name
     local stored_cursor = read_cursor(subscription)
     local cursor = find_start(subscription, stored_cursor)
-    local entries = log.read(name, cursor, BATCH)
-
-    local is_after_gap = #entries > 0 and log.index():min(name)[NUMBER] > cursor + 1
-    local has_reported_gap = false
-    for _, entry in ipairs(entries) do
-        if not change_tasks.has_room(subscription) then
-            break
+    if storage.find_any_bucket() ~= nil then
+        if cursor < find_last_dropped(name) then
+            report_gap(subscription, log.index():min(name))
+            cursor = find_last_dropped(name)
         end
-        if (is_after_gap or is_gap(entry)) and not has_reported_gap then
-            report_gap(subscription, entry)
-            has_reported_gap = true
-        end
-        if entry[KIND] == 'change' and not is_gap(entry) and subscription.kind.on.kinds[classify(entry)] then
-            add_task(subscription, entry, leaving_bucket)
-        end
-        cursor = entry[NUMBER]
+        cursor = add_tasks(subscription, cursor, leaving_bucket)
     end
 
-    if cursor == stored_cursor then
+    if cursor == stored_cursor and not starts_anew(subscription) then
         return false
     end
     store_cursor(subscription, cursor)

@@ -1,6 +1,7 @@
 -- Hands due tasks to gateways. A gateway has a task for the time of a lease, which it renews while the task runs.
 local change_tasks = require('records.tasks.change_tasks')
 local declared_kinds = require('records.tasks.declared_kinds')
+local losses = require('records.tasks.losses')
 local pause = require('records.tasks.pause')
 local queue = require('records.tasks.queue')
 local spaces = require('records.catalog.spaces')
@@ -51,7 +52,7 @@ end
 ---@param kind DeclaredKind
 local function find_next_work(kind, catalog)
     local subscription = change_tasks.subscribe(kind, catalog)
-    if subscription ~= nil and change_tasks.count_backlog(subscription) > 0 and change_tasks.has_room(subscription) then
+    if subscription ~= nil and change_tasks.has_work(subscription) then
         return 0
     elseif not may_run(kind, catalog) then
         return math.huge
@@ -85,7 +86,7 @@ local function encode_change(change, catalog)
     end
     for _, side in ipairs({'before', 'after'}) do
         if change[side] ~= nil and not space.is_sent_as_stored then
-            change[side] = wire.row(space, change[side])
+            change[side] = wire.logged_row(space, change[side])
         end
     end
     change.space = space.declared_name
@@ -164,10 +165,10 @@ local function claim_kind(kind, claim_id, claimed)
     end
 end
 
--- Like change_tasks.make_batch(). Without memory for new tasks, the stored ones must still run, because that frees memory.
-local function make_batch_if_memory_allows(subscription)
+-- Returns work(argument), or false. Without memory for new tasks, the stored ones must still run, because that frees memory.
+local function run_if_memory_allows(work, argument)
     local before = box.savepoint()
-    local done, result = pcall(change_tasks.make_batch, subscription)
+    local done, result = pcall(work, argument)
     if done then
         return result
     elseif type(result) ~= 'cdata' or result.type ~= 'OutOfMemory' then
@@ -186,10 +187,11 @@ function leases.claim(request)
     local has_read_changes = false
     for _, kind in ipairs(request.kinds) do
         local subscription = change_tasks.subscribe(kind, catalog)
-        if subscription ~= nil and make_batch_if_memory_allows(subscription) then
+        if subscription ~= nil and run_if_memory_allows(change_tasks.make_batch, subscription) then
             has_read_changes = true
         end
         if may_run(kind, catalog) then
+            run_if_memory_allows(losses.limit_failed, kind)
             claim_kind(kind, request.claim_id, claimed)
         end
     end

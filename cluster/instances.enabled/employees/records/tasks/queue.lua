@@ -23,12 +23,17 @@ local OVERHEAD_BYTES = 200
 -- Of memtx.memory, for a kind that declares no limit of bytes.
 local DEFAULT_MEMORY_SHARE = 1 / 8
 
--- True if a kind has reached one of its limits.
+---@param limits TaskLimits
+function queue.get_max_bytes(limits)
+    return limits.max_bytes or DEFAULT_MEMORY_SHARE * tonumber(box.cfg.memtx_memory)
+end
+
+-- True if a kind has reached one of its limits. Failed tasks have limits of their own: tasks/losses.lua.
 ---@param limits TaskLimits
 function queue.is_full(kind, limits)
     local counts = storage.read_kind(kind)
-    local max_bytes = limits.max_bytes or DEFAULT_MEMORY_SHARE * tonumber(box.cfg.memtx_memory)
-    return counts.rows >= limits.max_rows or counts.bytes >= max_bytes
+    local bytes = counts.bytes - storage.get_failed_bytes(counts)
+    return counts.rows - counts.failed >= limits.max_rows or bytes >= queue.get_max_bytes(limits)
 end
 
 -- Returns the bytes that a task with this payload counts for.
@@ -52,6 +57,8 @@ local function find_head(lane, kind, bucket)
     end
     return nil
 end
+
+queue.find_head = find_head
 
 -- Returns the `sequence` of a task that must wait for all others of its lane.
 local function find_next_sequence(lane, kind)
@@ -137,6 +144,15 @@ local function compute_backoff(task, now)
     return math.floor(backoff * (1 - math.random() / 4))
 end
 
+-- Keeps a task as failed, from now on.
+---@param task Task
+---@param failure TaskFailure
+function queue.give_up(task, failure)
+    local kept_until = task_clock.now() + KEEP_FAILED_MS
+    storage.tasks():update(task.id, {{'=', 'state', 'failed'}, {'=', 'due_at', kept_until}, {'=', 'failure', failure}})
+    advance_lane(task)
+end
+
 -- Ends the running attempt. The task runs again after a backoff, unless that is more than `retry_for_ms` after its first attempt.
 ---@param task Task
 ---@param failure TaskFailure
@@ -148,8 +164,7 @@ function queue.fail(task, failure, retry_for_ms)
         storage.tasks():update(task.id, {{'=', 'state', 'waiting'}, {'=', 'due_at', retry_at}, {'=', 'failure', failure}})
         return false
     end
-    storage.tasks():update(task.id, {{'=', 'state', 'failed'}, {'=', 'due_at', now + KEEP_FAILED_MS}, {'=', 'failure', failure}})
-    advance_lane(task)
+    queue.give_up(task, failure)
     return true
 end
 

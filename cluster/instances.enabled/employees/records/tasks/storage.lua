@@ -29,7 +29,7 @@ local storage = {
 ---@field created_at number
 ---@field first_run_at number The beginning of the time in which it is retried; 0 before its first attempt.
 ---@field depth integer How many changes have each triggered a task on the way to this one.
----@field lane string For the task of a change, identifies the row. Otherwise ''.
+---@field lane string For the task of a change, identifies the row; for a report (tasks/losses.lua), its topic. Otherwise ''.
 ---@field sequence integer The order among the blocked tasks of a lane.
 ---@field size integer The bytes that count for the limit of its kind.
 ---@field payload table {args}, {at} of a schedule, {change}, or nothing for the report of a gap.
@@ -55,6 +55,12 @@ local KIND_FORMAT = {
     {'name', 'string'}, {'rows', 'integer'}, {'bytes', 'integer'}, {'failed', 'integer'}, {'cursors', 'any'},
     {'schedule', 'any', is_nullable = true},
 }
+-- The position of the KindExtras. They are outside the format, because a leader of version 0.6.0 can have created the space.
+local EXTRAS = #KIND_FORMAT + 1
+
+---@class KindExtras
+---@field failed_bytes integer? The part of `bytes` that the failed tasks have.
+---@field starts_anew boolean? True from `tasks skip` until the kind reads the change log again.
 
 -- The space that has the trigger count_change().
 local counted_space
@@ -84,6 +90,34 @@ function storage.update_kind(name, operations)
     end
 end
 
+---@param kind KindRow
+---@return KindExtras
+function storage.get_extras(kind)
+    return kind[EXTRAS] or {}
+end
+
+-- Sets one key of the KindExtras.
+function storage.set_extra(name, key, value)
+    local extras = storage.get_extras(storage.read_kind(name))
+    if extras[key] ~= value then
+        extras[key] = value
+        storage.update_kind(name, {{'=', EXTRAS, extras}})
+    end
+end
+
+-- Returns the bytes of the failed tasks. A leader of version 0.6.0 does not count them. After such a leader, the result is an estimate
+-- until all or none of the tasks of the kind are failed.
+---@param kind KindRow
+function storage.get_failed_bytes(kind)
+    if kind.failed == 0 then
+        return 0
+    elseif kind.failed == kind.rows then
+        return kind.bytes
+    end
+    local bytes = storage.get_extras(kind).failed_bytes or math.floor(kind.bytes * kind.failed / kind.rows)
+    return math.max(0, math.min(bytes, kind.bytes))
+end
+
 -- Returns what a task, or nil, adds to the rows, the bytes and the failed tasks of its kind.
 local function measure(task)
     if task == nil then
@@ -101,6 +135,10 @@ local function count_change(old, new)
     local old_rows, old_bytes, old_failed = measure(old)
     local rows, bytes, failed = measure(new)
     if rows ~= old_rows or bytes ~= old_bytes or failed ~= old_failed then
+        local kind = storage.read_kind(task.kind)
+        if kind.failed > 0 or failed > 0 then
+            storage.set_extra(task.kind, 'failed_bytes', storage.get_failed_bytes(kind) + failed * bytes - old_failed * old_bytes)
+        end
         storage.update_kind(task.kind, {
             {'+', 'rows', rows - old_rows}, {'+', 'bytes', bytes - old_bytes}, {'+', 'failed', failed - old_failed},
         })
@@ -173,6 +211,15 @@ function storage.has_bucket(bucket)
     end
     local row = box.space._bucket:get(bucket)
     return row ~= nil and IS_CHANGEABLE[row.status] == true
+end
+
+-- Returns a bucket of this shard, or nil if it has none.
+function storage.find_any_bucket()
+    if storage.has_bucket(buckets.HOME) then
+        return buckets.HOME
+    end
+    local row = box.space._bucket.index.status:min('active')
+    return row and row.id
 end
 
 return storage

@@ -46,6 +46,27 @@ function wire.row(space, values)
     return values
 end
 
+-- Like wire.row(), for a row of the change log. A value from before a change of its field's type is sent as {former = value}, if it
+-- does not fit the new type.
+function wire.logged_row(space, values)
+    if space.is_existing then
+        return wire.row(space, values)
+    end
+    local former = {}
+    for number, field_type in pairs(space.text_types) do
+        local value = values[number]
+        if field_type.convert ~= nil and value ~= nil and not field_type.has(value) then
+            local is_after_bucket = space.bucket_number ~= nil and number > space.bucket_number
+            former[is_after_bucket and number - 1 or number] = types.decimal.has(value) and types.decimal.text(value) or value
+        end
+    end
+    local row = wire.row(space, values)
+    for position, value in pairs(former) do
+        row[position] = {former = value}
+    end
+    return row
+end
+
 -- Returns the values of a new row by field number: the gateway does not know the hidden field of catalog/bucket_field.lua.
 function wire.parse_row(space, given)
     if space.bucket_number == nil or space.is_existing or type(given) ~= 'table' or #given < space.bucket_number then
