@@ -27,6 +27,7 @@ local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = ru
 ---@field targets table[]
 ---@field read_rules table<string, table> by the stored name of a space
 ---@field write_rules table<string, table> by the position in `access.write`, joined with the name of a space
+---@field is_restricting table<table, boolean> by rule: false if it has no condition
 ---@field rules_with_relations table[]
 ---@field reads_other_engine boolean? true if a rule reads vinyl while the write is to memtx, or the reverse: no transaction can do both
 ---@field meter table? has the results of the relations from before the first change
@@ -45,17 +46,32 @@ function Guard:shows(space_name, row)
     return rule == nil or filter.matches(rule, row, self.meter or self.shared.meter)
 end
 
--- True if the caller can see a row whose relations are not cached, such as a duplicate in a unique index.
--- False also if the rule cannot be evaluated in this transaction.
-function Guard:shows_other(space_name, row)
-    local rule = self.shared.read_rules[space_name]
+-- True if a row whose relations are not cached matches a rule, or if the rule is nil. False also if the rule cannot be evaluated in this
+-- transaction.
+local function holds_uncached(shared, rule, row)
     if rule == nil then
         return true
-    elseif self.shared.reads_other_engine and rule.has_relations then
+    elseif shared.reads_other_engine and rule.has_relations then
         return false
     end
-    local is_evaluated, is_visible = pcall(rules.hold, rule, {row})
-    return is_evaluated and is_visible
+    local is_evaluated, is_matching = pcall(rules.hold, rule, {row})
+    return is_evaluated and is_matching
+end
+
+-- True if the caller can see a row that is no part of the write, such as a duplicate in a unique index.
+function Guard:shows_other(space_name, row)
+    return holds_uncached(self.shared, self.shared.read_rules[space_name], row)
+end
+
+-- True if the caller could add a row that is no part of the write.
+function Guard:permits_adding(space_name, row)
+    return self:shows_other(space_name, row) and holds_uncached(self.shared, self.new_row_rule or self.rule, row)
+end
+
+-- False if the caller can add any row.
+function Guard:restricts_new_rows(space_name)
+    local is_restricting = self.shared.is_restricting
+    return is_restricting[self.shared.read_rules[space_name]] or is_restricting[self.new_row_rule or self.rule]
 end
 
 -- Returns nil if the caller may write a row, otherwise a rejection. `row` is the state before or after the change.
@@ -224,6 +240,7 @@ end
 -- Returns the compiled filter. Notes in `shared` whether it has relations, and whether these read the engine that the write does not use.
 local function register_rule(shared, space, given_filter)
     local rule = filter.compile_rule(space, given_filter)
+    shared.is_restricting[rule] = next(given_filter) ~= nil
     if rule.has_relations then
         table.insert(shared.rules_with_relations, rule)
         local is_other_engine_vinyl = not shared.targets[1].space.is_vinyl
@@ -271,7 +288,7 @@ end
 -- Returns the function to call in the transaction before the first change, which returns a rejection or nil.
 function guards.parse(access, targets)
     validation.check_keys(access, ACCESS_KEYS, 'the access of a write')
-    local shared = {targets = targets, read_rules = {}, write_rules = {}, rules_with_relations = {}}
+    local shared = {targets = targets, read_rules = {}, write_rules = {}, is_restricting = {}, rules_with_relations = {}}
     local access_or_empty = access or {read = {}}
     for i, target in ipairs(targets) do
         local space = target.space

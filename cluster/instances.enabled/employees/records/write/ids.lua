@@ -28,6 +28,8 @@ local MAX_REMOVED = 100
 local EPOCH = 1577836800
 -- With vshard's 3,000 buckets, one id per bucket and millisecond. That reaches UNREACHABLE in 2067, with any number of buckets.
 local IDS_PER_SECOND = 3e6
+-- A year after EPOCH. Lower ids were chosen by clients, or generated before their space was sharded.
+local LOWEST_SHARDED_ID = 365 * 86400 * IDS_PER_SECOND
 
 -- For backup/id_gap.lua.
 ids.LIMITS = {MAX_ID = MAX_ID, UNREACHABLE = UNREACHABLE, EPOCH = EPOCH, IDS_PER_SECOND = IDS_PER_SECOND}
@@ -173,6 +175,18 @@ function ids.next(space, bucket, given)
     end
     sequence:set(id)
     return id
+end
+
+-- True if a sequence has passed this id. Nothing is known about random ids.
+function ids.may_be_generated(space, id)
+    if not space.has_serial_ids then
+        local sequence_id = box.space[space.name].index[0].sequence_id
+        return sequence_id ~= nil and has_reached({id = sequence_id}, id)
+    elseif space.sharding_key ~= nil and id >= LOWEST_SHARDED_ID then
+        return id <= last_in_bucket(space, buckets.of_row(space, {id}))
+    end
+    local sequence = box.sequence[sequence_name(space) or '']
+    return sequence ~= nil and has_reached(sequence, id)
 end
 
 -- Advances the sequence to the highest reachable id of the set `given`. Must run in a transaction.

@@ -66,8 +66,9 @@ local function find_same(space, row)
 end
 
 -- Returns a rejection if the row has a key, and another row has the same. `write.is_taken`: on another shard.
+-- `write.is_reserved`: write/reserved_ids.lua.
 local function check_unused(space, row, write)
-    local other = write.is_taken and row or find_same(space, row)
+    local other = (write.is_taken or write.is_reserved) and row or find_same(space, row)
     return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
 end
 

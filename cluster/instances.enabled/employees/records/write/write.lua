@@ -17,6 +17,7 @@ local presets = require('records.write.presets')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
 local repeated_reads = require('records.write.repeated_reads')
+local reserved_ids = require('records.write.reserved_ids')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.write.steps')
 local task_storage = require('records.tasks.storage')
@@ -236,6 +237,8 @@ local function serve(request, options, hash, author, extras)
     if #step.parsed > MANY_ROWS then
         fiber.yield()
     end
+    local targets = steps.targets(step, {})
+    local chosen_ids = reserved_ids.prepare(targets)
     wait_for_turn()
     if clock.monotonic() > expires_at then
         return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
@@ -251,7 +254,6 @@ local function serve(request, options, hash, author, extras)
     if task_refusal then
         return task_refusal
     end
-    local targets = steps.targets(step, {})
     local ids_of_write = given_ids.collect(targets)
     for _, target in ipairs(targets) do
         target.write.keeps_times = extras.keeps_times
@@ -269,6 +271,7 @@ local function serve(request, options, hash, author, extras)
                 -- Raised, so that it is not stored.
                 error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
             end
+            reserved_ids.mark(chosen_ids)
             local outcome = reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
                 or step.authorize and step.authorize()
                 or tasks ~= nil and tasks_in_write.apply(tasks, write.bucket)
