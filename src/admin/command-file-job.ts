@@ -32,18 +32,19 @@ export async function createFileJobFactory(
     { spaces, shards, clock: systemClock, requestTimeoutMs },
     isDeclarationReplaced,
   );
-  // A command has no request, so the fields about the request are placeholders.
-  const context = createContext({
-    transport: 'http',
-    byGet: false,
-    requestId: '',
-    idempotencyKey: null,
-    // The change log records this subject as the author of the command's writes.
-    identity: { ...unrestricted, subject: 'command' },
-    signal,
-  });
   return (spaceName, parameters) => {
     const space = requireSpace(spaceName, spaces);
+    // The change log records this subject as the author of the command's writes.
+    const identity = { ...unrestricted, subject: 'command', skipsTasks: parameters.has('skip-tasks') };
+    // A command has no request, so the fields about the request are placeholders.
+    const context = createContext({
+      transport: 'http',
+      byGet: false,
+      requestId: '',
+      idempotencyKey: null,
+      identity,
+      signal,
+    });
     return new FileJob({ space, api, context, parameters, requestTimeoutMs, signal });
   };
 }

@@ -1,7 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatFailure } from '../../import-export/failure.js';
 import type { FileJob } from '../../import-export/file-job.js';
-import { Row } from '../../records/model/row.js';
+import { formatId } from '../../records/model/ids.js';
+import { readFormerValue } from '../../records/model/logged-values.js';
+import { fitsDeclaredType, Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
 import type { HistoryCursor, HistoryFilter, LogCoverage } from '../../records/query/history.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
@@ -53,7 +55,7 @@ export function ignoreMissingLog(error: unknown): null {
 
 /** Returns the value of a field, or its default. Returns null if there is no row. */
 export const readLoggedValue = (row: Row | null, field: SpaceField): unknown =>
-  row && Row.readOrDefault(row, field);
+  row && readFormerValue(row, field);
 
 export const listChangedFields = ({ fields }: Space, a: Row | null, b: Row | null): readonly SpaceField[] =>
   fields.filter((field) => !isDeepStrictEqual(readLoggedValue(a, field), readLoggedValue(b, field)));
@@ -61,6 +63,16 @@ export const listChangedFields = ({ fields }: Space, a: Row | null, b: Row | nul
 /** True if two rows have equal values, ignoring the timestamps that the leader sets at each update. */
 export const isSameRow = (space: Space, a: Row | null, b: Row | null): boolean =>
   listChangedFields(space, a, b).every(({ isUpdateTime }) => isUpdateTime);
+
+/** Returns the rows that a row refers to, each as `SPACE ID`. */
+export function listReferencedRows({ fields }: Space, row: Row | null): readonly string[] {
+  return fields.flatMap((field) => {
+    if (row === null || field.references === null) return [];
+    // Another program can have stored a value that is no id.
+    const id = fitsDeclaredType(Row.readOrDefault(row, field), field) ? Row.idPart(row, field) : null;
+    return id === null ? [] : [`${field.references} ${formatId(id)}`];
+  });
+}
 
 /** True if the command `undo` has made the change. */
 export const isUndo = ({ author }: VisiblePastChange): boolean => author?.operation === 'undo';

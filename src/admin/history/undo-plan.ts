@@ -4,6 +4,7 @@ import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
 import { findReusedIdConflicts, type ReusedIdConflict, type RowLog } from './reused-ids.js';
 import { isSameRow, isUndo, readChanges, ignoreMissingLog, type ChangeSelection } from './selection.js';
+import { findTaskTransactions, type RowChanges } from './task-writes.js';
 
 /*
  * Plans `employee-gateway undo` from the change logs. The operator selects changes of one space, and the plan takes back their whole
@@ -35,6 +36,8 @@ export interface UndoPlan {
   readonly reusedIdConflicts: ReadonlyMap<RowLog, ReusedIdConflict>;
   /** The spaces whose logs begin after a selected transaction, so that the plan can miss some of their rows. */
   readonly spacesWithShortLogs: readonly Space[];
+  /** The later transactions of tasks about these rows, and whether the plan takes them back too. */
+  readonly taskWrites: { readonly count: number; readonly areIncluded: boolean };
 }
 
 export const backupAdvice = 'take the rows from a backup: docs/backup.md#rows-from-a-backup';
@@ -42,15 +45,27 @@ export const backupAdvice = 'take the rows from a backup: docs/backup.md#rows-fr
 const maxChanges = 1_000_000;
 
 /** Plans an undo, and changes nothing. Rejects with OperatorError if a log has dropped needed changes, and like `readChanges`. */
-export async function planUndo(source: FileJob, selection: ChangeSelection): Promise<UndoPlan> {
+export async function planUndo(
+  source: FileJob,
+  selection: ChangeSelection,
+  { includesTasks = false } = {},
+): Promise<UndoPlan> {
   const selected = await readSelectedChanges(source, selection);
   const since = selected.at(-1)?.at;
   if (since === undefined)
-    return { selected, reversals: [], overtaken: [], reusedIdConflicts: new Map(), spacesWithShortLogs: [] };
+    return {
+      selected,
+      reversals: [],
+      overtaken: [],
+      reusedIdConflicts: new Map(),
+      spacesWithShortLogs: [],
+      taskWrites: { count: 0, areIncluded: includesTasks },
+    };
 
   const transactions = new Set(selected.map(({ transaction }) => transaction));
   const overtaken: OvertakenRow[] = [];
   const spacesWithShortLogs: Space[] = [];
+  const rows: RowChanges[] = [];
   const reversalsByRow = new Map<RowLog, Reversal | undefined>();
 
   for (const space of listDeclaredSpaces(source.context.spaces)) {
@@ -66,11 +81,17 @@ export async function planUndo(source: FileJob, selection: ChangeSelection): Pro
       spacesWithShortLogs.push(space);
     }
 
-    for (const [id, changes] of groupByRowId(log.changes)) {
-      const { reversal, later } = decideRowUndo(space, changes, transactions);
-      reversalsByRow.set({ space, id, changes, undoneFrom: reversal?.first }, reversal);
-      if (later !== undefined) overtaken.push({ space, later });
-    }
+    for (const [id, changes] of groupByRowId(log.changes)) rows.push({ space, id, changes });
+  }
+
+  const taskTransactions = findTaskTransactions(rows, transactions);
+  if (includesTasks) for (const transaction of taskTransactions) transactions.add(transaction);
+  const taskWrites = { count: taskTransactions.size, areIncluded: includesTasks };
+
+  for (const { space, id, changes } of rows) {
+    const { reversal, later } = decideRowUndo(space, changes, transactions);
+    reversalsByRow.set({ space, id, changes, undoneFrom: reversal?.first }, reversal);
+    if (later !== undefined) overtaken.push({ space, later });
   }
 
   const conflicts = findReusedIdConflicts([...reversalsByRow.keys()]);
@@ -79,7 +100,7 @@ export async function planUndo(source: FileJob, selection: ChangeSelection): Pro
   const reversals = [...reversalsByRow.values()]
     .filter((reversal) => reversal !== undefined)
     .toSorted(compareNewestFirst);
-  return { selected, reversals, overtaken, reusedIdConflicts: conflicts, spacesWithShortLogs };
+  return { selected, reversals, overtaken, reusedIdConflicts: conflicts, spacesWithShortLogs, taskWrites };
 }
 
 /** Resolves to the changes to undo, the newest first. Rejects if the selection reaches further back than the log. */

@@ -1,11 +1,12 @@
 import type { FileJob } from '../../import-export/file-job.js';
 import { readRowId, Row } from '../../records/model/row.js';
+import type { StepFinding } from '../../records/protocol/writes.js';
 import type { WriteStep } from '../../records/query/write.js';
 import { readFindings } from '../../records/store/sharded/findings.js';
+import type { ObservedShards } from '../../shards/observed-shards.js';
 import { getFirstShard } from '../../shards/shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { UndoRejection } from '../steps/step-results.js';
-import { findFormerValueProblem } from './former-values.js';
 import { backupAdvice, type Reversal } from './undo-plan.js';
 
 /*
@@ -19,25 +20,19 @@ const preferredBatchRows = 200;
 const maxBatchRows = 1000;
 const maxBatchBytes = 2 * 2 ** 20;
 
-interface ClusterAccess {
+export interface ClusterAccess {
   readonly nodes: NodeSteps;
   /** Provides the declared spaces, and a store for reading rows. */
   readonly source: FileJob;
 }
 
-/** Resolves to the reversals that were refused, with the reasons. Rejects if a call to a leader or a read fails. */
+/** Applies reversals that `checkUndo` has accepted. Resolves to those that were refused, with the reasons. Rejects if a call to a leader or a read fails. */
 export async function applyUndo(
   reversals: readonly Reversal[],
   cluster: ClusterAccess,
 ): Promise<ReadonlyMap<Reversal, string>> {
   const refused = new Map<Reversal, string>();
-  for (const reversal of reversals) {
-    const problem = findFormerValueProblem(reversal);
-    if (problem !== null) refused.set(reversal, problem);
-  }
-
-  const validReversals = reversals.filter((reversal) => !refused.has(reversal));
-  for (const batch of splitIntoBatches(validReversals)) {
+  for (const batch of splitIntoBatches(reversals)) {
     const rejections = await sendBatch(batch, cluster);
     for (const [index, reversal] of batch.entries()) {
       const rejection = rejections[index];
@@ -52,7 +47,7 @@ export async function applyUndo(
 }
 
 /** Yields batches that each have rows of only one shard. */
-function* splitIntoBatches(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
+export function* splitIntoBatches(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
   const shardNames = new Set(reversals.map(({ last }) => last.shard));
   for (const shardName of shardNames)
     yield* splitBySize(reversals.filter(({ last }) => last.shard === shardName));
@@ -80,7 +75,7 @@ async function sendBatch(
   batch: readonly Reversal[],
   { nodes, source }: ClusterAccess,
 ): Promise<readonly (UndoRejection | null)[]> {
-  const { all: shards, bucketCount } = nodes.shards;
+  const { bucketCount } = nodes.shards;
   const { spaces } = source.context;
   const store = await source.beginBatch();
 
@@ -91,22 +86,24 @@ async function sendBatch(
     bucketCount === null
       ? []
       : await readFindings(batch.map(toEquivalentWrite), { spaces, store, visible: {}, bucketCount });
-  const rows = batch.map(({ space, first, last }, index) => ({
-    space: space.name,
-    // Each shard numbers the changes in its own log. If the row has moved since `first`, that number means nothing to this leader.
-    first: first.shard === last.shard ? first.number : null,
-    last: last.number,
-    finding: findings[index],
-  }));
-
-  const shardName = batch[0]?.last.shard;
-  const shard = shards.find(({ name }) => name === shardName) ?? getFirstShard(nodes.shards);
-  const { result } = await nodes.runOnLeader(shard, 'undo.apply', {
+  const { result } = await nodes.runOnLeader(findShard(batch, nodes.shards), 'undo.apply', {
     hash: source.space.declarationHash,
-    rows,
+    rows: batch.map((reversal, index) => encodeReversal(reversal, findings[index])),
+    skips_tasks: source.parameters.has('skip-tasks'),
   });
   return result;
 }
+
+export const encodeReversal = ({ space, first, last }: Reversal, finding?: StepFinding) => ({
+  space: space.name,
+  // Each shard numbers the changes in its own log. If the row has moved since `first`, that number means nothing to this leader.
+  first: first.shard === last.shard ? first.number : null,
+  last: last.number,
+  finding,
+});
+
+export const findShard = (batch: readonly Reversal[], shards: ObservedShards) =>
+  shards.all.find(({ name }) => name === batch[0]?.last.shard) ?? getFirstShard(shards);
 
 /** Returns a write with the same keys and references as a reversal. The write is only passed to `readFindings`, and never applied. */
 function toEquivalentWrite({ space, first }: Reversal): WriteStep {
@@ -124,7 +121,7 @@ function toEquivalentWrite({ space, first }: Reversal): WriteStep {
 }
 
 /** Tells the operator why a row stays as it is. A code can begin with the name of the row type, as in `EMPLOYEE_EXISTS`. */
-function explainRejection({ code, field, message, referrer, constraint }: UndoRejection): string {
+export function explainRejection({ code, field, message, referrer, constraint }: UndoRejection): string {
   const fieldNames = field.join(' and ');
   if (constraint !== undefined) return `its former values would violate the constraint ${constraint}`;
   if (code.endsWith('CHANGED')) return 'it has just been changed';

@@ -55,6 +55,7 @@ interface UndoRequest {
     /** What other shards know about the keys and references of the row. Undefined without sharding. */
     readonly finding: StepFinding | undefined;
   }[];
+  readonly skips_tasks?: boolean;
 }
 
 /** Declares the type of an argument. Only the compiler checks it. */
@@ -121,6 +122,12 @@ export const stepTable = {
   },
 
   /** Returns an entry for each row of the request: null if the row is restored. */
+  'undo.check': {
+    arguments: takes<UndoRequest>(),
+    result: z.array(
+      z.object({ rejection: undoRejectionSchema.optional(), is_due: z.boolean().default(false) }),
+    ),
+  },
   'undo.apply': { arguments: takes<UndoRequest>(), result: z.array(undoRejectionSchema.nullable()) },
 };
 

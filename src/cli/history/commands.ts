@@ -4,6 +4,7 @@ import {
   operatorOptions,
   type OptionDefinitions,
 } from '../command.js';
+import { skipTasksOption } from '../tasks/commands.js';
 import { defaultListLimit } from './limit.js';
 
 /** The options that select entries of the change log. */
@@ -54,6 +55,8 @@ export const historyCommands: CommandDefinitions = {
     options: {
       ...selectionOptions,
       '--apply': { description: 'Revert the rows' },
+      '--with-task-writes': { description: 'Also revert what tasks have since written about these rows' },
+      ...skipTasksOption,
       '--limit': { placeholder: 'count', description: 'List this many rows', default: defaultListLimit },
       ...operatorOptions,
     },

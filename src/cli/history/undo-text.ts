@@ -1,4 +1,5 @@
 import type { ReusedIdConflict, RowLog } from '../../admin/history/reused-ids.js';
+import type { UndoCheck } from '../../admin/history/undo-check.js';
 import type { Reversal, UndoPlan } from '../../admin/history/undo-plan.js';
 import {
   countNoun,
@@ -16,13 +17,15 @@ import {
 /** Few transactions are listed, to leave the screen to the rows. */
 const maxListedTransactions = 10;
 
-export function renderUndoPlan(plan: UndoPlan, limit: number): string {
+export function renderUndoPlan(plan: UndoPlan, check: UndoCheck, limit: number): string {
   return [
     ...renderSelectedTransactions(plan, limit),
     ...renderReversalsByAction(plan, limit),
     ...renderRowsChangedSince(plan, limit),
     ...renderRowsWithReusedIds(plan, limit),
+    ...renderCheck(check, limit),
     ...renderIncompleteLogs(plan),
+    ...renderTaskWrites(plan),
   ].join('\n');
 }
 
@@ -113,6 +116,27 @@ function explainReusedId(row: RowLog, { child, field, parent }: ReusedIdConflict
 
 function nameRow({ space, id }: RowLog): string {
   return `${space.name} ${quoteUnlessPlain(id)}`;
+}
+
+function renderCheck({ refused, due }: UndoCheck, limit: number): readonly string[] {
+  const refusals = [
+    `Cannot be put back: ${countNoun(refused.size, 'row')}`,
+    ...renderRefusedReversals(refused, limit),
+  ];
+  const expiries = [
+    `Will expire at tasks resume, unless you change the time first: ${countNoun(due.length, 'row')}`,
+    ...renderList(due, limit, ({ space, last }) => `${space.name} ${quoteUnlessPlain(last.id)}`),
+  ];
+  return [...(refused.size > 0 ? refusals : []), ...(due.length > 0 ? expiries : [])];
+}
+
+function renderTaskWrites({ taskWrites, reversals, overtaken }: UndoPlan): readonly string[] {
+  if (taskWrites.count === 0 || reversals.length + overtaken.length === 0) return [];
+  const transactions = countNoun(taskWrites.count, 'transaction');
+  if (taskWrites.areIncluded) return [`This includes ${transactions} of tasks`];
+  return [
+    `Tasks have since written about these rows, in ${transactions}. To revert those too, add --with-task-writes`,
+  ];
 }
 
 function renderIncompleteLogs({ spacesWithShortLogs: spaces }: UndoPlan): readonly string[] {

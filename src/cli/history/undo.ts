@@ -1,10 +1,12 @@
-import { planUndo } from '../../admin/history/undo-plan.js';
+import { checkUndo } from '../../admin/history/undo-check.js';
+import { planUndo, type Reversal } from '../../admin/history/undo-plan.js';
 import { applyUndo } from '../../admin/history/undo.js';
 import { OperatorError } from '../../base/errors.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import type { Shutdown } from '../run-command.js';
 import { runOnSpaceAsOperator } from '../space-command.js';
+import { describeCausedTasks, type PlannedChanges } from '../tasks/caused-tasks.js';
 import { countNoun } from './change-text.js';
 import { parseListLimit } from './limit.js';
 import { parseSelection } from './options.js';
@@ -16,7 +18,7 @@ import { renderRefusedReversals, renderUndoPlan, suggestApplyOptions } from './u
  * `job` gives access to the rows of the space. A reversal is the undo of one row.
  */
 export function runUndoCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
-  return runOnSpaceAsOperator(args, signal, async (job, { nodes, terminal }) => {
+  return runOnSpaceAsOperator(args, signal, async (job, { nodes, terminal, connection: { shards } }) => {
     const selection = parseSelection(job.space, args);
     const limit = parseListLimit(args);
     if (selection.filter.since === undefined)
@@ -24,11 +26,14 @@ export function runUndoCommand(args: CommandArguments, { signal }: Shutdown): Pr
         'employee-gateway history shows times and transactions',
       ]);
 
-    const plan = await planUndo(job, selection);
-    terminal.say(renderUndoPlan(plan, limit));
+    const plan = await planUndo(job, selection, { includesTasks: args.has('--with-task-writes') });
+    const check = await checkUndo(plan.reversals, { nodes, source: job });
+    const reversals = plan.reversals.filter((reversal) => !check.refused.has(reversal));
+    terminal.say(renderUndoPlan({ ...plan, reversals }, check, limit));
+    const causedTasks = await describeCausedTasks(reversals.map(toPlannedChange), { shards, job });
+    for (const line of causedTasks) terminal.say(line);
 
-    const { reversals, overtaken: rowsChangedSince, reusedIdConflicts: rowsWithReusedIds } = plan;
-    let leftAloneCount = rowsChangedSince.length + rowsWithReusedIds.size;
+    let leftAloneCount = plan.overtaken.length + plan.reusedIdConflicts.size + check.refused.size;
     if (reversals.length === 0) {
       terminal.say('Nothing to put back');
     } else if (args.has('--apply')) {
@@ -46,4 +51,9 @@ export function runUndoCommand(args: CommandArguments, { signal }: Shutdown): Pr
     }
     return leftAloneCount === 0 ? exitCodes.success : exitCodes.failure;
   });
+}
+
+function toPlannedChange({ space, first, last }: Reversal): PlannedChanges {
+  if (first.previous === null) return { space, kind: 'REMOVED', count: 1 };
+  return { space, kind: last.row === null ? 'ADDED' : 'UPDATED', count: 1 };
 }

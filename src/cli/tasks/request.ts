@@ -9,6 +9,7 @@ import { parseOption } from '../option-values.js';
 /** What a command line of `employee-gateway tasks` asks for. */
 export type TasksRequest =
   | { readonly action: 'count' | 'pause' | 'resume' }
+  | { readonly action: 'skip'; readonly kind: string }
   | {
       readonly action: 'list';
       readonly selection: TaskSelection;
@@ -24,6 +25,7 @@ const optionsByAction = {
   list: ['--kind', '--state', '--limit', '--after', '--json'],
   retry: ['--kind', '--state'],
   cancel: ['--kind', '--state'],
+  skip: ['--kind'],
   pause: [],
   resume: [],
 } satisfies Record<TasksRequest['action'], readonly string[]>;
@@ -36,7 +38,7 @@ export function parseTasksRequest(args: CommandArguments): TasksRequest {
   const [action = 'count', ...ids] = args.operands;
   if (!isAction(action))
     throw createUsageError(
-      `${JSON.stringify(action)} is no action: use list, retry, cancel, pause or resume`,
+      `${JSON.stringify(action)} is no action: use list, retry, cancel, skip, pause or resume`,
     );
 
   const allowedOptions = ['--environment-file', ...optionsByAction[action]];
@@ -52,6 +54,7 @@ export function parseTasksRequest(args: CommandArguments): TasksRequest {
   try {
     if (action === 'retry' || action === 'cancel') return parseChange(action, ids, parseSelection(args));
     if (ids.length > 0) throw createUsageError(`${action} takes no ids`);
+    if (action === 'skip') return parseSkip(args);
     return action === 'list' ? { action, selection: parseSelection(args), ...parsePage(args) } : { action };
   } catch (error) {
     throw error instanceof BadInputError ? createUsageError(error.message) : error;
@@ -64,6 +67,12 @@ function parseSelection(args: CommandArguments): TaskSelection {
     expected: 'waiting, running or failed',
   });
   return { kind: args.getValue('--kind'), state };
+}
+
+function parseSkip(args: CommandArguments): TasksRequest {
+  const kind = args.getValue('--kind');
+  if (kind === undefined) throw createUsageError('skip needs --kind');
+  return { action: 'skip', kind };
 }
 
 function parsePage(args: CommandArguments) {

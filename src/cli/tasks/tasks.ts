@@ -3,8 +3,10 @@ import { systemClock } from '../../base/clock.js';
 import { OperatorError } from '../../base/errors.js';
 import type { Terminal } from '../../base/terminal.js';
 import type { TaskAction } from '../../records/protocol/task-admin-calls.js';
+import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { BulkChange, changeTask, noInputAdvice, setPause } from '../../tasks/admin/actions.js';
 import { describeCallFailure } from '../../tasks/admin/call-failures.js';
+import { formatChangeCount, skipBacklog } from '../../tasks/admin/followers.js';
 import { listTasks } from '../../tasks/admin/listing.js';
 import type { TaskSelection, TaskSummary } from '../../tasks/admin/model.js';
 import { summarizeTasks } from '../../tasks/admin/summary.js';
@@ -54,6 +56,7 @@ async function serve(request: TasksRequest, session: TasksSession): Promise<numb
   if (request.action === 'list') await printList(request, session);
   else if ('selection' in request) return changeAll(request.action, request.selection, session);
   else if (request.action === 'count') printCounts(session);
+  else if (request.action === 'skip') await skip(request.kind, session);
   else await changePause(request.action, session);
   return exitCodes.success;
 }
@@ -94,6 +97,20 @@ async function changePause(action: 'pause' | 'resume', { queue, terminal, summar
     terminal.say('Paused tasks, schedules and expiry. Running attempts go on to their end');
   else if (summary.isPaused) terminal.say('Resumed tasks, schedules and expiry');
   else terminal.say('Tasks, schedules and expiry were not paused');
+}
+
+async function skip(kind: string, { queue, terminal }: TasksSession): Promise<void> {
+  const count = await skipBacklog(queue, kind).catch((cause: unknown) => {
+    if (!(cause instanceof NodeOutdatedError)) throw cause;
+    throw new OperatorError('skip needs nodes of version 0.7.0', [`upgrade ${cause.node}`], { cause });
+  });
+  if (count === null)
+    throw new OperatorError(`No task with on has had the name ${quoteUnlessPlain(kind)}`, [
+      'employee-gateway plan names the tasks that return with a backlog',
+    ]);
+  terminal.say(
+    `${kind} skips ${formatChangeCount(count)}, and all further changes until a gateway has it. Its stored tasks stay`,
+  );
 }
 
 async function changeByIds(

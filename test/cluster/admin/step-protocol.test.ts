@@ -125,6 +125,10 @@ function testSteps(version: 'current' | '0.5.0'): void {
     });
     const movedRow = { space: 'books', first: null, last: 1, finding: undefined };
     expect(await run('undo.apply', { hash, rows: [movedRow] })).toEqual([{ code: 'MOVED', field: [] }]);
+    if (isCurrent)
+      expect(await run('undo.check', { hash, rows: [movedRow] })).toMatchObject([
+        { rejection: { code: 'MOVED' } },
+      ]);
 
     if (isCurrent) {
       const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
@@ -146,6 +150,7 @@ function testSteps(version: 'current' | '0.5.0'): void {
       'release.erasures',
       'release.plan_with_options',
       'release.read_values',
+      'undo.check',
     ];
     expect(uncalledSteps.toSorted()).toEqual(isCurrent ? [] : newerSteps);
   });

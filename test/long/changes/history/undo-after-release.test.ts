@@ -79,6 +79,13 @@ const listIds = async (): Promise<readonly number[]> => {
   return accounts.nodes.map((row: { id: string }) => Number(row.id));
 };
 
+test('the preview lists the rows whose values no longer fit as left alone', async () => {
+  const { code, output } = await command('undo accounts --since 1h --kind removed');
+  for (const { id, reason } of cases) expect(output).toContain(`accounts ${id} stays: its former ${reason}`);
+  expect(output).toContain('accounts: bring back 1 row\n');
+  expect(code).toBe(1);
+});
+
 test('a removed row stays removed, with the reason, if a value no longer fits its field', async () => {
   const { code, output } = await command('undo accounts --since 1h --kind removed --apply');
   for (const { id, reason } of cases) expect(output).toContain(`accounts ${id} stays: its former ${reason}`);
@@ -100,7 +107,7 @@ test('an update stays if a former value no longer fits, but the values that it k
 test('history shows the changes whose values no longer fit', async () => {
   expect(await command('history accounts 1')).toEqual({
     code: 0,
-    output: expect.stringContaining('removed 1'),
+    output: expect.stringContaining('removed 1  credit: 1.5'),
   });
 });
 

@@ -1,12 +1,14 @@
 -- The step of `employee-gateway undo`, which src/admin/history/undo-plan.ts has planned: gives rows the values that they had
 -- before an entry of the change log. A removed row is restored byte for byte, also with fields that are not declared.
 local buckets = require('records.catalog.buckets')
+local change_tasks = require('records.tasks.change_tasks')
 local constraints = require('records.write.constraints')
 local dependents = require('records.write.dependents')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local indexes = require('records.catalog.indexes')
 local log = require('records.changes.log')
+local pause = require('records.tasks.pause')
 local recorder = require('records.changes.recorder')
 local rejections = require('records.write.rejections')
 local row_constraints = require('records.write.row_constraints')
@@ -88,19 +90,41 @@ local function prepare_item(requested, catalog, hold_bucket)
     return item
 end
 
--- Stores the wanted values, and sets `item.written`. Returns the written row, or nil and a rejection.
-local function write_wanted_row(space, item)
-    local row = item.wanted
+---@class RestoredRow
+---@field row table The row to write.
+---@field rejection table? Why its values cannot be written.
+---@field is_due boolean? True if it expires when the pause of expiry ends.
+
+-- `stored` is nil if the row was removed.
+---@return RestoredRow
+local function build_restored_row(space, stored, wanted)
+    local row = wanted
     local changes
-    if item.stored then
-        changes = undo_rows.find_changes(space, item.stored, item.wanted)
-        row = spaces.change(item.stored, changes)
+    if stored then
+        changes = undo_rows.find_changes(space, stored, wanted)
+        row = spaces.change(stored, changes)
     end
     local new_timestamps = stamps.advance(space, row, {})
     row = spaces.change(row, new_timestamps)
     row = undo_rows.migrate(space, row)
 
-    local rejection = undo_rows.check_values(space, row, changes) or constraints.check_indexes(space, row, item.stored)
+    local rejection = undo_rows.check_values(space, row, changes)
+    if rejection ~= nil then
+        return {row = row, rejection = rejection}
+    end
+    -- During a pause, the operator can bring a row back, and then change its time.
+    local expiry = undo_rows.explain_expiry(space, row, changes)
+    if expiry ~= nil and not pause.is_on() then
+        return {row = row, rejection = rejections.invalid(expiry .. '. To put it back and change that time, first run tasks pause')}
+    end
+    return {row = row, is_due = expiry ~= nil}
+end
+
+-- Stores the wanted values, and sets `item.written`. Returns the written row, or nil and a rejection.
+local function write_wanted_row(space, item)
+    local restored = build_restored_row(space, item.stored, item.wanted)
+    local row = restored.row
+    local rejection = restored.rejection or constraints.check_indexes(space, row, item.stored)
     if rejection ~= nil then
         return nil, rejection
     end
@@ -152,10 +176,8 @@ end
 
 -- Restores all items without a rejection in one transaction, and returns true. If an item fails, sets its rejection, rolls back and
 -- returns false: the other items must then be checked again without that item.
-local function try_transaction(items)
+local function try_transaction(items, author)
     local is_valid = true
-    -- The change log shows this pair as the subject and the operation of each change.
-    local author = {box.session.user(), 'undo'}
     local transaction = recorder.begin(author)
     for _, item in ipairs(items) do
         if item.rejection == nil then
@@ -190,8 +212,10 @@ local function restore_rows(request, hold_bucket)
         items[i] = prepare_item(requested, spaces.catalog(request.hash), hold_bucket)
     end
 
+    -- The change log shows the first two as the subject and the operation of each change.
+    local author = {box.session.user(), 'undo', request.skips_tasks and change_tasks.SKIPPED_DEPTH or nil}
     -- The loop ends, because each failed transaction rejects at least one more item.
-    while not try_transaction(items) do
+    while not try_transaction(items, author) do
         fiber.yield()
     end
 
@@ -221,6 +245,32 @@ undo.apply = steps.writing_on_leader(function(request)
     end
 
     return fibers.finally(release_buckets, restore_rows, request, hold_bucket)
+end)
+
+---@param requested RequestedRow
+local function check_row(requested, catalog)
+    if requested.first == nil then
+        return {rejection = MOVED}
+    end
+    local space = catalog:find(requested.space)
+    local first = log.exact_rows(space.name, requested.first)
+    if space.write_obstacle ~= nil then
+        return {rejection = rejections.invalid(space.write_obstacle)}
+    elseif first == nil or first.previous == nil then
+        return {is_due = false}
+    end
+    local stored = indexes.get(space.name, space.key_definition:extract_key(first.previous))
+    local restored = build_restored_row(space, stored, first.previous)
+    return {rejection = restored.rejection, is_due = restored.is_due}
+end
+
+-- Makes those checks of undo.apply() that do not depend on other rows, and changes nothing. Returns {rejection, is_due} for each row.
+undo.check = steps.writing_on_leader(function(request)
+    local results = {}
+    for i, requested in ipairs(request.rows) do
+        results[i] = check_row(requested, spaces.catalog(request.hash))
+    end
+    return results
 end)
 
 return undo

@@ -6,6 +6,7 @@ local msgpack = require('msgpack')
 local rejections = require('records.write.rejections')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
+local task_clock = require('records.tasks.clock')
 local values = require('records.values.values')
 local wire = require('records.values.wire')
 
@@ -101,6 +102,17 @@ function undo_rows.check_values(space, row, changes)
         end
     end
     return nil
+end
+
+-- Returns why the leader would remove a row as soon as the undo has written it, or nil. `changes` is as for check_values().
+function undo_rows.explain_expiry(space, row, changes)
+    local field = space.expires
+    if field == nil or row[field.number] == nil or (changes ~= nil and changes[field.number] == nil) then
+        return nil
+    elseif field.type.less(field.type.at(task_clock.now()), row[field.number]) then
+        return nil
+    end
+    return ('its former %s, %s, has passed, so it would expire at once'):format(field.name, wire.value(field.type, row[field.number]))
 end
 
 return undo_rows

@@ -1,0 +1,70 @@
+import { findLeaderStatus } from '../../shards/observed-shards.js';
+import { findFormerValueProblem } from './former-values.js';
+import { listReferencedRows } from './selection.js';
+import type { Reversal } from './undo-plan.js';
+import { type ClusterAccess, encodeReversal, explainRejection, findShard, splitIntoBatches } from './undo.js';
+
+/** These leaders refuse invalid values only when the undo is applied. */
+const versionsWithoutCheck = /^0\.[0-6]\./;
+
+export interface UndoCheck {
+  /** The reversals that cannot be applied, with the reasons. */
+  readonly refused: ReadonlyMap<Reversal, string>;
+  /** The reversals whose rows expire when the pause of expiry ends. */
+  readonly due: readonly Reversal[];
+}
+
+/** Finds the rows whose former values cannot be written, and changes nothing. Rejects if a call to a leader fails. */
+export async function checkUndo(
+  reversals: readonly Reversal[],
+  { nodes, source }: ClusterAccess,
+): Promise<UndoCheck> {
+  const refused = new Map<Reversal, string>();
+  const due: Reversal[] = [];
+  for (const reversal of reversals) {
+    const problem = findFormerValueProblem(reversal);
+    if (problem !== null) refused.set(reversal, problem);
+  }
+
+  for (const batch of splitIntoBatches(reversals.filter((reversal) => !refused.has(reversal)))) {
+    const shard = findShard(batch, nodes.shards);
+    if (versionsWithoutCheck.test(findLeaderStatus(shard.replicaSet.view)?.packageVersion ?? '0.0.0'))
+      continue;
+
+    const request = {
+      hash: source.space.declarationHash,
+      rows: batch.map((reversal) => encodeReversal(reversal)),
+    };
+    const { result } = await nodes.runOnLeader(shard, 'undo.check', request);
+    for (const [index, reversal] of batch.entries()) {
+      const { rejection, is_due } = result[index] ?? {};
+      if (rejection !== undefined) refused.set(reversal, explainRejection(rejection));
+      if (is_due === true) due.push(reversal);
+    }
+  }
+
+  refuseOrphans(reversals, refused);
+  return { refused, due: due.filter((reversal) => !refused.has(reversal)) };
+}
+
+/** Adds to `refused` the reversals that would refer to a row which stays removed. */
+function refuseOrphans(reversals: readonly Reversal[], refused: Map<Reversal, string>): void {
+  if (refused.size === 0) return;
+  const childrenByParent = new Map<string, Reversal[]>();
+  for (const child of reversals) {
+    for (const parent of listReferencedRows(child.space, child.first.previous)) {
+      const children = childrenByParent.get(parent) ?? [];
+      children.push(child);
+      childrenByParent.set(parent, children);
+    }
+  }
+
+  // The loop also visits the entries that it adds.
+  for (const { space, last } of refused.keys()) {
+    if (last.row !== null) continue;
+    for (const child of childrenByParent.get(`${space.name} ${last.id}`) ?? []) {
+      if (!refused.has(child))
+        refused.set(child, `it would refer to a row of ${space.name} that stays removed`);
+    }
+  }
+}

@@ -1,0 +1,64 @@
+import { OperatorError } from '../../base/errors.js';
+import type { FileJob } from '../../import-export/file-job.js';
+import { isNameOfSpace } from '../../records/model/former-names.js';
+import type { Space } from '../../records/model/space.js';
+import type { Follower } from '../../records/protocol/task-admin-calls.js';
+import { listAllNodes } from '../../shards/observed-shards.js';
+import type { Shards } from '../../shards/shards.js';
+import { listFollowers } from '../../tasks/admin/followers.js';
+import { formatTaskCount } from './tasks-text.js';
+
+/* Tells the operator which tasks with `on` the writes of `undo` or `import` cause. */
+
+export interface PlannedChanges {
+  readonly space: Space;
+  readonly kind: 'ADDED' | 'UPDATED' | 'REMOVED';
+  readonly count: number;
+}
+
+/** Resolves to a line for each kind that gets tasks. Rejects with OperatorError if a leader would ignore `--skip-tasks`. */
+export async function describeCausedTasks(
+  changes: readonly PlannedChanges[],
+  { shards, job }: { readonly shards: Shards; readonly job: FileJob },
+): Promise<readonly string[]> {
+  if (!listAllNodes(shards).some(({ status }) => status?.tasks?.hasQueue === true)) return [];
+
+  const skipsTasks = job.parameters.has('skip-tasks');
+  const followers = await listFollowers(shards, { hash: job.space.declarationHash ?? null });
+  if (followers === null) {
+    if (skipsTasks)
+      throw new OperatorError('--skip-tasks needs nodes of version 0.7.0', ['upgrade the nodes first']);
+    return ['These changes can cause tasks with on. A leader before version 0.7.0 cannot name them'];
+  }
+
+  return followers.flatMap((follower) => {
+    const count = countTasks(follower, changes);
+    if (count === 0) return [];
+    const tasks = `up to ${formatTaskCount(count)} of ${follower.name}`;
+    if (skipsTasks) return [`Skips ${tasks}`];
+    const condition = follower.kinds === undefined ? ', if a gateway runs it again' : '';
+    return [`Causes ${tasks}${condition}. To cause none, add --skip-tasks`];
+  });
+}
+
+function countTasks(follower: Follower, changes: readonly PlannedChanges[]): number {
+  return changes
+    .filter(({ space }) => isNameOfSpace(follower.space, space))
+    .filter(({ kind }) => follower.kinds === undefined || follower.kinds[kind] === true)
+    .reduce((sum, { count }) => sum + count, 0);
+}
+
+/** Like `describeCausedTasks`, for the rows that an import adds and updates. */
+export function describeTasksOfImport(
+  { added, updated }: { readonly added: number; readonly updated: number },
+  destination: { readonly shards: Shards; readonly job: FileJob },
+): Promise<readonly string[]> {
+  const { space } = destination.job;
+  return describeCausedTasks(
+    [
+      { space, kind: 'ADDED', count: added },
+      { space, kind: 'UPDATED', count: updated },
+    ],
+    destination,
+  );
+}
