@@ -12,10 +12,12 @@ import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { listDeclaredSpaces } from '../records/model/space.js';
 import { listAllNodes } from '../shards/observed-shards.js';
+import { warnOfReturningKinds } from '../tasks/admin/followers.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
 import type { CommandArguments } from './command-arguments.js';
 import { exitCodes } from './exit-codes.js';
@@ -31,6 +33,7 @@ import { readOrReport, type Shutdown } from './run-command.js';
 interface ProjectReport {
   readonly warnings: readonly string[];
   readonly hasOperations: boolean;
+  readonly tasks: readonly TaskKind[];
 }
 
 type ReleaseOutcome = Awaited<ReturnType<Release['finish']>>;
@@ -118,7 +121,11 @@ function runWithPrintedPlan(
       return exitCodes.success;
     }
 
-    const plan = addLocalFindings(planOfLeaders, { nodes, cluster, project });
+    const warnings = [
+      ...planOfLeaders.warnings,
+      ...(await warnOfReturningKinds(connection.shards, project.tasks)),
+    ];
+    const plan = addLocalFindings({ ...planOfLeaders, warnings }, { nodes, cluster, project });
     const breaks = findSchemaBreaks(plan.currentSpaces, cluster.spaces);
     terminal.say(renderPlan(plan, { breaks, paint: terminal.paint }));
     return command(plan, { ...session, nodes });
@@ -129,7 +136,9 @@ function runWithPrintedPlan(
 async function inspectProject(configuration: Configuration): Promise<ProjectReport> {
   const { cluster, settings } = configuration;
   const warnings = [...configuration.warnings];
-  const { operations, routes, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
+  const { operations, routes, tasks, plugins } = await loadProject(cluster, {
+    warn: (text) => warnings.push(text),
+  });
   checkPlugins(plugins, settings);
   // The schema is built only to raise its errors. `undefined` selects the default resolver classes.
   buildGatewaySchema(cluster.spaces, undefined, operations);
@@ -139,7 +148,7 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   if (mayBeClosed) warnings.push(closedToVisitorsWarning);
 
   warnings.push(...(await findStaleTypesWarnings(cluster)));
-  return { warnings, hasOperations: operations.length > 0 || routes.length > 0 };
+  return { warnings, tasks, hasOperations: operations.length > 0 || routes.length > 0 };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */

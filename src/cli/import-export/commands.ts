@@ -1,4 +1,5 @@
 import { type CommandDefinitions, environmentOption, type OptionDefinitions } from '../command.js';
+import { skipTasksOption } from '../tasks/commands.js';
 
 const formatOption: OptionDefinitions = {
   '--format': {
@@ -74,6 +75,7 @@ export const fileCommands: CommandDefinitions = {
         description: 'Upsert by another unique key, such as email or tenant,email',
       },
       '--skip-invalid': { description: 'Write the valid rows even if others have problems' },
+      ...skipTasksOption,
       ...formatOption,
       '--columns': {
         placeholder: 'fields',

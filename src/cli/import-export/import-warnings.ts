@@ -11,6 +11,7 @@ import { waitForView } from '../../replicaset/replica-set.js';
 import { findLeaderStatus } from '../../shards/observed-shards.js';
 import type { OpenShards } from '../../shards/open-shards.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
+import { describeTasksOfImport } from '../tasks/caused-tasks.js';
 import { readChangeLogLimits, type ChangeLogLimits } from './change-log-limits.js';
 import { formatQuantity } from './import-text.js';
 
@@ -47,6 +48,8 @@ export async function warnBeforeWriting(
 
   warnings.push(...warnOfOlderLeader(check, leader));
   warnings.push(...(await warnOfChangeLog(check, leader, destination)));
+  const updated = check.counts.updated + check.rowsByPass.references;
+  warnings.push(...(await describeTasksOfImport({ added: check.counts.added, updated }, destination)));
   return warnings;
 }
 
