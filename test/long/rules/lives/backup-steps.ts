@@ -7,12 +7,19 @@ import type { Step } from './client-steps.js';
 import type { Naming } from './design.js';
 import type { Backup, Life } from './life.js';
 import { overwriteEverywhere } from './model.js';
+import { resumeReports } from './reports/report-round.js';
 
 export const backUp: Step = async (life) => {
   const folder = life.newPath('backup');
   expect(await life.run(['backup', folder])).toMatchObject({ isOk: true });
   life.backups.push(
-    structuredClone({ folder, data: life.data, design: life.design, cardData: life.cards.data }),
+    structuredClone({
+      folder,
+      data: life.data,
+      design: life.design,
+      cardData: life.cards.data,
+      reportData: life.reports.data,
+    }),
   );
   return `backup into ${folder}`;
 };
@@ -79,11 +86,13 @@ export const restore: Step = async (life) => {
   life.data = predictData(life, backup, flags);
   life.cards.data = structuredClone(backup.cardData);
   convertStoredCodes(life.cards.data, life.cards.design);
+  life.reports.data = structuredClone(backup.reportData);
   await replaceData(life, directory);
   await life.updatePermissions();
   // Completes the changes of today's file, or gives the former file to the gateway.
   expect(await life.run(['release'])).toMatchObject({ isOk: true });
   await life.waitUntilServed();
+  await resumeReports(life);
   return `restore ${backup.folder} ${isRollback ? 'with its own file' : flags.join(' ')}\n${first.output}`;
 };
 

@@ -10,6 +10,7 @@ import { CardLife } from './cards/card-life.js';
 import type { CardData } from './cards/card-model.js';
 import { declareSpaces, everything, firstDesign, type Design } from './design.js';
 import { emptyData, Sight, type Data, type User } from './model.js';
+import { declareReports, ReportLife, reportOperations, type ReportData } from './reports/report-life.js';
 
 export const admin: User = { sub: 'admin', tenant: null };
 export const users = [
@@ -24,6 +25,7 @@ export interface Backup {
   readonly data: Data;
   readonly design: Design;
   readonly cardData: CardData;
+  readonly reportData: ReportData;
 }
 
 export interface Exit {
@@ -42,9 +44,13 @@ export const writeCards = mutation(
   ({ cards }) => cards.length,
 );`;
 
-const withDesigns = (design: Design, cardDesign: CardDesign) =>
+const withDesigns = (design: Design, cardDesign: CardDesign, rankCount: number) =>
   withSettings({
-    spaces: { ...declareSpaces(design), ...declareCardSpaces(cardDesign, nameBoards(design.tasks)) },
+    spaces: {
+      ...declareSpaces(design),
+      ...declareCardSpaces(cardDesign, nameBoards(design.tasks)),
+      reports: declareReports(rankCount),
+    },
   });
 
 /** A project on real nodes, with the model that it must equal. */
@@ -52,6 +58,7 @@ export class Life {
   readonly random: SeededRandom;
   readonly cluster: TestCluster;
   readonly cards: CardLife;
+  readonly reports: ReportLife;
   design = firstDesign();
   data = emptyData();
   readonly backups: Backup[] = [];
@@ -67,15 +74,17 @@ export class Life {
     this.random = new SeededRandom(seed);
     this.cluster = cluster;
     this.cards = cards;
+    this.reports = new ReportLife(seed);
   }
 
   static async start(seed: number, nodes: readonly string[]): Promise<Life> {
     const cards = new CardLife(seed);
-    const adjust = withDesigns(firstDesign(), cards.design);
+    const adjust = withDesigns(firstDesign(), cards.design, 0);
     const life = new Life(seed, await TestCluster.start({ names: nodes, adjust }), cards);
     const folder = join(life.cluster.directory, 'operations');
     await mkdir(folder);
     await writeFile(join(folder, 'cards.js'), operations);
+    await writeFile(join(folder, 'reports.js'), reportOperations);
     await life.updatePermissions();
     await life.waitUntilServed();
     return life;
@@ -116,8 +125,12 @@ export class Life {
     return join(this.cluster.directory, `${kind}-${this.nextNumber()}`);
   }
 
-  saveDesign(design: Design, cardDesign = this.cards.design): Promise<void> {
-    return this.cluster.reconfigure(withDesigns(design, cardDesign));
+  saveDesign(
+    design: Design,
+    cardDesign = this.cards.design,
+    rankCount = this.reports.rankCount,
+  ): Promise<void> {
+    return this.cluster.reconfigure(withDesigns(design, cardDesign, rankCount));
   }
 
   async run(args: readonly string[], environment: object = {}): Promise<Exit> {
@@ -134,7 +147,7 @@ export class Life {
     this.#permittedSpace = this.design.tasks.name;
     await this.#gateway?.stop();
     // Without the former name: a gateway refuses a release that removes a permission of its roles.
-    const spaces = ['projects', this.#permittedSpace, nameBoards(this.design.tasks).name, 'cards'];
+    const spaces = ['projects', this.#permittedSpace, nameBoards(this.design.tasks).name, 'cards', 'reports'];
     const ofSpaces = spaces.flatMap((name) => [`${name}:read`, `${name}:write`]);
     const roles = [...ofSpaces, 'history:view', everything].map((each) => `${each}=${each}`);
     const gateway = await startWithTokens(this.cluster, { JWT_ROLE_PERMISSIONS: roles.join(';') });

@@ -14,11 +14,13 @@ import {
 import { Comparison } from './comparison.js';
 import { Life } from './life.js';
 import { release } from './release-step.js';
+import { runReportRound } from './reports/report-round.js';
 import { undo } from './undo-step.js';
 
 /*
  * Runs the random life of a project on real nodes, and compares all that each user can read with a model after every step.
  * After each step, cards/ also writes to two spaces with random constraints, which share the releases and restores.
+ * So does reports/, to a space with `expires` and a task with `on`.
  * LIVES=100-160 runs other seeds.
  */
 
@@ -61,14 +63,14 @@ test.each(listSeeds(process.env['LIVES']))(
     for (let number = 0; number < stepsPerLife; number += 1) {
       const step = opening[number] ?? life.pick(weightedSteps) ?? addProject;
       story.push(await step(life));
-      await Promise.all([comparison.run(), runCardRound(life, story)]);
+      await Promise.all([comparison.run(), runCardRound(life, story), runReportRound(life, story)]);
       await life.updatePermissions();
     }
 
     // The first backup is the one from which the declaration has moved furthest.
     life.backups.splice(1);
     story.push(await restore(life));
-    await Promise.all([comparison.run(), runCardRound(life, story)]);
+    await Promise.all([comparison.run(), runCardRound(life, story), runReportRound(life, story)]);
 
     // A product that refuses everything would equal the model too.
     const refused = story.filter((line) => line.startsWith('refused'));

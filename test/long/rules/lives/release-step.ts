@@ -74,8 +74,9 @@ export const release: Step = async (life) => {
   for (const [edit, probability] of edits) if (life.chance(probability)) edit(next, life);
   if (hasOnlyPastFractions(life)) next.creditType = 'unsigned';
   const nextCards = chooseNextCardDesign(life.cards);
+  const rankCount = life.reports.drawRankCount();
 
-  await life.saveDesign(next, nextCards);
+  await life.saveDesign(next, nextCards, rankCount);
   const { isOk, output } = await life.run(['release']);
   const what = `release ${JSON.stringify(next)}\n${JSON.stringify(nextCards)}\n${output}`;
   if (!isOk) {
@@ -86,6 +87,7 @@ export const release: Step = async (life) => {
     return `refused: ${what}`;
   }
   life.design = next;
+  life.reports.rankCount = rankCount;
   releaseCardDesign(life.cards, nextCards, output);
   if (next.note === 'erased') overwriteEverywhere(life.data, { note: null });
   return what;
