@@ -74,7 +74,7 @@ export const release: Step = async (life) => {
   for (const [edit, probability] of edits) if (life.chance(probability)) edit(next, life);
   if (hasOnlyPastFractions(life)) next.creditType = 'unsigned';
   const nextCards = chooseNextCardDesign(life.cards);
-  const rankCount = life.reports.drawRankCount();
+  const rankCount = life.reports.nextRankCount;
 
   await life.saveDesign(next, nextCards, rankCount);
   const { isOk, output } = await life.run(['release']);

@@ -84,8 +84,9 @@ export class ReportLife {
     return choices[this.random.between(0, choices.length - 1)];
   }
 
-  drawRankCount(): number {
-    return this.chance(0.5) ? Math.min(this.rankCount + 1, maxRanks) : this.rankCount;
+  /** A life has few releases, so each of the first that finds rows adds a rank. */
+  get nextRankCount(): number {
+    return this.rows.length > 0 ? Math.min(this.rankCount + 1, maxRanks) : this.rankCount;
   }
 
   isDue(report: Report | null): boolean {
