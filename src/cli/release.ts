@@ -13,10 +13,12 @@ import type { Configuration } from '../config/configuration.js';
 import { warnOfDoubledFields } from '../extensions/database/plain-rows.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { listDeclaredSpaces } from '../records/model/space.js';
 import { listAllNodes } from '../shards/observed-shards.js';
+import { warnOfReturningKinds } from '../tasks/admin/followers.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
 import type { CommandArguments } from './command-arguments.js';
 import { exitCodes } from './exit-codes.js';
@@ -32,6 +34,7 @@ import { readOrReport, type Shutdown } from './run-command.js';
 interface ProjectReport {
   readonly warnings: readonly string[];
   readonly hasOperations: boolean;
+  readonly tasks: readonly TaskKind[];
 }
 
 type ReleaseOutcome = Awaited<ReturnType<Release['finish']>>;
@@ -119,7 +122,11 @@ function runWithPrintedPlan(
       return exitCodes.success;
     }
 
-    const plan = addLocalFindings(planOfLeaders, { nodes, cluster, project });
+    const warnings = [
+      ...planOfLeaders.warnings,
+      ...(await warnOfReturningKinds(connection.shards, project.tasks)),
+    ];
+    const plan = addLocalFindings({ ...planOfLeaders, warnings }, { nodes, cluster, project });
     const breaks = findSchemaBreaks(plan.currentSpaces, cluster.spaces);
     terminal.say(`Plan for ${cluster.path}\n`);
     terminal.say(renderPlan(plan, { breaks, paint: terminal.paint }));
@@ -145,7 +152,7 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   warnings.push(...(await findStaleTypesWarnings(cluster)));
   const hasOperations = operations.length > 0 || routes.length > 0 || tasks.length > 0;
   if (hasOperations) warnings.push(...warnOfDoubledFields(cluster.spaces));
-  return { warnings, hasOperations };
+  return { warnings, tasks, hasOperations };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */
