@@ -58,7 +58,8 @@ function assertSafeToResend(journal: ImportJournal, invocation: ImportInvocation
 
   const { cluster, job } = invocation;
   const ageMs = job.context.clock.date().getTime() - batch.at;
-  if (ageMs <= cluster.timing.idempotencyTtlMs) return;
+  // If the clock has gone back, the age is unknown.
+  if (ageMs >= 0 && ageMs <= cluster.timing.idempotencyTtlMs) return;
 
   throw new OperatorError(
     `The nodes no longer know whether lines ${batch.from} to ${batch.to} were written`,

@@ -123,6 +123,22 @@ describe('a single node', needs('faketime'), () => {
     await waitFor('the hold has expired', () => lua(cluster(), 'return box.space.holds:count() == 0'));
   }
 
+  test('continues a schedule whose last time is from a fast clock', async () => {
+    await waitForSchema(cluster());
+    const lastAtMs = await lua(
+      cluster(),
+      `local task_clock, schedules = require('records.tasks.clock'), require('records.tasks.schedules')
+      require('records.tasks.storage').open()
+      local request = {kind = 'daily', cron = '@daily'}
+      task_clock.set_offset(...)
+      schedules.advance(request)
+      task_clock.set_offset(0)
+      return schedules.advance(request).last_at`,
+      30 * day * 1000,
+    );
+    expect(toDaysAhead(Number(lastAtMs) / 1000)).toBe(0);
+  });
+
   test('accepts a step after two minutes', async () => {
     await addHoldForAWeek(cluster());
     await setClock(cluster(), 'a1', 30);

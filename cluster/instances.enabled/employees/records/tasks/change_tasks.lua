@@ -4,7 +4,6 @@
 -- A full kind leaves the changes in the log. If the tasks of one row keep it full, the other rows would wait for days, or lose their
 -- changes. Then that row gives up its oldest blocked tasks instead, and keeps the newest.
 local buckets = require('records.catalog.buckets')
-local clock = require('clock')
 local history = require('records.changes.history')
 local json = require('json')
 local log = require('records.changes.log')
@@ -14,6 +13,7 @@ local queue = require('records.tasks.queue')
 local recorder = require('records.changes.recorder')
 local retention = require('records.changes.retention')
 local storage = require('records.tasks.storage')
+local trusted_clock = require('replicaset.trusted_clock')
 local wire = require('records.values.wire')
 
 local change_tasks = {
@@ -84,7 +84,7 @@ end
 ---@param subscription Subscription
 local function find_start(subscription, stored_cursor)
     if stored_cursor == nil or starts_anew(subscription) then
-        local position = find_position_at(subscription.space.name, 1e6 * clock.time() - 1000 * subscription.kind.on.age_ms)
+        local position = find_position_at(subscription.space.name, 1e6 * trusted_clock.now() - 1000 * subscription.kind.on.age_ms)
         return math.max(position, stored_cursor or 0)
     elseif stored_cursor == FROM_THE_BEGINNING then
         return find_position_at(subscription.space.name, 0)

@@ -39,7 +39,12 @@ end
 -- A lease also lasts for its whole time after a failover, during which its gateway could not renew it.
 ---@param task Task
 local function find_end_of_lease(task)
-    return math.max(task.due_at, tenure.began_at() + LEASE_MS)
+    local earliest_end = tenure.began_at() + LEASE_MS
+    local is_from_fast_clock = task.due_at > task_clock.latest() + 2 * LEASE_MS
+    if is_from_fast_clock then
+        return earliest_end
+    end
+    return math.max(task.due_at, earliest_end)
 end
 
 -- False during a pause, and while the rows of a task could not be sent, because its space has a problem.

@@ -100,7 +100,7 @@ function queue.add(new)
     local head = find_head(new.lane or '', new.kind, bucket)
     if new.failure ~= nil then
         state = 'failed'
-        due_at = now + KEEP_FAILED_MS
+        due_at = task_clock.latest() + KEEP_FAILED_MS
     elseif head ~= nil then
         state = 'blocked'
         sequence = find_next_sequence(new.lane, new.kind)
@@ -148,7 +148,7 @@ end
 ---@param task Task
 ---@param failure TaskFailure
 function queue.give_up(task, failure)
-    local kept_until = task_clock.now() + KEEP_FAILED_MS
+    local kept_until = task_clock.latest() + KEEP_FAILED_MS
     storage.tasks():update(task.id, {{'=', 'state', 'failed'}, {'=', 'due_at', kept_until}, {'=', 'failure', failure}})
     advance_lane(task)
 end

@@ -7,6 +7,9 @@ local task_clock = require('records.tasks.clock')
 
 local schedules = {}
 
+-- More than the clocks of two leaders differ. A last time that is further ahead is from a wrong clock, and would stop its schedule.
+local MAX_AHEAD_MS = 60000
+
 ---@class ScheduleRequest: TaskLimits
 ---@field kind string
 ---@field cron string The expression with its time zone.
@@ -17,6 +20,7 @@ local schedules = {}
 ---@param request ScheduleRequest
 function schedules.advance(request)
     local now = task_clock.now()
+    local latest = task_clock.latest()
     local stored = storage.read_kind(request.kind).schedule
     local function store(cron, last_at)
         storage.update_kind(request.kind, {{'=', 'schedule', {cron = cron, last_at = last_at}}})
@@ -24,10 +28,10 @@ function schedules.advance(request)
     end
 
     -- A new or changed schedule has missed nothing. During a release, gateways with the former expression do not change it back.
-    if stored == nil then
-        return store(request.cron, now)
+    if stored == nil or stored.last_at > latest + MAX_AHEAD_MS then
+        return store(request.cron, latest)
     elseif request.is_first and stored.cron ~= request.cron then
-        return store(request.cron, math.max(now, stored.last_at))
+        return store(request.cron, math.max(latest, stored.last_at))
     end
 
     local is_due = request.at ~= nil and request.at > stored.last_at and request.at <= now

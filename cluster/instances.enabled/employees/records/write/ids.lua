@@ -7,12 +7,12 @@
 -- An id of a sharded space names its bucket, `id % bucket_count + 1`, and grows with the time, so that new rows come last
 -- without a central sequence. The last id of each bucket is stored in it: no clock can repeat an id.
 local buckets = require('records.catalog.buckets')
-local clock = require('clock')
 local fun = require('fun')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local spaces = require('records.catalog.spaces')
+local trusted_clock = require('replicaset.trusted_clock')
 local yield_points = require('records.values.yield_points')
 
 local ids = {}
@@ -129,7 +129,7 @@ end
 
 local function next_in_bucket(space, bucket, given)
     local count = buckets.count()
-    local lowest = math.max(math.floor((clock.time() - EPOCH) * IDS_PER_SECOND), last_in_bucket(space, bucket) + 1)
+    local lowest = math.max(math.floor((trusted_clock.now() - EPOCH) * IDS_PER_SECOND), last_in_bucket(space, bucket) + 1)
     local id = lowest + (bucket - 1 - math.fmod(lowest, count)) % count
     while id <= MAX_ID and (given[id] or box.space[space.name]:get(id) ~= nil) do
         id = id + count
