@@ -52,12 +52,12 @@ const maxEarlyMs = 1_000;
 const maxLateMs = 60_000;
 
 const formatTime = (timeMs: number): string => new Date(timeMs).toISOString();
+const describe = (kind: string, dueMs: number): string => `the ${kind} of ${formatTime(dueMs)}`;
 
 export function listMissingEvents({
   holdTimesMs,
   events,
 }: Pick<HoldRecord, 'holdTimesMs' | 'events'>): string[] {
-  const describe = (kind: string, dueMs: number) => `the ${kind} of ${formatTime(dueMs)}`;
   const received = new Set(events.map(({ kind, dueMs }) => describe(kind, dueMs)));
   const expected = holdTimesMs.flatMap((dueMs) => [describe('task', dueMs), describe('expiry', dueMs)]);
   return expected.filter((event) => !received.has(event));
@@ -68,7 +68,7 @@ export function checkTimes(record: HoldRecord): Check {
   const problems = listMissingEvents(record).map((event) => `${event} is missing`);
   for (const { kind, dueMs, receivedMs } of events) {
     const isOnTime = receivedMs >= dueMs - maxEarlyMs && receivedMs <= dueMs + maxLateMs;
-    if (!isOnTime) problems.push(`the ${kind} of ${formatTime(dueMs)} came at ${formatTime(receivedMs)}`);
+    if (!isOnTime) problems.push(`${describe(kind, dueMs)} came at ${formatTime(receivedMs)}`);
   }
 
   const runsMs = events.filter(({ kind }) => kind === 'schedule').map(({ receivedMs }) => receivedMs);
