@@ -17,26 +17,28 @@ export const clockCheck: DeploymentCheck<ClusterFacts> = {
   rule: `The clocks of the nodes and of this machine differ by at most ${skewWarningMs / 1000} s, and do not step.`,
   run: (facts) => {
     const nodes = listDiagnosedNodes(facts);
-    return [...checkSkews(nodes), ...nodes.flatMap(checkTrust)];
+    const problems = nodes.flatMap((node) => [...checkSkew(node), ...checkTrust(node)]);
+    return problems.length > 0 ? problems : reportLargestSkew(nodes);
   },
 };
 
-function checkSkews(nodes: readonly DiagnosedNode[]): readonly CheckVerdict[] {
-  // The clock of each node is ahead of this machine's by `aheadMs` ± `withinMs`.
-  const skews = nodes.flatMap(({ name, skew }) => (skew === null ? [] : [{ name, ...skew }]));
-  if (skews.length === 0) return [];
+/** The clock of the node is ahead of this machine's by `aheadMs` ± `withinMs`. */
+function checkSkew({ name, skew }: DiagnosedNode): readonly CheckVerdict[] {
+  if (skew === null) return [];
+  const skewMs = Math.abs(skew.aheadMs);
+  const minSkewMs = skewMs - skew.withinMs;
+  if (minSkewMs <= skewWarningMs) return [];
 
-  const problems = skews.flatMap(({ name, aheadMs, withinMs }): readonly CheckVerdict[] => {
-    const minSkewMs = Math.abs(aheadMs) - withinMs;
-    if (minSkewMs <= skewWarningMs) return [];
-    const direction = aheadMs > 0 ? 'ahead of' : 'behind';
-    const text = `the clock of ${name} is ${Math.round(Math.abs(aheadMs))} ms ${direction} this machine's`;
-    return [minSkewMs > skewErrorMs ? error(text, fix) : warning(text, fix)];
-  });
-  if (problems.length > 0) return problems;
+  const direction = skew.aheadMs > 0 ? 'ahead of' : 'behind';
+  const text = `the clock of ${name} is ${formatDuration(skewMs / 1000)} ${direction} this machine's`;
+  return [minSkewMs > skewErrorMs ? error(text, fix) : warning(text, fix)];
+}
 
-  const maxSkewMs = Math.max(...skews.map(({ aheadMs, withinMs }) => Math.abs(aheadMs) + withinMs));
-  return [ok(`at most ${Math.ceil(maxSkewMs)} ms`)];
+function reportLargestSkew(nodes: readonly DiagnosedNode[]): readonly CheckVerdict[] {
+  const skewsMs = nodes.flatMap(({ skew }) =>
+    skew === null ? [] : [Math.abs(skew.aheadMs) + skew.withinMs],
+  );
+  return skewsMs.length === 0 ? [] : [ok(`at most ${Math.ceil(Math.max(...skewsMs))} ms`)];
 }
 
 function checkTrust({ name, diagnosis: { clock } }: DiagnosedNode): readonly CheckVerdict[] {
@@ -53,9 +55,15 @@ function checkTrust({ name, diagnosis: { clock } }: DiagnosedNode): readonly Che
   }
   if (correctionSeconds !== 0) {
     const difference = `${formatDuration(Math.abs(correctionSeconds))} ${correctionSeconds < 0 ? 'ahead' : 'behind'}`;
-    return [warning(`${name} does not use its clock, which is ${difference}`, fix)];
+    const text = `${name} does not use its clock, which is ${difference}`;
+    return [
+      warning(
+        text,
+        'correct it now; it is accepted once a majority of the nodes agrees, or after two minutes on a single node',
+      ),
+    ];
   }
   if (lastStep === undefined || lastStep.age > stepMemorySeconds) return [];
   const step = `${formatDuration(Math.abs(lastStep.seconds))} ${lastStep.seconds > 0 ? 'ahead' : 'back'}`;
-  return [warning(`the clock of ${name} stepped ${step}, ${formatDuration(lastStep.age)} ago`, fix)];
+  return [warning(`the clock of ${name} last stepped ${step}, ${formatDuration(lastStep.age)} ago`, fix)];
 }

@@ -66,6 +66,7 @@ const isWholeKey = (field: FieldDraft, { key }: SpaceDraft): boolean =>
   key.length === 1 && key.includes(field);
 
 const isNamedAfterTarget = (clue: NameClue): boolean => ['noun', 'role', 'key'].includes(clue);
+const isSuggestedByName = (clue: NameClue): boolean => isNamedAfterTarget(clue) || clue === 'hierarchy';
 
 /** Reads the table, and resolves to its references. A likely reference that the values refute becomes a comment on its field. */
 export async function findReferences(
@@ -134,8 +135,7 @@ function chooseReference(trials: readonly ReferenceTrial[]): Reference | null {
 }
 
 function noteRefutation({ reference: { field, target, clue }, danglingCell }: ReferenceTrial): void {
-  const looksLikeReference =
-    (isNamedAfterTarget(clue) || clue === 'hierarchy') && field.entry.name !== target.draft.noun;
+  const looksLikeReference = isSuggestedByName(clue) && field.entry.name !== target.draft.noun;
   if (danglingCell === null || !looksLikeReference) return;
 
   const fact = `line ${danglingCell.line} has ${quoteExcerpt(danglingCell.text)}`;
@@ -161,7 +161,7 @@ export function declareReference(reference: Reference, drafts: readonly SpaceDra
     const evidence = hasValues
       ? `each value is an id of ${target.draft.name}`
       : 'the column has no value to confirm this';
-    field.guesses = [isNamedAfterTarget(clue) ? evidence : `${evidence}, but the name does not say so`];
+    field.guesses = [isSuggestedByName(clue) ? evidence : `${evidence}, but the name does not say so`];
     if (naming.name !== entry.name) field.guesses.push(`the name ${relationName} is taken in GraphQL`);
     if (isWholeKey(field, source))
       field.guesses.push(`as the key, it allows only one row for each row of ${target.draft.name}`);

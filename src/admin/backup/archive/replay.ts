@@ -68,7 +68,9 @@ export async function replayLogs(
     progress = progressSchema.safeParse(parseJson(line)).data ?? progress;
   };
   const describeProgress = () =>
-    `Replaying ${shard}: ${progress.logs} of ${logs.length} files, ${progress.transactions.toLocaleString('en')} transactions`;
+    progress.transactions === 0
+      ? `Replaying the logs of ${shard}`
+      : `Replaying ${shard}: ${progress.logs} of ${logs.length} files, ${progress.transactions.toLocaleString('en')} transactions`;
 
   // The script runs in another folder.
   const absoluteLogs = logs.map((path) => resolve(path));

@@ -83,7 +83,7 @@ describe('three nodes', needs('faketime'), () => {
     const leader = await cluster().waitForLeader();
     await setClock(cluster(), leader, 0);
     expect((await runCommand(cluster(), 'check')).output).toContain(
-      `the clock of ${leader} stepped 30 d ahead`,
+      `the clock of ${leader} last stepped 30 d ahead`,
     );
   });
 

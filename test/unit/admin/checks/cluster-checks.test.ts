@@ -384,12 +384,12 @@ describe('the checks of the cluster', () => {
     [
       'a clock that is behind',
       { [second]: { aheadMs: -1_700 } },
-      /^clock-skew: warning: the clock of instance002 is 1700 ms behind this machine's: synchronize/,
+      /^clock-skew: warning: the clock of instance002 is 2 s behind this machine's: synchronize/,
     ],
     [
       'a clock that keeps a node from joining',
       { [second]: { aheadMs: 11_000 } },
-      /^clock-skew: error: the clock of instance002 is 11000 ms ahead of/,
+      /^clock-skew: error: the clock of instance002 is 11 s ahead of/,
     ],
     [
       'a missing privilege',
