@@ -1,6 +1,6 @@
 import { isObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
-import { createLostFieldGuard } from '../extensions/database/lost-fields.js';
+import { createLostFieldGuard, type FormerFieldSource } from '../extensions/database/lost-fields.js';
 import { addFormerProperties } from '../extensions/database/plain-rows.js';
 import { parseTaskArguments } from '../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
@@ -11,7 +11,6 @@ import { parseRows, Row } from '../records/model/row.js';
 import { findSpace, type Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import type { Input } from '../records/query/inputs.js';
-import type { Store } from '../records/store/store.js';
 
 /**
  * Returns the first argument for the function of a task: its arguments, its change, or the time of its schedule.
@@ -20,7 +19,7 @@ import type { Store } from '../records/store/store.js';
 export function buildTaskInput(
   { args, at, change }: ClaimedTask,
   kind: TaskKind,
-  { spaces, store }: { readonly spaces: readonly Space[]; readonly store: Store },
+  { spaces, store }: { readonly spaces: readonly Space[]; readonly store: FormerFieldSource },
 ): Input {
   const { name, on, times } = kind;
   if (args !== undefined && on === undefined && times === undefined) return parseStoredArguments(args, kind);
@@ -59,7 +58,11 @@ function toFormerPlainRow(space: Space, row: Row): Input {
   return plain;
 }
 
-function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space, store: Store): Input {
+function toPlainChange(
+  change: NonNullable<ClaimedTask['change']>,
+  space: Space,
+  store: FormerFieldSource,
+): Input {
   const guard = createLostFieldGuard(space, store);
   function toPlain(values: readonly unknown[] | null | undefined): Input | null {
     const [row] = values == null ? [] : parseRows(space, [values], change.columns);

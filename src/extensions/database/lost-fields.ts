@@ -12,8 +12,10 @@ import type { Store } from '../../records/store/store.js';
 /** True for a property that JavaScript itself reads, as when it awaits or prints an object. */
 const isReadImplicitly = (name: string): boolean => name === 'then' || name in Object.prototype;
 
+export type FormerFieldSource = Pick<Store, 'listFormerFieldNames'>;
+
 /** Returns a function that adds a throwing property to a plain row for each name that the space has lost. Copies and JSON omit these properties. */
-export function createLostFieldGuard(space: Space, store: Store): (plain: Input) => Input {
+export function createLostFieldGuard(space: Space, store: FormerFieldSource): (plain: Input) => Input {
   const formerNames = store.listFormerFieldNames(space).map((name) => camelCase(name));
   if (formerNames.length === 0) return (plain) => plain;
 

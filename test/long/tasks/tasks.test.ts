@@ -140,6 +140,22 @@ describe('an enqueued task', () => {
     expect(await readBalance(6)).toBe(1);
   });
 
+  test('whose lease has ended without a leader is kept for one renewal, and not for another lease', async () => {
+    const waitMs = await lua(`local tenure = require('records.tasks.tenure')
+      local tasks = require('records.tasks.storage').tasks()
+      local began_at = tenure.began_at
+      tenure.began_at = require('records.tasks.clock').now
+      box.begin()
+      require('records.tasks.queue').add({kind = 'lost', payload = {args = '{}'}, bucket = 1})
+      tasks:update(tasks.index.queue:min('lost').id, {{'=', 'state', 'running'}, {'=', 'due_at', 1}})
+      local wait_ms = require('records.tasks.leases').find_time_until_work({kinds = {{name = 'lost', concurrency = 1}}})
+      box.rollback()
+      tenure.began_at = began_at
+      return wait_ms`);
+    expect(waitMs).toBeGreaterThan(3_000);
+    expect(waitMs).toBeLessThan(5_000);
+  });
+
   test('is given back by a gateway that stops, and waits while no gateway knows its name', async () => {
     probe.behave = ({ name }) => name === 'deposit' && createGate().promise;
     await askForDeposits('account: 7, count: 1');

@@ -14,6 +14,9 @@ local leases = {}
 
 -- Three renewals of a gateway, and longer than a failover.
 local LEASE_MS = 10000
+-- A new leader waits this long before it ends a lease: enough for one renewal. Each leader waits anew, so with a longer time, a lost
+-- task would stay blocked during a series of failovers.
+local GRACE_MS = 4000
 -- The limits of one claim for each kind.
 local MAX_CLAIMED = 100
 local MAX_CLAIMED_BYTES = 2 ^ 20
@@ -36,10 +39,10 @@ local function list_first(kind_name, state, limit)
     return tasks
 end
 
--- A lease also lasts for its whole time after a failover, during which its gateway could not renew it.
+-- A gateway cannot renew a lease while there is no leader, so a lease lasts at least until the end of the grace period.
 ---@param task Task
 local function find_end_of_lease(task)
-    local earliest_end = tenure.began_at() + LEASE_MS
+    local earliest_end = tenure.began_at() + GRACE_MS
     local is_from_fast_clock = task.due_at > task_clock.latest() + 2 * LEASE_MS
     if is_from_fast_clock then
         return earliest_end

@@ -1,4 +1,5 @@
--- Tells for how long gateways have had the chance to reach this leader. A new leader knows neither their kinds nor their renewals.
+-- Tells since when this node has led. A new leader has not heard from the gateways yet, so it gives them some time before it concludes
+-- anything from their silence: that a lease has ended (leases.lua), or that nobody runs a kind of task (declared_kinds.lua).
 local leadership = require('replicaset.leadership')
 local task_clock = require('records.tasks.clock')
 local trusted_clock = require('replicaset.trusted_clock')
@@ -9,7 +10,8 @@ local known_term
 local known_jump_count
 local began_at
 
--- Returns the time of the first call in this term, by tasks/clock.lua. A jump of that clock counts as a new term, so it ends no lease.
+-- Returns the time, by tasks/clock.lua, at which this function was first called in the current Raft term.
+-- If that clock jumps, the tenure begins again. Otherwise the jump would look like a long silence of all gateways.
 function tenure.began_at()
     local term = leadership.term()
     local jump_count = trusted_clock.count_jumps()
