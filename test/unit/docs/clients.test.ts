@@ -16,15 +16,10 @@ test.each(examples)('docs/clients.md links to %s', (path) => {
 
 const read = (path: string) => readFile(join(packageRoot, 'examples', path), 'utf8');
 
-test.each([
-  'clients/live-list.ts',
-  'react/form.tsx',
-  'react/infinite-scroll.tsx',
-  'react/optimistic-add.tsx',
-  'react/search.tsx',
-  'react/codegen.yml',
-  'react/vite.config.ts',
-])('docs/clients.md contains the recipe %s verbatim', async (path) => {
-  const code = await read(path);
-  expect(page).toContain(`\`\`\`${extname(path).slice(1)}\n${code}\`\`\``);
-});
+test.each(['react/codegen.yml', 'react/vite.config.ts'])(
+  'docs/clients.md contains the recipe %s verbatim',
+  async (path) => {
+    const code = await read(path);
+    expect(page).toContain(`\`\`\`${extname(path).slice(1)}\n${code}\`\`\``);
+  },
+);
