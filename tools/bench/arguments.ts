@@ -15,6 +15,7 @@ export type BenchArguments =
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
   | { readonly kind: 'files'; readonly rows: number }
   | { readonly kind: 'filters'; readonly rounds: number }
+  | { readonly kind: 'memory' }
   | ({ readonly kind: 'pages' } & PagesPlan)
   | ({ readonly kind: 'shards' } & ComparePlan)
   | ({ readonly kind: 'tasks' } & TasksPlan)
@@ -33,6 +34,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
        npm run bench -- --files [--rows N]
        npm run bench -- --filters [--rounds N]
+       npm run bench -- --memory
        npm run bench -- --pages [--quick] [--parts A,B] [--only A,B] [--rounds N] [--seconds S]
        npm run bench -- --shards [--rounds N] [--seconds S]
        npm run bench -- --tasks [--rounds N] [--seconds S] [--rows N]
@@ -56,6 +58,7 @@ Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
   --tasks         measures how soon tasks start, and their rate beside plain mutations, instead
   --rows N        the rows to import, the rows and changes to restore, or the waiting tasks, up to 1,000,000 (the default)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
+  --memory        measures the bytes of rows, indexes, the change log and stored results, instead; needs Tarantool 3
   --shards        compares requests by key without sharding, on one shard and on two, instead
   --writes        compares increments, upserts, transactions, cascades and custom mutations with an update, instead
   --soak          runs a long load instead; fails if the heap of the gateway grows
@@ -77,6 +80,7 @@ const optionsByMode = {
   'fan-out': ['subscribers', 'rounds'],
   files: ['rows'],
   filters: ['rounds'],
+  memory: [],
   shards: ['rounds', 'seconds'],
   writes: ['rounds', 'seconds'],
   soak: ['minutes'],
@@ -97,6 +101,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
         'live',
         'files',
         'filters',
+        'memory',
         'shards',
         'tasks',
         'writes',
@@ -116,6 +121,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const minutes = readPositiveNumber(given, 'minutes', { usual: 10, upTo: 600 }, problems);
   const rows = readInteger(given, 'rows', { usual: 1_000_000, from: 1, to: 1_000_000 }, problems);
   if (problems.length > 0) throw new ConfigError('Invalid arguments (see --help)', problems);
+  if (mode === 'memory') return { kind: mode };
   if (mode === 'soak') return { kind: mode, minutes };
   if (mode === 'files') return { kind: mode, rows };
   if (mode === 'filters') return { kind: mode, rounds };

@@ -20,6 +20,7 @@ import { measureFanOut } from './changes/fan-out.js';
 import { filterSpaces, measureFilters } from './filters.js';
 import { renderClusters } from './harness/format-results.js';
 import { measurePages } from './measure-pages.js';
+import { measureMemory } from './memory/measure-memory.js';
 import {
   renderByWorkload,
   renderDelivery,
@@ -94,12 +95,13 @@ function measure(
   if (plan.kind === 'pages') return measurePages(plan, options, output);
   if (plan.kind === 'archive') return measureArchive(plan, options, output);
   if (plan.kind === 'tasks') return measureTasks(plan, options, output);
+  if (plan.kind === 'memory') return measureMemory(options, output);
   return measureOnCluster(plan, options, output);
 }
 
 /** For the modes that begin with one cluster of employees. Resolves to the report. */
 async function measureOnCluster(
-  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' | 'archive' | 'tasks' }>,
+  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' | 'archive' | 'memory' | 'tasks' }>,
   { tarantool, directory, releases }: ClusterOptions,
   output: Output,
 ): Promise<string> {
