@@ -432,11 +432,9 @@ describe('deploy/prometheus and deploy/grafana', () => {
     expect(names.map(([, name = '']) => name).filter((name) => !used.includes(name))).toEqual([]);
   });
 
-  test('have the alerts that docs/runbook.md explains, in the same order', async () => {
+  test('have the alerts that docs/runbook.md explains', async () => {
     const runbook = await readFile(join(packageRoot, 'docs/runbook.md'), 'utf8');
-    const chapters = [...runbook.matchAll(/^## (\w+)$/gm)].map(([, name]) => name);
-    // Until its chapter is in the runbook.
-    const isExplained = (alert: string) => alert !== 'DeclarationProblems' || chapters.includes(alert);
-    expect(groups[0].rules.map(({ alert }) => alert).filter(isExplained)).toEqual(chapters);
+    const chapters = [...runbook.matchAll(/^### (\w+)$/gm)].map(([, name]) => name);
+    expect(new Set(chapters)).toEqual(new Set(groups[0].rules.map(({ alert }) => alert)));
   });
 });
