@@ -1,7 +1,7 @@
 /*
  * The public module `employee-gateway`, with which a project declares custom queries, mutations and computed fields
- * (docs/own-operations.md), tasks (docs/tasks.md) and routes (docs/routes.md). A space is a table that config.yaml declares. The
- * functions only build descriptions, which the gateway checks when it loads the project. The files in api/ import only each other,
+ * (docs/own-operations.md), tasks (docs/tasks.md) and routes (docs/routes.md).
+ * The functions only build descriptions, which the gateway checks when it loads the project. The files in api/ import only each other,
  * so that their types need no other package.
  */
 export type { CustomPermissions, Database, Row, Spaces } from './api/database.js';

@@ -13,10 +13,14 @@ declare global {
   }
 }
 
+/** The options of {@link startTestGateway}. */
 export interface TestGatewayOptions {
   /** A folder of the project. Default: the working directory. */
   readonly project?: string;
-  /** Environment variables for the gateway. They override the inherited environment and `.env`. */
+  /**
+   * Environment variables for the gateway. They override the inherited environment and `.env`. A test gateway ignores
+   * `HOST`, `PORT`, `DATA_DIR`, `TRUSTED_PROXIES`, `METRICS_ADDRESS` and `LOG_LEVEL`.
+   */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -24,28 +28,39 @@ export interface TestGatewayOptions {
 export interface TestUser {
   /** The subject of the token, which identifies the user. */
   readonly sub: string | number;
+  /** The roles in the token, to which `access` of config.yaml gives permissions. */
   readonly roles?: readonly string[];
+  /** Permissions that the user gets directly, such as `employees:read`. */
   readonly permissions?: readonly string[];
+  /** Further claims of the token, such as `{ tenant: 'acme' }`. */
   readonly claims?: Readonly<Record<string, unknown>>;
 }
 
+/** Sends GraphQL requests as one user. */
 export interface TestClient {
   /** Resolves to the data. Rejects with {@link RequestError} if the response has any error. */
   request<Data = Record<string, unknown>>(
     query: string,
     variables?: object,
-    options?: { readonly headers?: Readonly<Record<string, string>> },
+    options?: {
+      /** Further HTTP headers of the request. */
+      readonly headers?: Readonly<Record<string, string>>;
+    },
   ): Promise<Data>;
   /** Resolves to the headers that identify this user, for use with another HTTP client. */
   headers(): Promise<Record<string, string>>;
 }
 
+/** A running gateway with its own nodes and data. */
 export interface TestGateway {
   /** The URL of the GraphQL endpoint. */
   readonly url: string;
   /** Returns a client that acts as a user, as an anonymous `visitor`, or with `unrestricted` access. */
   as(user: TestUser | 'visitor' | 'unrestricted'): TestClient;
-  /** Restores the rows, the id sequences and the clock to their state after the start. Forgets tasks and idempotency keys. */
+  /**
+   * Restores the rows, the id sequences and the clock to their state after the start. Forgets tasks and idempotency keys,
+   * and invalidates bookmarks. Subscriptions stay open, and the variables of the project's code keep their values.
+   */
   reset(): Promise<void>;
   /**
    * Runs all tasks that are due, including those that they cause, and resolves to the attempts. Tasks never run without this call.
@@ -64,6 +79,7 @@ export interface TestGateway {
   killLeader(shard?: string): Promise<string>;
   /** Resolves when the processes and their data are gone. Idempotent. */
   stop(): Promise<void>;
+  /** Calls `stop()` at the end of a block with `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -71,12 +87,15 @@ export interface TestGateway {
 export interface TaskAttempt {
   /** The name under which the project exports the task. */
   readonly name: string;
+  /** The id of the task, which all its attempts share. */
   readonly id: string;
   /** 1 for the first attempt at this task. */
   readonly attempt: number;
   /** Null if the attempt has succeeded. */
   readonly error: {
+    /** The `code` of the error, or else its name. */
     readonly code: string;
+    /** The message of the error. */
     readonly message: string;
     /** The lines of the stack trace that are in the project's files. */
     readonly stack: string;
@@ -87,6 +106,7 @@ export interface TaskAttempt {
 
 /** Attempts at tasks have failed. The message has their errors. */
 export class TaskError extends Error {
+  /** The name of this class. */
   override readonly name = 'TaskError';
   /** All attempts of the run. */
   readonly attempts: readonly TaskAttempt[];
@@ -107,17 +127,27 @@ function describeTaskFailure({ name, attempt, error }: TaskAttempt): readonly st
   return [headline, ...stackLines.map((line) => `  ${line}`)];
 }
 
+/** One entry of `errors` in a GraphQL response. */
 export interface ResponseError {
+  /** The explanation for people. Its wording can change, so test `extensions.code` instead. */
   readonly message: string;
+  /** The path of the failed field in the response. */
   readonly path?: readonly (string | number)[];
-  readonly extensions: { readonly code: string; readonly [key: string]: unknown };
+  /** The code and the details of the error. */
+  readonly extensions: {
+    /** A code of docs/errors.md, or the code of an `OperationError`. */
+    readonly code: string;
+    readonly [key: string]: unknown;
+  };
 }
 
 /** A response with errors. The message also has the logged causes of unexpected errors. */
 export class RequestError extends Error {
+  /** The name of this class. */
   override readonly name = 'RequestError';
   /** The code of the first error. */
   readonly code: string | undefined;
+  /** All errors of the response. */
   readonly errors: readonly ResponseError[];
   /** The part of the result that has not failed. */
   readonly data: unknown;
@@ -130,7 +160,10 @@ export class RequestError extends Error {
   }
 }
 
-/** Starts the nodes and the gateway of a project, on free ports and with new data. A failed start cleans up, and rejects. */
+/**
+ * Starts the nodes and the gateway of a project, on free ports and with new data. The nodes ignore their configured hosts,
+ * `log`, `process` and `replication.peers`. A failed start or migration cleans up, and rejects.
+ */
 export async function startTestGateway({ project, env }: TestGatewayOptions = {}): Promise<TestGateway> {
   // A rate limit would also count the requests of earlier tests.
   const baseEnv: NodeJS.ProcessEnv = { ...process.env, RATE_LIMIT: '0' };

@@ -33,11 +33,15 @@ interface Reads<Name extends SpaceName> {
        * condition: `{ ...(name !== null && { name: { eq: name } }) }`.
        */
       filter: SpaceType<Name, 'filter'>;
+      /** The field by which the rows are sorted. */
       orderBy: SpaceType<Name, 'order'>;
+      /** True to begin with the highest value. */
       descending: boolean;
       /** Orders the rows that have equal values, by up to three more fields. */
       thenBy: readonly {
+        /** The field by which rows with equal values are sorted. */
         readonly field: SpaceType<Name, 'order'>;
+        /** True to begin with the highest value. */
         readonly descending?: boolean | undefined;
       }[];
       /** The maximum number of rows. */
@@ -55,8 +59,24 @@ interface Reads<Name extends SpaceName> {
    * group. Sums are exact strings, or numbers for a `Float`.
    */
   groups<By extends keyof Row<Name> = never, Sum extends keyof Row<Name> = never>(
-    options?: Optional<{ filter: SpaceType<Name, 'filter'>; by: readonly By[]; sum: readonly Sum[] }>,
-  ): Promise<{ by: Pick<Row<Name>, By>; count: number; sum: Record<Sum, string | number | null> }[]>;
+    options?: Optional<{
+      /** The conditions that rows must match, as in `find`. */
+      filter: SpaceType<Name, 'filter'>;
+      /** The fields whose values define a group. */
+      by: readonly By[];
+      /** The numeric fields to add up in each group. */
+      sum: readonly Sum[];
+    }>,
+  ): Promise<
+    {
+      /** The values that the rows of this group share. */
+      by: Pick<Row<Name>, By>;
+      /** The number of rows in this group. */
+      count: number;
+      /** The sum of each requested field. */
+      sum: Record<Sum, string | number | null>;
+    }[]
+  >;
 }
 
 /**
@@ -87,6 +107,11 @@ type NewChildren<Name extends SpaceName> = {
   readonly [List in keyof Children<Name>]?: readonly NewChild<Children<Name>[List]>[] | undefined;
 };
 
+interface ChildId<Name extends SpaceName> {
+  /** The id of the child row. */
+  readonly id: Id<Name>;
+}
+
 /** For each list of children: the rows to add, update and remove together with an update of their parent. */
 type ChildChanges<Name extends SpaceName> = {
   readonly [List in keyof Children<Name>]?: Children<Name>[List] extends readonly [
@@ -94,9 +119,12 @@ type ChildChanges<Name extends SpaceName> = {
     string,
   ]
     ? Optional<{
+        /** New child rows, without the reference to their parent. */
         add: readonly NewChild<Children<Name>[List]>[];
-        update: readonly ({ readonly id: Id<Child> } & Changes<Child> & ChildChanges<Child>)[];
-        remove: readonly { readonly id: Id<Child> }[];
+        /** The id and the changed fields of each child row to update. */
+        update: readonly (ChildId<Child> & Changes<Child> & ChildChanges<Child>)[];
+        /** The ids of the child rows to remove. */
+        remove: readonly ChildId<Child>[];
       }>
     : never;
 };
@@ -106,21 +134,37 @@ type ChildChanges<Name extends SpaceName> = {
  * `run` has returned. Reads in `run` therefore do not see them.
  */
 interface Writes<Name extends SpaceName> {
+  /** Adds a row, with any nested child rows, at the commit. If other writes need its id, choose the id with `newId()`. */
   add(row: SpaceType<Name, 'newRow'> & NewChildren<Name>): void;
   /** Adds the row, or updates the stored row with the same unique key. `by` names the fields of that key; the default is the id. */
   upsert(
     row: SpaceType<Name, 'newRow'>,
-    options?: { readonly by: keyof Row<Name> | readonly (keyof Row<Name>)[] },
+    options?: {
+      /** The fields of the unique key that identifies the row. */
+      readonly by: keyof Row<Name> | readonly (keyof Row<Name>)[];
+    },
   ): void;
   /** Updates a row. The mutation changes nothing unless the row still has the `expected` values. `increment` adds to stored numbers. */
   update(
     id: Id<Name>,
     changes: Changes<Name> & ChildChanges<Name>,
-    options?: { readonly expected?: Changes<Name>; readonly increment?: Changes<Name> },
+    options?: {
+      /** The values that the stored row must still have: optimistic locking. */
+      readonly expected?: Changes<Name>;
+      /** The amounts to add to stored numbers. A negative amount subtracts. */
+      readonly increment?: Changes<Name>;
+    },
   ): void;
+  /** Removes a row at the commit. The mutation fails if the row does not exist. */
   remove(id: Id<Name>): void;
   /** Removes a row. The mutation changes nothing unless the row still has the `expected` values. */
-  remove(id: Id<Name>, options?: { readonly expected: Changes<Name> }): void;
+  remove(
+    id: Id<Name>,
+    options?: {
+      /** The values that the stored row must still have: optimistic locking. */
+      readonly expected: Changes<Name>;
+    },
+  ): void;
   /** Returns a random id, for a new row that other rows of the same transaction refer to. Only for generated ids and UUIDs. */
   newId(): Id<Name>;
 }

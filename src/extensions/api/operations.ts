@@ -16,19 +16,24 @@ export interface Caller {
   readonly subject: string;
   /** The claims of the token. Empty for a client without a token. */
   readonly claims: Readonly<Record<string, unknown>>;
+  /** True if the client has this permission, such as `salaries:read`. */
   has(permission: Permission): boolean;
 }
 
 /** The `contextValue` of a plugin of Apollo Server: docs/apollo.md. */
 export interface PluginContext {
+  /** The client of the operation. */
   readonly caller: Caller;
   /** A string that callers share only if they get the same responses. A response cache must include it in its keys. */
   readonly cacheKey: string;
 }
 
 interface Declaration<Args extends Types, Result> {
+  /** The documentation in the GraphQL schema. */
   readonly description?: string;
+  /** The types of the arguments by name, such as `{ id: t.id }`. */
   readonly args?: Args;
+  /** The type of the result, such as `t.row('employees')`. */
   readonly returns: Type<Result>;
   /**
    * The permissions that the client needs, all of them. By default, it needs the permissions to read every space and
@@ -46,6 +51,7 @@ interface Declaration<Args extends Types, Result> {
 
 /** A query, mutation, computed field, task or route. Export it from a file in operations/. The name of the export becomes its name. */
 export interface Operation {
+  /** The kind of the operation. */
   readonly root: 'Query' | 'Mutation' | 'Field' | 'Task' | 'Schedule' | 'Route';
 }
 
@@ -99,10 +105,13 @@ export function mutation<
   result: (
     written: { readonly [Name in Written]: Row<Name>[] },
     call: {
+      /** The arguments of the mutation. */
       readonly args: Values<Args>;
       /** A token by which a later read can demand to include this write. */
       readonly bookmark: string;
+      /** Reads further rows for the result. */
       readonly db: Database;
+      /** The client of the mutation. */
       readonly caller: Caller;
     },
   ) => Returned | Promise<Returned> | undefined,
@@ -112,8 +121,11 @@ export function mutation<
 
 /** An error for the client, with `code` and `details` in its `extensions`. Other errors of a function are logged and masked. */
 export class OperationError extends Error {
+  /** The name of this class. */
   override readonly name = 'OperationError';
+  /** The `extensions.code` that the client gets, such as `SOLD_OUT`. */
   readonly code: string;
+  /** Further keys of `extensions`. */
   readonly details: Readonly<Record<string, string | number | boolean | null>>;
 
   constructor(code: string, message: string, details: OperationError['details'] = {}) {

@@ -15,15 +15,21 @@ interface TaskOptions<Written extends SpaceName> {
   readonly isolation?: 'serializable' | 'none';
   /** The limit for the total cost of the reads in one attempt; 2,000 by default. */
   readonly cost?: number;
-  /** The time limit of one attempt; 30 seconds by default. */
+  /** The time limit of one attempt: 30 seconds by default, and at most an hour. */
   readonly timeoutMs?: number;
-  /** How many of these tasks run at the same time, on all gateways together; 10 by default. With shards, this applies to each. */
+  /**
+   * How many of these tasks run at the same time on all gateways together: 10 by default, and at most 1,000. With shards,
+   * the limit applies to each shard.
+   */
   readonly concurrency?: number;
-  /** For how long a failing task is retried; three days by default. With 0, it is tried once. */
+  /** For how long after its first attempt a task is retried; three days by default. With 0, only a lost attempt is repeated. */
   readonly retryForMs?: number;
   /** How many of these tasks can wait or run; a million by default. */
   readonly maxQueued?: number;
-  /** How many bytes these tasks can take; by default an eighth of the memory of a node. */
+  /**
+   * How many bytes these tasks can take; by default an eighth of `memtx.memory`. A task takes 200 bytes, plus its arguments
+   * or rows.
+   */
   readonly maxQueuedBytes?: number;
 }
 
@@ -40,7 +46,14 @@ export interface TaskRun {
 /** A task that code can ask for. */
 export interface Task<Args> extends Operation {
   /** Stores the task in the transaction of `db`. It runs after the commit, or at the time `at`. */
-  enqueue(db: Database, args: Args, options?: { readonly at?: Date | string | undefined }): void;
+  enqueue(
+    db: Database,
+    args: Args,
+    options?: {
+      /** The earliest time at which the task runs. */
+      readonly at?: Date | string | undefined;
+    },
+  ): void;
 }
 
 type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
@@ -48,9 +61,13 @@ type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 /** The change of one row, which a task with `on` gets. */
 export type Change<Name extends SpaceName, Kind extends ChangeKind = ChangeKind> = Kind extends ChangeKind
   ? {
+      /** Whether the row was added, updated or removed. */
       readonly kind: Kind;
+      /** The time of the change, in ISO 8601 format. */
       readonly at: string;
+      /** The row before the change; null for an added row. */
       readonly before: Kind extends 'ADDED' ? null : Row<Name>;
+      /** The row after the change; null for a removed row. */
       readonly after: Kind extends 'REMOVED' ? null : Row<Name>;
       /** Set if the command `erase` has erased the row. All fields outside its primary key are then null, whatever their types say. */
       readonly isErased?: true;
@@ -70,13 +87,22 @@ export function task<
   Written extends SpaceName = never,
 >(
   declaration: TaskOptions<Written> & {
-    readonly on: { readonly space: Name; readonly kinds?: readonly Kind[] };
+    /** The changes that trigger the task. */
+    readonly on: {
+      /** The space whose changes trigger the task. */
+      readonly space: Name;
+      /** The kinds of changes that trigger the task; all kinds by default. */
+      readonly kinds?: readonly Kind[];
+    };
   },
   run: TaskFunction<Change<Name, Kind>, Written>,
 ): Operation;
 /** Declares a task that runs after the commit that has enqueued it, until it succeeds. Its writes are applied exactly once. */
 export function task<Args extends Types = {}, Written extends SpaceName = never>(
-  declaration: TaskOptions<Written> & { readonly args?: Args },
+  declaration: TaskOptions<Written> & {
+    /** The types of the arguments by name, such as `{ id: t.id }`. */
+    readonly args?: Args;
+  },
   run: TaskFunction<Values<Args>, Written>,
 ): Task<Values<Args>>;
 export function task(declaration: object, run: unknown): Task<unknown> {
@@ -92,8 +118,19 @@ export function task(declaration: object, run: unknown): Task<unknown> {
 
 /** Declares a task that runs once at each time of a cron expression. The default `timeZone` is UTC. */
 export function schedule<Written extends SpaceName = never>(
-  declaration: TaskOptions<Written> & { readonly cron: string; readonly timeZone?: string },
-  run: TaskFunction<{ readonly at: string }, Written>,
+  declaration: TaskOptions<Written> & {
+    /** A cron expression, such as `0 3 * * *` for every day at 3:00. */
+    readonly cron: string;
+    /** The time zone of `cron`, such as `Europe/Berlin`; UTC by default. */
+    readonly timeZone?: string;
+  },
+  run: TaskFunction<
+    {
+      /** The scheduled time of this run, in ISO 8601 format. */
+      readonly at: string;
+    },
+    Written
+  >,
 ): Operation {
   return createOperation('Schedule', { declaration, run });
 }
