@@ -13,7 +13,9 @@ const files = [
 ];
 
 const pages = files.filter((path) =>
-  /^(?:README|CHANGELOG|CONTRIBUTING|SECURITY|cluster\/README|docs\/.+)\.md$/.test(path),
+  /^(?:README|CHANGELOG|CONTRIBUTING|SECURITY|(?:cluster|deploy|examples)\/(?:[\w-]+\/)?README|docs\/.+)\.md$/.test(
+    path,
+  ),
 );
 
 /** Without code blocks, which can contain anything. */
@@ -31,17 +33,36 @@ const anchorsOf = (path: string): ReadonlySet<string> =>
     ),
   );
 
-function isBroken(page: string, link: string): boolean {
+function resolveLink(page: string, link: string) {
   const [path = '', anchor] = link.split('#');
-  const target = path === '' ? page : join(dirname(page), path);
+  return { target: path === '' ? page : join(dirname(page), path), anchor };
+}
+
+function isBroken(page: string, link: string): boolean {
+  const { target, anchor } = resolveLink(page, link);
   if (!existsSync(join(packageRoot, target))) return true;
   return anchor !== undefined && target.endsWith('.md') && !anchorsOf(target).has(anchor);
 }
 
+const findRelativeLinks = (page: string): readonly string[] =>
+  readPage(page).match(/(?<=\]\()(?!\w+:)[^)\s]+(?=\))/g) ?? [];
+
 test.each(pages)('the relative links of %s lead to existing files and headings', (page) => {
-  const links = [...readPage(page).matchAll(/\]\((?!\w+:)(?<link>[^)\s]+)\)/g)];
-  const broken = links.map(({ groups }) => groups?.['link'] ?? '').filter((link) => isBroken(page, link));
-  expect(broken).toEqual([]);
+  expect(findRelativeLinks(page).filter((link) => isBroken(page, link))).toEqual([]);
+});
+
+const manifest: { files: string[] } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8'));
+const alwaysPackaged = ['README.md', 'LICENSE', 'package.json'];
+
+/** Ignores the exclusions with wildcards, which match no file of the repository. */
+function isPackaged(path: string): boolean {
+  if (manifest.files.includes(`!${path}`)) return false;
+  return [...alwaysPackaged, ...manifest.files].some((entry) => `${path}/`.startsWith(`${entry}/`));
+}
+
+test.each(pages.filter(isPackaged))('the packaged page %s links only to packaged files', (page) => {
+  const targets = findRelativeLinks(page).map((link) => resolveLink(page, link).target);
+  expect(targets.filter((target) => !isPackaged(target))).toEqual([]);
 });
 
 const slashComment = /(?<=^|\s)(?:\/\/.*|\/\*[^]*?\*\/)/gm;
