@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=node_modules/employee-gateway/config.schema.json
 roles: [roles.records, roles.failover]
 roles_cfg:
   roles.records:

@@ -1,5 +1,6 @@
 import { isObject } from '../base/json.js';
 import { isPermission, type ReportProblem } from '../records/declaration/declared-entries.js';
+import { type KeyDefinitions, shapes } from '../records/declaration/key-definition.js';
 import type { RolePermissions } from './roles.js';
 
 /*
@@ -21,7 +22,27 @@ export const wildcards = { read: '*:read', write: '*:write' } as const;
 export const isWildcard = (permission: unknown): permission is string =>
   permission === wildcards.read || permission === wildcards.write;
 
-const accessKeys = ['visitors', 'users', 'roles'];
+export const accessKeys = {
+  visitors: {
+    type: 'any',
+    shape: shapes.permissions,
+    description:
+      "The permissions of [visitors](security.md#visitors), who send no token, such as `['articles:read']`. Signed-in users have them too. In production, visitors also need the setting `ANONYMOUS_PERMISSIONS`.",
+  },
+  users: {
+    type: 'any',
+    shape: shapes.permissions,
+    description: "The permissions of every signed-in user. `'*:read'` and `'*:write'` stand for all spaces.",
+  },
+  roles: {
+    type: 'any',
+    shape: shapes.permissionsByRole,
+    description:
+      "The further permissions of each role that a token can name, such as `{ hr: ['salaries:read'] }`.",
+  },
+} satisfies KeyDefinitions;
+
+const keyNames = Object.keys(accessKeys);
 
 /** True for a key without a value, which Tarantool 2.6 reads as an empty string. */
 const isAbsent = (value: unknown): boolean => value == null || value === '';
@@ -40,7 +61,7 @@ export function parseAccess(given: unknown): {
 
   const entries = new Map(parseEntries(given, 'access', report));
   for (const key of entries.keys()) {
-    if (!accessKeys.includes(key)) report(`access.${key}`, `is unknown; use ${accessKeys.join(', ')}`);
+    if (!keyNames.includes(key)) report(`access.${key}`, `is unknown; use ${keyNames.join(', ')}`);
   }
 
   const visitors = entries.get('visitors');

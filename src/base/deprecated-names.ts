@@ -22,7 +22,7 @@ export const deprecatedMetrics: Readonly<Record<string, string>> = {
 };
 
 /** Labels of metrics, attributes of spans, and keys of log lines. The gateway writes both names. */
-const deprecatedKeys: Readonly<Record<string, string>> = {
+export const deprecatedKeys: Readonly<Record<string, string>> = {
   ending: 'result',
   'employee_gateway.ending': 'employee_gateway.result',
   keptBack: 'suppressed',

@@ -22,22 +22,28 @@ export function getErrorMessage(error: unknown): string {
 
 const unreadableMessage = 'An error was thrown whose message cannot be read';
 
+/** The meaning of each code of an `InputError`. */
+export const inputErrorCodes = {
+  REQUIRED: 'The value is missing or null.',
+  INVALID:
+    'The value has the wrong type, is outside the limits of its field, or occurs twice in a list. Or the input has no such field.',
+  EXISTS: 'Another row has this id or this unique value.',
+  NOT_FOUND: 'No row has this id.',
+  CHANGED: 'The row does not have the `expected` values.',
+  IN_USE: 'Other rows refer to the row.',
+  FORBIDDEN: 'A row-level rule does not allow this row.',
+  OUT_OF_RANGE: 'The result of an `increment` does not fit the field.',
+  VIOLATED:
+    'The value violates the constraint that `constraint` names, such as `ends_after_start` or `email.pattern`.',
+};
+
 /**
  * The problem with one input field. Clients get a list of these in `extensions.errors`:
  * docs/errors.md#errors-of-a-form.
  */
 export interface InputError {
   readonly field: string;
-  readonly code:
-    | 'REQUIRED'
-    | 'INVALID'
-    | 'EXISTS'
-    | 'NOT_FOUND'
-    | 'CHANGED'
-    | 'IN_USE'
-    | 'FORBIDDEN'
-    | 'OUT_OF_RANGE'
-    | 'VIOLATED';
+  readonly code: keyof typeof inputErrorCodes;
   /** For people: completes a sentence that begins with the label of the field. */
   readonly reason: string;
   /** The name of the violated constraint, such as `ends_after_start` or `email.pattern`. Only with the code VIOLATED. */

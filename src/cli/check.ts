@@ -39,9 +39,12 @@ import { readCommandConfiguration } from './command-configuration.js';
 import { exitCodes } from './exit-codes.js';
 import { readOrReport } from './run-command.js';
 
+export const replicaSetChecks = { ...clusterChecks, ...healthChecks, ...nodeConfigChecks, ...storageChecks };
+export const wholeClusterChecks = { ...shardingChecks, ...releaseChecks, ...timingChecks };
+
 /**
  * `employee-gateway check`: gathers facts about the settings and the nodes, runs checks on these facts, and prints the findings.
- * docs/monitoring.md and docs/security.md list the checks.
+ * docs/checks.md lists the checks.
  */
 export async function runCheckCommand(args: CommandArguments): Promise<number> {
   const facts = await readOrReport(() => readSettingsFacts(args.environmentFile));
@@ -110,9 +113,7 @@ async function checkRunningNodes(
 function checkEachReplicaSet(facts: ClusterFacts): readonly CheckFinding[] {
   const { isSelectOnly, bucketCount } = facts.cluster;
   const isSharded = bucketCount !== null;
-  const checks = isSelectOnly
-    ? selectOnlyChecks
-    : { ...clusterChecks, ...healthChecks, ...nodeConfigChecks, ...storageChecks };
+  const checks = isSelectOnly ? selectOnlyChecks : replicaSetChecks;
 
   const findings: CheckFinding[] = [];
   for (const [shard, shardFacts] of splitFactsByShard(facts)) {
@@ -124,9 +125,7 @@ function checkEachReplicaSet(facts: ClusterFacts): readonly CheckFinding[] {
 
 function checkWholeCluster(facts: ClusterFacts): readonly CheckFinding[] {
   const { cluster } = facts;
-  const checks = cluster.isSelectOnly
-    ? shardingChecks
-    : { ...shardingChecks, ...releaseChecks, ...timingChecks };
+  const checks = cluster.isSelectOnly ? shardingChecks : wholeClusterChecks;
   const versions = listReachableNodes(facts).map(({ status }) => status.version);
   return [...runChecks(checks, facts), ...runChecks(optionChecks, { cluster, versions })];
 }

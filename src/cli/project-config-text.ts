@@ -3,6 +3,9 @@ import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.j
 
 const installedDocsFolder = 'node_modules/employee-gateway/docs/';
 
+/** Makes editors complete and check the file. */
+const schemaComment = '# yaml-language-server: $schema=node_modules/employee-gateway/config.schema.json\n';
+
 /** Matches the lines below `spaces:`, and captures the indentation of that key. */
 const declaredSpaces = /(?<=^(?<indentation> +)spaces:\n).*?\n(?=\n)/ms;
 
@@ -12,7 +15,7 @@ const declaredSpaces = /(?<=^(?<indentation> +)spaces:\n).*?\n(?=\n)/ms;
  */
 export async function buildProjectConfigText(spaceLines?: readonly string[]): Promise<string> {
   const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
-  const text = moveSpacesToTop(shippedText).replaceAll('docs/', installedDocsFolder);
+  const text = schemaComment + moveSpacesToTop(shippedText).replaceAll('docs/', installedDocsFolder);
   if (spaceLines === undefined) return text;
 
   return text.replace(declaredSpaces, (_spaces, indentation: string) =>

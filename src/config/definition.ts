@@ -17,6 +17,7 @@ import {
   getConfiguredIsolation,
   getRecordsRoleSettings,
 } from './records-role.js';
+import { defaultIdempotencyTtl } from './role-keys.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';
@@ -248,8 +249,6 @@ function collectPasswords(instances: readonly Instance[]): ReadonlyMap<string, s
 /** Tarantool's defaults for `replication.timeout` and `replication.election_timeout`, in seconds. */
 const defaultTimeout = 1;
 const defaultElectionTimeout = 5;
-/** The default of `idempotency_ttl` in storage/outcomes.lua, in seconds. */
-const defaultIdempotencyTtl = 600;
 
 /**
  * Returns the longest time to replace a frozen leader. A follower gives up on a silent leader after four missed

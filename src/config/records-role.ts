@@ -1,5 +1,6 @@
 import { isolationLevels, type Isolation } from '../extensions/declaration.js';
 import { checkRetention } from './retention-settings.js';
+import { roleKeys } from './role-keys.js';
 import { type ConfigMap, asMap, valueAt } from './scopes.js';
 
 /*
@@ -58,15 +59,7 @@ export function getRecordsRoleSettings(options: ConfigMap): ConfigMap {
   return { spaces: formerRoleSpaces, idempotency_ttl: ttl === undefined ? deprecatedTtl : ttl };
 }
 
-/** The settings that roles/records.lua accepts. */
-const settingNames = [
-  'access',
-  'changes',
-  'idempotency_max_records',
-  'idempotency_ttl',
-  'isolation',
-  'spaces',
-];
+const settingNames = Object.keys(roleKeys);
 /** The settings that roles/employees.lua accepts. */
 const formerSettingNames = [
   'idempotency_max_records',

@@ -1,11 +1,7 @@
+import { changeLogKeys } from './role-keys.js';
 import { type ConfigMap, isMap } from './scopes.js';
 
-/** The unit of each limit of the change log, in which the nodes keep recent changes of rows. */
-const unitsByLimit = new Map([
-  ['max_bytes', 'bytes'],
-  ['max_rows', 'rows'],
-  ['ttl', 'seconds'],
-]);
+const unitsByLimit = new Map(Object.entries(changeLogKeys).map(([name, { unit }]) => [name, unit]));
 
 /**
  * Validates the settings of the Tarantool role `roles.records` that limit how much the nodes retain: changes, and

@@ -4,10 +4,7 @@ import { addGauge, type MetricSample } from './prometheus.js';
 
 const bucketStates = ['active', 'sending', 'receiving', 'garbage'] as const;
 
-/**
- * Adds the gauges of a sharded cluster. A bucket is a numbered set of rows that moves between shards as a whole. `readBuckets` is
- * called at each scrape.
- */
+/** Adds the gauges of a sharded cluster. `readBuckets` is called at each scrape. */
 export function addBucketGauges(registry: Registry, readBuckets: () => ObservedBuckets): void {
   addGauge(
     registry,
@@ -21,12 +18,18 @@ export function addBucketGauges(registry: Registry, readBuckets: () => ObservedB
   );
   addGauge(
     registry,
-    { name: 'buckets_missing', help: 'Buckets that no reachable shard reports; can include moving ones' },
+    {
+      name: 'buckets_missing',
+      help: 'Buckets that no reachable shard reports. Must be 0 while no bucket moves',
+    },
     () => [{ value: readBuckets().missing.size }],
   );
   addGauge(
     registry,
-    { name: 'buckets_duplicated', help: 'Buckets that several shards report; can include moving ones' },
+    {
+      name: 'buckets_duplicated',
+      help: 'Buckets that several shards report. Must be 0 while no bucket moves',
+    },
     () => [{ value: readBuckets().duplicated.size }],
   );
 }

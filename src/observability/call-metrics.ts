@@ -9,7 +9,7 @@ export function observeCalls(
 ): () => void {
   const durations = new Histogram({
     name: `${metricPrefix}node_call_duration_seconds`,
-    help: 'Time from sending a call to a node until its reply or its failure',
+    help: 'Time from sending a call to a node until its reply or its failure. Most reads call the function records.pages',
     labelNames: ['shard', 'node', 'function'],
     buckets: durationBuckets,
     registers: [registry],

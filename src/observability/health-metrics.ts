@@ -27,7 +27,7 @@ function createHealthReader(
 export const healthMetrics: readonly HealthMetric[] = [
   {
     name: 'node_sick',
-    help: '1 while the node is sick for this reason, else 0',
+    help: '1 while the node is sick, else 0. The reason is slow-disk, or starved for a lack of CPU time',
     labelNames: ['node', 'reason'],
     read: createHealthReader(({ sickness }, node) =>
       sicknessReasons.map((reason) => ({

@@ -32,6 +32,8 @@ interface MetricsOptions {
   /** The error codes whose counters are exported as 0 from the start. Otherwise an alert on an increase would miss the first error. */
   readonly errorCodes: readonly string[];
   readonly tasks?: TaskSource;
+  /** An empty registry that gets the metrics. */
+  readonly registry?: Registry;
 }
 
 const noTasks: TaskSource = { listNames: () => [], readQueues: async () => [] };
@@ -39,9 +41,8 @@ const noTasks: TaskSource = { listNames: () => [], readQueues: async () => [] };
 /** Registers all metrics, and starts to listen to the cluster. */
 export function createMetrics(
   source: MetricsSource,
-  { clock, logOutput, errorCodes, tasks = noTasks }: MetricsOptions,
+  { clock, logOutput, errorCodes, tasks = noTasks, registry = new Registry() }: MetricsOptions,
 ): Metrics {
-  const registry = new Registry();
   collectDefaultMetrics({ register: registry });
 
   const stopReplicaSets = observeReplicaSets(registry, source, clock);

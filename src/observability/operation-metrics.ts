@@ -99,13 +99,13 @@ function registerMetrics(registry: Registry) {
   });
   const mutations = new Counter({
     name: `${metricPrefix}mutations_total`,
-    help: 'Executed mutations, by outcome',
+    help: `Executed mutations, by outcome: ${mutationOutcomes.join(', ')}`,
     labelNames: ['outcome'],
     registers: [registry],
   });
   const repetitions = new Counter({
     name: `${metricPrefix}mutation_repetitions_total`,
-    help: 'Runs of serializable mutations that were repeated, because what they had read had changed',
+    help: 'Retries of serializable custom mutations after a conflict',
     labelNames: ['operation'],
     registers: [registry],
   });
@@ -115,13 +115,13 @@ function registerMetrics(registry: Registry) {
 function registerRouteResponses(registry: Registry): Counter<'route' | 'status'> {
   return new Counter({
     name: `${metricPrefix}route_responses_total`,
-    help: 'Responses of the HTTP routes of the project, by the class of their status',
+    help: 'Responses of the HTTP routes of the project, by the class of their status, such as 4xx',
     labelNames: ['route', 'status'],
     registers: [registry],
   });
 }
 
-/** Returns a function that adds to the number of examined rows of a space (table). */
+/** Returns a function that adds to the number of examined rows of a space. */
 function registerExaminedRowsCounter(registry: Registry): (space: string, rows: number) => void {
   const rowsBySpace = new Map<string, number>();
   const description = {

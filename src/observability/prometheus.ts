@@ -18,6 +18,7 @@ export interface MetricSample {
 export interface MetricDescription {
   /** The name without the prefix. */
   readonly name: string;
+  /** Also the description in docs/metrics.md. */
   readonly help: string;
   readonly labelNames?: string[];
 }

@@ -105,10 +105,7 @@ function listUpstreams(replicaSet: ObservedReplicaSet) {
   });
 }
 
-/**
- * A metric whose name ends in `_total` is a counter; all others are gauges. The declaration is the part of config.yaml that defines
- * the spaces (tables). Nodes and gateways identify it by its hash.
- */
+/** A metric whose name ends in `_total` is a counter; all others are gauges. */
 const metrics: readonly ReplicaSetMetric[] = [
   {
     name: 'leadership_changes_total',
@@ -132,7 +129,7 @@ const metrics: readonly ReplicaSetMetric[] = [
   },
   {
     name: 'term',
-    help: 'Highest term that a leader or a majority has confirmed',
+    help: 'Highest election term that a leader or a majority has confirmed',
     read: ({ view }) => [{ value: view.term }],
   },
   {
@@ -144,7 +141,7 @@ const metrics: readonly ReplicaSetMetric[] = [
   },
   {
     name: 'declaration_problems',
-    help: 'Parts of the declared spaces that the leader cannot carry out, because the data contradicts them',
+    help: 'Parts of the declared spaces that the leader cannot apply, because the data contradicts them',
     read: ({ view }) => [{ value: view.declarationProblems?.length ?? 0 }],
   },
   {
@@ -160,7 +157,7 @@ const metrics: readonly ReplicaSetMetric[] = [
   },
   {
     name: 'other_declarations',
-    help: 'Declarations of gateways that differ from that of a node which they call',
+    help: 'Declarations of gateways that differ from the declaration of a node',
     read: (replicaSet) => {
       const hashes = listReachableNodes(replicaSet).flatMap(
         ({ status }) => status?.declaration?.ofGateways ?? [],
@@ -196,7 +193,7 @@ const metrics: readonly ReplicaSetMetric[] = [
   },
   {
     name: 'node_memory_used_ratio',
-    help: 'Share of memtx.memory in the slabs of rows and indexes',
+    help: 'Share of memtx.memory that rows and indexes use',
     labelNames: ['node'],
     read: createStatusReader(({ memory }) => (memory === null ? undefined : memory.used / memory.limit)),
   },
@@ -245,12 +242,12 @@ const metrics: readonly ReplicaSetMetric[] = [
   },
   {
     name: 'archive_age_seconds',
-    help: 'Time since the newest moment that the archive has; absent without an archive or a leader',
+    help: 'Time since the newest moment that the archive has. Up to about 2 s is healthy. The age also grows while the archive makes its first copy or catches up',
     read: createArchiveReader(({ ageSeconds }) => ageSeconds),
   },
   {
     name: 'archive_running',
-    help: '1 while the archive reports to the leader, else 0; absent without an archive or a leader',
+    help: '1 if the archive has reported to the leader in the last 15 s, else 0',
     read: createArchiveReader(({ isRunning }) => Number(isRunning)),
   },
   ...healthMetrics,

@@ -28,14 +28,18 @@ function addQueueGauges(registry: Registry, getQueues: () => readonly ObservedTa
 
   addGauge(
     registry,
-    { name: 'tasks', help: 'Stored tasks, by kind and state', labelNames: [...labelNames, 'state'] },
+    {
+      name: 'tasks',
+      help: 'Stored tasks that are waiting, running or failed. Tasks for a later time count as waiting',
+      labelNames: [...labelNames, 'state'],
+    },
     readEachKind((kind) => states.map((state) => ({ value: kind[state], labels: { state } }))),
   );
   addGauge(
     registry,
     {
       name: 'task_oldest_due_seconds',
-      help: 'Time for which the oldest due task has been waiting',
+      help: 'Time for which the oldest due task has been waiting; 0 if no task is due',
       labelNames,
     },
     readEachKind(({ oldestDueSeconds }) => [{ value: oldestDueSeconds }]),
@@ -44,7 +48,7 @@ function addQueueGauges(registry: Registry, getQueues: () => readonly ObservedTa
     registry,
     {
       name: 'task_queue_full',
-      help: '1 while a kind of task is at its limit of rows or bytes, else 0',
+      help: '1 while a kind of task is at maxQueued or maxQueuedBytes, else 0',
       labelNames,
     },
     readEachKind(({ isFull }) => [{ value: Number(isFull) }]),
@@ -53,7 +57,7 @@ function addQueueGauges(registry: Registry, getQueues: () => readonly ObservedTa
     registry,
     {
       name: 'task_change_backlog',
-      help: 'Entries of the change log that a task with on has not read',
+      help: 'Entries of the change log that a task with `on` has not read',
       labelNames,
     },
     readEachKind(({ backlog }) => (backlog === null ? [] : [{ value: backlog }])),
@@ -76,7 +80,7 @@ export function observeTasks(registry: Registry, source: TaskSource): TaskMetric
 
   const attempts = new Counter({
     name: `${metricPrefix}task_attempts_total`,
-    help: 'Attempts at tasks that this gateway has ended, by outcome',
+    help: 'Attempts of this gateway, by outcome: succeeded, retried (runs again later), failed (for good), or abandoned. An attempt is abandoned if its task was canceled or given to another gateway, or if no leader was reachable',
     labelNames: ['task', 'outcome'],
     registers: [registry],
   });

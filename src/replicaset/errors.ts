@@ -122,7 +122,7 @@ export class TransferRefusedError extends Error {
   readonly leader: string | null;
 
   constructor(options: { reason: TransferRefusal; to: string; leader: string | null; rowsBehind?: number }) {
-    const formatMessage = transferMessages[options.reason];
+    const { formatMessage } = transferRefusals[options.reason];
     super(formatMessage(options));
     this.reason = options.reason;
     this.to = options.to;
@@ -185,39 +185,60 @@ interface RefusedTransfer {
 const describeLeader = ({ leader }: RefusedTransfer): string =>
   leader === null ? 'there is no leader' : `${leader} is the leader`;
 
-/** The message for each reason to refuse a transfer. Clients get these messages, so they contain only names and numbers. */
-const transferMessages = {
-  /** No node leads, or the supposed leader has rejected the transfer request as read-only. */
-  NO_LEADER: ({ to }: RefusedTransfer) => `There is no leader, so leadership cannot be transferred to ${to}`,
-  /** The node has exited or is frozen, or its connection to the leader is broken. */
-  UNREACHABLE: (transfer: RefusedTransfer) => `${transfer.to} is unreachable; ${describeLeader(transfer)}`,
-  /** The node does not replicate from the leader, or has not caught up within an election timeout. */
-  LAGGING: (transfer: RefusedTransfer) => {
-    const { to, rowsBehind } = transfer;
-    const distance = rowsBehind === undefined || rowsBehind === 0 ? '' : ` by ${rowsBehind} rows`;
-    return `${to} is behind the leader${distance} and does not catch up; ${describeLeader(transfer)}`;
-  },
-  /** Only an operator can make the node replicate again. */
-  DIVERGED: (transfer: RefusedTransfer) =>
-    `Replication has stopped on ${transfer.to}, which needs an operator; ${describeLeader(transfer)}`,
-  /**
-   * The node is still syncing (an orphan), and would be read-only as the leader. Or the node is "sick": it has resigned as too slow,
-   * and is still slow.
-   */
-  NOT_READY: (transfer: RefusedTransfer) =>
-    `${transfer.to} has started but is not in sync with the other nodes yet, or is sick; ${describeLeader(transfer)}`,
-  /** No majority has confirmed the last writes of the leader, so a transfer could lose them. */
-  NO_QUORUM: (transfer: RefusedTransfer) =>
-    `No majority confirms the leader's last writes; ${describeLeader(transfer)}`,
-  IN_PROGRESS: (transfer: RefusedTransfer) =>
-    `Another transfer of leadership is in progress; ${describeLeader(transfer)}`,
-  /** The node lost the election or exited during it. */
-  NOT_ELECTED: (transfer: RefusedTransfer) => `${transfer.to} was not elected; ${describeLeader(transfer)}`,
-} as const satisfies Record<string, (transfer: RefusedTransfer) => string>;
+interface RefusalDefinition {
+  /** The explanation in docs/errors.md. */
+  readonly cause: string;
+  /** Clients get this message, so it contains only names and numbers. */
+  readonly formatMessage: (transfer: RefusedTransfer) => string;
+}
 
-export type TransferRefusal = keyof typeof transferMessages;
+/** The reasons to refuse a transfer. */
+export const transferRefusals = {
+  NO_LEADER: {
+    cause: 'There is no leader.',
+    formatMessage: ({ to }) => `There is no leader, so leadership cannot be transferred to ${to}`,
+  },
+  UNREACHABLE: {
+    cause: 'The gateway or the leader cannot reach the target.',
+    formatMessage: (transfer) => `${transfer.to} is unreachable; ${describeLeader(transfer)}`,
+  },
+  LAGGING: {
+    cause: 'The target does not replicate from the leader, or did not catch up in time.',
+    formatMessage: (transfer) => {
+      const { to, rowsBehind } = transfer;
+      const distance = rowsBehind === undefined || rowsBehind === 0 ? '' : ` by ${rowsBehind} rows`;
+      return `${to} is behind the leader${distance} and does not catch up; ${describeLeader(transfer)}`;
+    },
+  },
+  DIVERGED: {
+    cause:
+      'Replication on the target has stopped with an error. See the [runbook](runbook.md#replicationstopped).',
+    formatMessage: (transfer) =>
+      `Replication has stopped on ${transfer.to}, which needs an operator; ${describeLeader(transfer)}`,
+  },
+  NOT_READY: {
+    cause:
+      'The target has just started and is not synchronized yet. Or it has resigned, and is still [sick](failover.md#a-sick-leader-resigns).',
+    formatMessage: (transfer) =>
+      `${transfer.to} has started but is not in sync with the other nodes yet, or is sick; ${describeLeader(transfer)}`,
+  },
+  NO_QUORUM: {
+    cause: "No majority of the nodes has confirmed the leader's last writes.",
+    formatMessage: (transfer) => `No majority confirms the leader's last writes; ${describeLeader(transfer)}`,
+  },
+  IN_PROGRESS: {
+    cause: 'Another transfer is in progress.',
+    formatMessage: (transfer) => `Another transfer of leadership is in progress; ${describeLeader(transfer)}`,
+  },
+  NOT_ELECTED: {
+    cause: 'The target did not win the election.',
+    formatMessage: (transfer) => `${transfer.to} was not elected; ${describeLeader(transfer)}`,
+  },
+} satisfies Record<string, RefusalDefinition>;
+
+export type TransferRefusal = keyof typeof transferRefusals;
 
 /** True if this gateway knows the reason. Newer nodes can send other reasons. */
 export function isTransferRefusal(reason: unknown): reason is TransferRefusal {
-  return typeof reason === 'string' && Object.hasOwn(transferMessages, reason);
+  return typeof reason === 'string' && Object.hasOwn(transferRefusals, reason);
 }

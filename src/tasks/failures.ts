@@ -3,10 +3,11 @@ import { asObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
 import type { TaskFailure } from '../records/protocol/task-calls.js';
 import { ReadsChangedError } from '../records/query/read.js';
+import type { TaskFailureCode } from './failure-codes.js';
 
 /** The gateway has ended an attempt before its function has returned. */
 export class AttemptAbortedError extends Error {
-  readonly code: 'TIMEOUT' | 'GATEWAY_STOPPED';
+  readonly code: Extract<TaskFailureCode, 'TIMEOUT' | 'GATEWAY_STOPPED'>;
 
   constructor(code: AttemptAbortedError['code'], message: string) {
     super(message);

@@ -23,8 +23,10 @@ export interface CheckFinding extends CheckVerdict {
 
 /** Judges facts that were gathered beforehand, such as the settings or the replies of the nodes. */
 export interface DeploymentCheck<Facts> {
-  /** What must be true; the documentation has the same sentence. */
+  /** What must be true. docs/checks.md is generated from this sentence and `severity`. */
   readonly rule: string;
+  /** Says which findings are errors, and which are warnings. */
+  readonly severity?: string;
   readonly run: (facts: Facts) => CheckVerdict | readonly CheckVerdict[];
 }
 

@@ -22,6 +22,9 @@ const header = `${generatedConfigMark}: the config.yaml of the project, with the
 /** The comment that `init` writes above the passwords, which is wrong in production. */
 const developmentComment = /^# These passwords are for development.*\n/m;
 
+/** The link to the JSON Schema, whose relative path is wrong in another folder. */
+const schemaComment = /^# yaml-language-server:.*\r?\n/m;
+
 /** The port that the images expose. Each node has a host or a container of its own, so all nodes use the same port. */
 const nodePort = 3301;
 
@@ -57,7 +60,7 @@ export class ProductionConfig {
    * @throws ConfigError for invalid overrides
    */
   constructor(projectText: string, overridesText: string) {
-    this.#document = parseEditable(projectText.replace(developmentComment, ''));
+    this.#document = parseEditable(projectText.replace(developmentComment, '').replace(schemaComment, ''));
     this.#root = getRoot(this.#document);
 
     for (const scope of this.#listScopes()) {

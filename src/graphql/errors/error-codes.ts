@@ -1,50 +1,239 @@
+export interface ErrorCodeDefinition {
+  readonly cause: string;
+  /** What the client should do. */
+  readonly remedy: string;
+  /** True if the same request can succeed later, and is safe to repeat. */
+  readonly retryable: boolean;
+  /** Whether a mutation with this error took effect. Absent if the mutation did not. */
+  readonly applied?: 'yes' | 'unknown';
+}
+
+/** The error codes, by the section of docs/errors.md that is generated from them. */
+export const errorCodeGroups = {
+  requests: {
+    BAD_USER_INPUT: {
+      cause: 'An argument is invalid. `field` names it, and `reason` says why.',
+      remedy: 'Correct the [input](#errors-of-a-form).',
+      retryable: false,
+    },
+    GRAPHQL_PARSE_FAILED: {
+      cause: 'The document is not valid GraphQL.',
+      remedy: 'Correct the syntax.',
+      retryable: false,
+    },
+    GRAPHQL_VALIDATION_FAILED: {
+      cause: 'The document does not match the schema.',
+      remedy: 'Correct the document.',
+      retryable: false,
+    },
+    OPERATION_RESOLUTION_FAILURE: {
+      cause: '`operationName` is missing, or is not in the document.',
+      remedy: 'Name an operation of the document.',
+      retryable: false,
+    },
+    PERSISTED_QUERY_NOT_FOUND: {
+      cause: 'The gateway does not know this hash.',
+      remedy: 'Send the query with the hash.',
+      retryable: false,
+    },
+    BAD_REQUEST: {
+      cause: 'The request has no valid operation, or is a batch.',
+      remedy: 'Send one operation.',
+      retryable: false,
+    },
+    NOT_FOUND: {
+      cause: 'The URL is wrong.',
+      remedy: 'Correct the URL.',
+      retryable: false,
+    },
+    METHOD_NOT_ALLOWED: {
+      cause: 'A mutation was sent with GET, or a subscription or live query asked for a JSON response.',
+      remedy: 'Use POST for mutations, and a [streaming transport](clients.md#requests) for the others.',
+      retryable: false,
+    },
+    UNSUPPORTED_MEDIA_TYPE: {
+      cause: 'The body is not JSON, or has an unknown charset or compression.',
+      remedy: 'Set `content-type: application/json`.',
+      retryable: false,
+    },
+  },
+  access: {
+    UNAUTHENTICATED: {
+      cause: 'The token is missing, invalid or expired.',
+      remedy: 'Get a new token.',
+      retryable: false,
+    },
+    AUTHENTICATION_UNAVAILABLE: {
+      cause: 'The gateway cannot fetch the keys that verify tokens.',
+      remedy: 'Retry with the same token.',
+      retryable: true,
+    },
+    FORBIDDEN: {
+      cause:
+        'The user lacks a `permission`, a [row-level `rule`](row-rules.md) excludes the user, or the web origin or host name is not allowed.',
+      remedy: 'Check the [permissions](security.md#permissions).',
+      retryable: false,
+    },
+    DOCUMENT_NOT_TRUSTED: {
+      cause:
+        'The document is not in the [manifest of trusted documents](security.md#introspection-and-trusted-documents).',
+      remedy: 'Add it to the manifest.',
+      retryable: false,
+    },
+  },
+  mutations: {
+    CONSTRAINT_VIOLATED: {
+      cause:
+        'A row or a change violates a [constraint](constraints.md). `constraint` names it, and `field` is the input to correct.',
+      remedy: 'Correct the input.',
+      retryable: false,
+    },
+    TRANSACTION_ABORTED: {
+      cause: 'Another mutation of the [transaction](writes.md#transactions) has failed. `failed` names it.',
+      remedy: 'See the error of that mutation.',
+      retryable: false,
+    },
+    IDEMPOTENCY_KEY_REUSED: {
+      cause: 'The key was already used with other arguments, or [by another user](writes.md#retries).',
+      remedy: 'Use a new key for each action.',
+      retryable: false,
+    },
+    RESULT_ERASED: {
+      cause:
+        'The request is a retry, and its row was [erased](erasure.md) after the first attempt. Or the response of its route was [too large to store](routes.md#retries).',
+      remedy: 'Nothing: the first attempt succeeded.',
+      retryable: false,
+      applied: 'yes',
+    },
+    IDS_EXHAUSTED: {
+      cause: 'The highest possible id is in use, so no id can be generated.',
+      remedy: 'Pass an id.',
+      retryable: false,
+    },
+    SEVERAL_SHARDS: {
+      cause:
+        'The rows are on several [shards](sharding.md). `groups` has their list positions for each shard, such as `[[0, 2], [1]]`.',
+      remedy: 'Send one mutation for each group, with new keys.',
+      retryable: false,
+    },
+    CONFLICT: {
+      cause:
+        'Other writes kept changing the rows that a [custom mutation](own-operations.md#isolation) reads. Or an import refers to a row that has changed meanwhile.',
+      remedy: 'Retry later.',
+      retryable: true,
+    },
+  },
+  data: {
+    NOT_AVAILABLE: {
+      cause:
+        'The cluster lacks an index, privilege, role or sequence that the request [needs](features.md). Or a row-level rule has a [mistake](row-rules.md#declaration), or a read of a custom mutation [cannot be checked](own-operations.md#isolation).',
+      remedy: 'Add or correct what the message names.',
+      retryable: false,
+    },
+    INVALID_STORED_VALUE: {
+      cause: 'A stored value does not fit the declared type or `values`. The other fields are returned.',
+      remedy:
+        'Correct the row or the declaration. For an enum, a filter with `not` and `in` finds such rows.',
+      retryable: false,
+    },
+    CURSOR_EXPIRED: {
+      cause: 'The changes after the cursor are [no longer available](changes.md#expired-cursors).',
+      remedy: 'Load the list again.',
+      retryable: false,
+    },
+    CHANGES_NOT_RECORDED: {
+      cause: 'The nodes keep no [change log](changes.md#the-log) for this space.',
+      remedy: 'Poll with queries.',
+      retryable: false,
+    },
+  },
+  limits: {
+    LIMIT_EXCEEDED: {
+      cause:
+        'The operation exceeds a [limit](limits.md). The error has the name in `limit`, the `max`, and often the `actual` value.',
+      remedy: 'Request less, or split the operation.',
+      retryable: false,
+    },
+    PAYLOAD_TOO_LARGE: {
+      cause: 'The body or the document is [too long](limits.md#requests).',
+      remedy: 'Send less, or pass long values as variables.',
+      retryable: false,
+    },
+    RATE_LIMITED: {
+      cause: 'The user has [too many operations or connections](limits.md#rate-limits).',
+      remedy: 'Wait for `retryAfterMs`.',
+      retryable: true,
+    },
+    DEADLINE_EXCEEDED: {
+      cause:
+        'A filter without an index scanned until the deadline, or a [custom operation](own-operations.md#limits) did not return in time.',
+      remedy: 'Index the `fields` of the `space`, or narrow the filter.',
+      retryable: false,
+    },
+    FILTER_TOO_EXPENSIVE: {
+      cause:
+        'A [filter or order](filters.md#cost) examines too many rows in a mutation or a `LINEARIZABLE` read.',
+      remedy: 'Index the `fields` of the `space`, or narrow the filter.',
+      retryable: false,
+    },
+    OVERLOADED: {
+      cause:
+        "The request queue, the WebSocket or the leader's memory is full. Or a read exceeds the [caller's share](slow-requests.md#overload) of a node.",
+      remedy: 'Retry later.',
+      retryable: true,
+    },
+    TASK_QUEUE_FULL: {
+      cause:
+        'The mutation would enqueue a [task](tasks.md#options) whose queue is full. `task` has its name.',
+      remedy: 'Retry later.',
+      retryable: true,
+    },
+  },
+  cluster: {
+    CLUSTER_UNAVAILABLE: {
+      cause: 'The leader or the requested node was not available in time, or the gateway is stopping.',
+      remedy: 'Retry. If the error persists, check `topology`.',
+      retryable: true,
+    },
+    OUTCOME_UNKNOWN: {
+      cause: 'The leader failed before it replied.',
+      remedy: 'Retry with the `idempotencyKey`. After `transferLeadership`, check `topology`.',
+      retryable: true,
+      applied: 'unknown',
+    },
+    NODE_OUTDATED: {
+      cause:
+        'The `node` has an older version or `config.yaml` than the gateway, or a space [differs from its declaration](releases.md).',
+      remedy:
+        'See the message. [Finish the upgrade](upgrading.md) or the [release](releases.md), or correct the declaration.',
+      retryable: true,
+    },
+    TRANSFER_REFUSED: {
+      cause: 'The target node cannot become the leader now.',
+      remedy: 'See the [reasons](#transfer_refused).',
+      retryable: true,
+    },
+    INTERNAL_SERVER_ERROR: {
+      cause: "A bug. The gateway's log has the cause, under the same `requestId`.",
+      remedy: 'Report it.',
+      retryable: false,
+      applied: 'unknown',
+    },
+  },
+} satisfies Record<string, Record<string, ErrorCodeDefinition>>;
+
 /**
- * Every fixed `extensions.code` that a client can receive, on any transport; docs/errors.md explains them. Codes that
- * are named after a declared space, such as `EMPLOYEE_EXISTS`, are in records/model/errors.ts.
- *
- * `retryable` is true if the same request can succeed later, and is safe to repeat.
+ * Every fixed `extensions.code` that a client can receive, on any transport. Codes that are named after a declared space, such as
+ * `EMPLOYEE_EXISTS`, are in records/model/errors.ts.
  */
 export const errorCodes = {
-  BAD_USER_INPUT: { retryable: false },
-  CONSTRAINT_VIOLATED: { retryable: false },
-  IDEMPOTENCY_KEY_REUSED: { retryable: false },
-  RESULT_ERASED: { retryable: false },
-  IDS_EXHAUSTED: { retryable: false },
-  SEVERAL_SHARDS: { retryable: false },
-  TRANSACTION_ABORTED: { retryable: false },
-  CURSOR_EXPIRED: { retryable: false },
-  CHANGES_NOT_RECORDED: { retryable: false },
-  NOT_AVAILABLE: { retryable: false },
-  INVALID_STORED_VALUE: { retryable: false },
-  DEADLINE_EXCEEDED: { retryable: false },
-  CONFLICT: { retryable: true },
-  TRANSFER_REFUSED: { retryable: true },
-  CLUSTER_UNAVAILABLE: { retryable: true },
-  NODE_OUTDATED: { retryable: true },
-  OUTCOME_UNKNOWN: { retryable: true },
-  OVERLOADED: { retryable: true },
-  TASK_QUEUE_FULL: { retryable: true },
-  INTERNAL_SERVER_ERROR: { retryable: false },
-  LIMIT_EXCEEDED: { retryable: false },
-  FILTER_TOO_EXPENSIVE: { retryable: false },
-  RATE_LIMITED: { retryable: true },
-  // Invalid GraphQL requests.
-  GRAPHQL_PARSE_FAILED: { retryable: false },
-  GRAPHQL_VALIDATION_FAILED: { retryable: false },
-  OPERATION_RESOLUTION_FAILURE: { retryable: false },
-  PERSISTED_QUERY_NOT_FOUND: { retryable: false },
-  DOCUMENT_NOT_TRUSTED: { retryable: false },
-  BAD_REQUEST: { retryable: false },
-  // Authentication and authorization.
-  AUTHENTICATION_UNAVAILABLE: { retryable: true },
-  UNAUTHENTICATED: { retryable: false },
-  FORBIDDEN: { retryable: false },
-  // Invalid HTTP requests.
-  NOT_FOUND: { retryable: false },
-  METHOD_NOT_ALLOWED: { retryable: false },
-  PAYLOAD_TOO_LARGE: { retryable: false },
-  UNSUPPORTED_MEDIA_TYPE: { retryable: false },
-} as const;
+  ...errorCodeGroups.requests,
+  ...errorCodeGroups.access,
+  ...errorCodeGroups.mutations,
+  ...errorCodeGroups.data,
+  ...errorCodeGroups.limits,
+  ...errorCodeGroups.cluster,
+};
 
 export type ErrorCode = keyof typeof errorCodes;
 

@@ -1,7 +1,7 @@
 import { locatedError } from 'graphql';
 import { errorCodes, isErrorCode, type ErrorCode } from '../../graphql/errors/error-codes.js';
 import { formatError } from '../../graphql/errors/format-error.js';
-import type { recordErrorMessages } from '../../records/model/errors.js';
+import type { recordErrorKinds } from '../../records/model/errors.js';
 
 const statusesByCode: Partial<Record<ErrorCode, number>> = {
   UNAUTHENTICATED: 401,
@@ -22,7 +22,7 @@ const statusesByCode: Partial<Record<ErrorCode, number>> = {
 };
 
 /** For the codes that begin with the name of a space, and for those of a project that end the same way. */
-const statusesBySuffix: Record<keyof typeof recordErrorMessages, number> = {
+const statusesBySuffix: Record<keyof typeof recordErrorKinds, number> = {
   _FORBIDDEN: 403,
   _NOT_FOUND: 404,
   _EXISTS: 409,

@@ -1,6 +1,7 @@
 import { isObject } from '../../base/json.js';
+import type { KeyDefinitions, ValueTypes } from './key-definition.js';
 
-/* Basic checks for the maps, lists and names in a declaration, which is the `spaces` section of config.yaml. */
+/* Basic checks for the maps, lists and names in a declaration. */
 
 /** Records a problem at a path such as `spaces.employees.key`. Null means no problem, and is ignored. */
 export type ReportProblem = (path: string, problem: string | null) => void;
@@ -8,21 +9,9 @@ export type ReportProblem = (path: string, problem: string | null) => void;
 /** A YAML map whose keys and values are not validated yet. */
 export type DeclaredMap = Readonly<Record<string, unknown>>;
 
-/** The types that a key can require of its value, by the names that messages use. */
-interface ValueTypes {
-  readonly any: unknown;
-  readonly boolean: boolean;
-  readonly list: readonly unknown[];
-  readonly number: number;
-  readonly string: string;
-}
-
-/** The keys that a map may have, each with the type of its value. */
-type MapSchema = Readonly<Record<string, keyof ValueTypes>>;
-
 /** A map whose values have the types that the schema requires. Every key is optional. */
-export type CheckedMap<Schema extends MapSchema> = {
-  readonly [Key in keyof Schema]?: ValueTypes[Schema[Key]];
+export type CheckedMap<Schema extends KeyDefinitions> = {
+  readonly [Key in keyof Schema]?: ValueTypes[Schema[Key]['type']];
 };
 
 /** The message for a name that fails `isIdentifier`. */
@@ -44,7 +33,7 @@ export const isPermission = (name: unknown): name is string =>
 export const asDeclaredList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
 /** Reports unknown keys and values of a wrong type, and returns the map without those keys. */
-export function checkDeclaredKeys<Schema extends MapSchema>(
+export function checkDeclaredKeys<Schema extends KeyDefinitions>(
   map: DeclaredMap,
   schema: Schema,
   path: string,
@@ -52,7 +41,7 @@ export function checkDeclaredKeys<Schema extends MapSchema>(
 ): CheckedMap<Schema>;
 export function checkDeclaredKeys(
   map: DeclaredMap,
-  schema: MapSchema,
+  schema: KeyDefinitions,
   path: string,
   report: ReportProblem,
 ): DeclaredMap {
@@ -65,8 +54,8 @@ export function checkDeclaredKeys(
   return checked;
 }
 
-function findKeyProblem(key: string, value: unknown, schema: MapSchema): string | null {
-  const expectedType = Object.hasOwn(schema, key) ? schema[key] : undefined;
+function findKeyProblem(key: string, value: unknown, schema: KeyDefinitions): string | null {
+  const expectedType = Object.hasOwn(schema, key) ? schema[key]?.type : undefined;
   if (expectedType === undefined) return `is unknown; use ${Object.keys(schema).join(', ')}`;
   if (hasType(value, expectedType)) return null;
   return expectedType === 'boolean' ? 'must be true or false, in lower case' : `must be a ${expectedType}`;

@@ -15,40 +15,14 @@ import { parseExpiry } from './declared-expiry.js';
 import { parseField, findDeclaredValueProblem, findIndexProblem } from './declared-field.js';
 import { parseSharding } from './declared-sharding.js';
 import type { FirstRows } from './first-rows.js';
+import { spaceKeys } from './space-keys.js';
 import { findFieldPositions, readSpaceOutline } from './space-outline.js';
 
 /*
- * Parses one space (a Tarantool table) in config.yaml. A space with `existing: true` belongs to another program. Each
+ * Parses one space in config.yaml. A space with `existing: true` belongs to another program. Each
  * `find…Problem` function returns a message or null, and `report` ignores null.
  */
 
-/** The YAML keys of a space, with the types of their values. */
-const spaceKeys = {
-  add: 'any',
-  checks: 'any',
-  description: 'string',
-  existing: 'boolean',
-  expires: 'string',
-  fields: 'any',
-  indexes: 'list',
-  is_sync: 'boolean',
-  key: 'list',
-  label: 'list',
-  mutations: 'boolean',
-  plural: 'string',
-  read: 'any',
-  read_only: 'boolean',
-  remove: 'any',
-  removed: 'list',
-  renamed_from: 'string',
-  rows: 'list',
-  search: 'list',
-  sharding_key: 'list',
-  singular: 'string',
-  unique: 'list',
-  update: 'any',
-  write: 'any',
-} as const;
 const maxFields = 100;
 /** Tarantool's limit per space. */
 const maxIndexes = 128;

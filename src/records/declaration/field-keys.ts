@@ -7,77 +7,51 @@ import {
   type DeclaredMap,
   type ReportProblem,
 } from './declared-entries.js';
+import { fieldKeys } from './field-key-definitions.js';
+import type { KeyDefinitions } from './key-definition.js';
 import type { SpaceOutline } from './space-outline.js';
 
-/* Defines which YAML keys a field of a space (a Tarantool table) may have in config.yaml, and when each key applies. */
+/* Decides which YAML keys suit a field. */
 
-/** The YAML keys of a field outside the primary key, with the types of their values. */
-const fieldKeys = {
-  collation: 'string',
-  default: 'any',
-  deprecated: 'any',
-  description: 'string',
-  immutable: 'boolean',
-  index: 'boolean',
-  inverse: 'string',
-  is_nullable: 'boolean',
-  lowercase: 'boolean',
-  max: 'number',
-  min: 'number',
-  multiline: 'boolean',
-  name: 'any',
-  on_remove: 'string',
-  on_update: 'any',
-  pattern: 'string',
-  permission: 'string',
-  read: 'any',
-  references: 'string',
-  renamed_from: 'string',
-  same: 'list',
-  transitions: 'any',
-  trim: 'boolean',
-  type: 'any',
-  unique: 'boolean',
-  values: 'list',
-  write: 'any',
-} as const;
+type FieldKey = keyof typeof fieldKeys;
+
+function pickKeys(names: readonly FieldKey[]): KeyDefinitions {
+  return Object.fromEntries(names.map((name) => [name, fieldKeys[name]]));
+}
+
+/** The YAML keys of a field outside the primary key. */
+const { generated: _onlyForIds, ...ordinaryKeys } = fieldKeys;
 
 /** The YAML keys of a primary key field whose values the database generates. */
-const generatedIdKeys = {
-  description: 'string',
-  generated: 'boolean',
-  name: 'any',
-  renamed_from: 'string',
-  type: 'any',
-} as const;
+export const generatedIdKeys = pickKeys(['description', 'generated', 'name', 'renamed_from', 'type']);
 
 /**
  * The YAML keys of a primary key field whose values clients supply. `permission`, `read` and `write` are not allowed, because ids and cursors
  * reveal the values of the primary key.
  */
-const primaryKeyKeys = {
-  default: 'any',
-  deprecated: 'any',
-  description: 'string',
-  generated: 'boolean',
-  index: 'boolean',
-  inverse: 'string',
-  lowercase: 'boolean',
-  max: 'number',
-  min: 'number',
-  name: 'any',
-  on_remove: 'string',
-  pattern: 'string',
-  references: 'string',
-  renamed_from: 'string',
-  same: 'list',
-  type: 'any',
-  unique: 'boolean',
-  values: 'list',
-} as const;
+export const primaryKeyKeys = pickKeys([
+  'default',
+  'deprecated',
+  'description',
+  'generated',
+  'index',
+  'inverse',
+  'lowercase',
+  'max',
+  'min',
+  'name',
+  'on_remove',
+  'pattern',
+  'references',
+  'renamed_from',
+  'same',
+  'type',
+  'unique',
+  'values',
+]);
 
 /** The keys that a field declares. Their values have the right types, but can still be invalid. */
-export type DeclaredFieldKeys = CheckedMap<typeof fieldKeys & typeof primaryKeyKeys>;
+export type DeclaredFieldKeys = CheckedMap<typeof fieldKeys>;
 
 /** Where a field stands in config.yaml. */
 export interface DeclaredFieldLocation {
@@ -93,7 +67,7 @@ export function checkFieldKeys(
   { index, path, space }: DeclaredFieldLocation,
   report: ReportProblem,
 ): DeclaredFieldKeys {
-  if (!space.keyPositions.includes(index)) return checkDeclaredKeys(entry, fieldKeys, path, report);
+  if (!space.keyPositions.includes(index)) return checkDeclaredKeys(entry, ordinaryKeys, path, report);
   if (!space.hasGeneratedIds) return checkDeclaredKeys(entry, primaryKeyKeys, path, report);
 
   for (const key of Object.keys(entry).filter(needsClientIds).toSorted())
@@ -109,7 +83,7 @@ const needsClientIds = (key: string): boolean =>
 /** Returns why a declared key is invalid, or null. `field` was built from `keys`, with defaults in place of invalid values. */
 type KeyCheck = (field: SpaceField, keys: DeclaredFieldKeys, space: SpaceOutline) => string | null;
 
-/** The checks by YAML key, in the order in which the database nodes report them (declared_field.lua). */
+/** The checks by YAML key, in the order in which the nodes report them (declared_field.lua). */
 const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
   multiline: ({ isMultiline, type }) => (isMultiline && type !== 'string' ? 'is for strings only' : null),
   trim: ({ type }) => (type === 'string' ? null : 'is for strings only'),

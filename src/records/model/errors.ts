@@ -3,10 +3,7 @@ import type { InputError } from '../../base/errors.js';
 import { OverloadedError } from '../../replicaset/errors.js';
 import type { Space, SpaceField } from './space.js';
 
-/*
- * The errors of reading and writing rows. A "space" is a Tarantool table, and a "node" is a Tarantool server.
- * docs/errors.md explains the codes to clients.
- */
+/* The errors of reading and writing rows. docs/errors.md explains the codes to clients. */
 
 type Details = Readonly<Record<string, unknown>>;
 
@@ -43,19 +40,41 @@ export class RecordError extends StoreError<Conflict> {
   }
 }
 
-/** The messages of `RecordError` by the suffix of its code. Each completes a sentence such as `Employee 7 …`. */
-export const recordErrorMessages = {
-  _EXISTS: 'exists already',
-  _NOT_FOUND: 'does not exist',
-  _CHANGED: 'does not have the expected values: another client has changed it',
-  _IN_USE: 'is in use: other rows refer to it',
-  _FORBIDDEN: 'violates a row-level rule',
-  _OUT_OF_RANGE: 'would be out of range after the increment',
+/**
+ * The kinds of `RecordError`, by the suffix of the code. `message` completes a sentence such as `Employee 7 …`. `cause` is for
+ * docs/errors.md, whose example is the space `employees`.
+ */
+export const recordErrorKinds = {
+  _EXISTS: {
+    message: 'exists already',
+    cause: 'Another row has this id, or this value in a unique field or key.',
+  },
+  _NOT_FOUND: {
+    message: 'does not exist',
+    cause:
+      'No employee has this id, or a row would refer to a missing employee. A query returns `null` instead of this error.',
+  },
+  _CHANGED: {
+    message: 'does not have the expected values: another client has changed it',
+    cause: 'The row does not match [`expected`](writes.md#optimistic-locking). Read the row again.',
+  },
+  _IN_USE: {
+    message: 'is in use: other rows refer to it',
+    cause: 'The employee cannot be removed, because other rows refer to it.',
+  },
+  _FORBIDDEN: {
+    message: 'violates a row-level rule',
+    cause: 'A [row-level rule](row-rules.md#writes) does not let the client write this row.',
+  },
+  _OUT_OF_RANGE: {
+    message: 'would be out of range after the increment',
+    cause: 'The result of an [`increment`](writes.md#counters) does not fit the field.',
+  },
 } as const;
 
 /** Every code that `RecordError` has for a space. */
 export const listRecordErrorCodes = ({ names }: Space): readonly string[] =>
-  Object.keys(recordErrorMessages).map((suffix) => names.code + suffix);
+  Object.keys(recordErrorKinds).map((suffix) => names.code + suffix);
 
 /** The idempotency key was already used with another operation or other arguments. Nothing was applied now. */
 export class IdempotencyKeyReusedError extends StoreError {

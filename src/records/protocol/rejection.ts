@@ -8,7 +8,7 @@ import {
   IdempotencyKeyReusedError,
   IdsExhaustedError,
   ReadNotRepeatableError,
-  recordErrorMessages,
+  recordErrorKinds,
   RejectedMutationError,
   ResultErasedError,
   RuleTooExpensiveError,
@@ -111,7 +111,7 @@ function withDeclaredNames<T extends WriteProblem>(problem: T, { spaces }: Write
 
 /** Translates the name of the space in a code such as EMPLOYEE_NOT_FOUND. */
 function translateCode(code: string, spaces: readonly Space[]): string {
-  const suffix = Object.keys(recordErrorMessages).find((candidate) => code.endsWith(candidate));
+  const suffix = Object.keys(recordErrorKinds).find((candidate) => code.endsWith(candidate));
   if (suffix === undefined) return code;
   if (spaces.some(({ names }) => code === names.code + suffix)) return code;
 

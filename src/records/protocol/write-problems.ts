@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { InputError } from '../../base/errors.js';
 import { findOwnConstraint } from '../model/constraints.js';
-import { RecordError, listRecordErrorCodes, recordErrorMessages } from '../model/errors.js';
+import { RecordError, listRecordErrorCodes, recordErrorKinds } from '../model/errors.js';
 import { formatId } from '../model/ids.js';
 import { avoidTakenNames, camelCase, pascalCase } from '../model/names.js';
 import { listPermissionsToReveal, toReadPermission } from '../model/permissions.js';
@@ -184,9 +184,9 @@ export function problemToRecordError(
   errors: readonly InputError[],
 ): Error {
   const { code } = problem;
-  const messageEntry = Object.entries(recordErrorMessages).find(([suffix]) => code.endsWith(suffix));
+  const messageEntry = Object.entries(recordErrorKinds).find(([suffix]) => code.endsWith(suffix));
   if (messageEntry === undefined) return new Error(`records.write rejected a write: ${code}`);
-  const [suffix, standardMessage] = messageEntry;
+  const [suffix, { message: standardMessage }] = messageEntry;
   const isDuplicate = suffix === '_EXISTS';
 
   // The type is taken from the code, not from the step: a missing reference is about the referenced space.

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
@@ -28,6 +28,7 @@ test('The package holds the program, its pages and the cluster, and no sources, 
       'CHANGELOG.md',
       'docs/runbook.md',
       'schema.graphql',
+      'config.schema.json',
       'npm-shrinkwrap.json',
       'cluster/instances.enabled/employees/config.yaml',
       'cluster/instances.enabled/employees/roles/records.lua',
@@ -48,21 +49,6 @@ test('It has the pages, examples and deployment files that its program names', a
   const named = texts.flatMap((text) => text.match(paths) ?? []);
   expect(named).toContain('docs/runbook.md');
   expect(named.filter((path) => !existsSync(join(packed.directory, path)))).toEqual([]);
-});
-
-test('The links of its pages lead to its own files, or to those for developers', async () => {
-  const forDevelopers =
-    /^(?:src|test|tools|web)\/|^(?:docs\/(?:architecture|development|protocol)|CONTRIBUTING)\.md$|\/raise-salaries\.ts$/;
-  const targets: string[] = [];
-  for (const page of packed.files.filter((file) =>
-    /^(?:README|docs\/|examples\/|cluster\/).*\.md$/.test(file),
-  )) {
-    const links = (await packed.read(page)).match(/(?<=\]\()(?!\w+:)[^)#\s]+/g) ?? [];
-    targets.push(...links.map((link) => join(dirname(page), link)));
-  }
-  expect(targets).toContain('examples/migrations/0002_department.lua');
-  const missing = targets.filter((path) => !existsSync(join(packed.directory, path)));
-  expect(missing.filter((path) => !forDevelopers.test(path))).toEqual([]);
 });
 
 test('It has the licenses of the libraries in its bundle', async () => {

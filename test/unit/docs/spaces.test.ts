@@ -19,18 +19,7 @@ function namesIn(heading: string): readonly string[] {
     .toSorted();
 }
 
-/** The keys that a declaration can have, as its error message lists them. */
-function keysAt(path: string, declaration: object): readonly string[] {
-  const problem = parseDeclaration(declaration).problems.find((text) =>
-    text.startsWith(`${path}.nonsense: `),
-  );
-  return problem?.split('use ')[1]?.split(', ') ?? [];
-}
-
-test('docs/spaces.md lists exactly the keys of a declaration, and the types', () => {
-  const fields = [{ name: 'id', type: 'unsigned' }, { nonsense: 1 }];
-  expect(namesIn('Key of a space')).toEqual(keysAt('spaces.rooms', { rooms: { nonsense: 1 } }));
-  expect(namesIn('Key of a field')).toEqual(keysAt('spaces.rooms.fields[1]', { rooms: { fields } }));
+test('docs/spaces.md lists exactly the types', () => {
   expect(namesIn('Type')).toEqual(typeNames.toSorted());
 });
 

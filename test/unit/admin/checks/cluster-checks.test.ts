@@ -12,11 +12,9 @@ import type {
 import { clusterChecks } from '../../../../src/admin/checks/cluster-checks.js';
 import { runChecks } from '../../../../src/admin/checks/findings.js';
 import { healthChecks } from '../../../../src/admin/checks/health-checks.js';
-import { optionChecks } from '../../../../src/admin/checks/option-checks.js';
 import { releaseChecks } from '../../../../src/admin/checks/release-checks.js';
 import { shardingChecks } from '../../../../src/admin/checks/sharding-checks.js';
 import { storageChecks } from '../../../../src/admin/checks/storage-checks.js';
-import { taskChecks } from '../../../../src/admin/checks/task-checks.js';
 import { timingChecks } from '../../../../src/admin/checks/timing-checks.js';
 import { calledFunctions, nodeConfigChecks } from '../../../../src/admin/checks/node-config-checks.js';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
@@ -741,15 +739,6 @@ test('the privileges are not called correct while no node is reachable', () => {
   const unreachable = Object.fromEntries(names.map((name) => [name, failure('NOT_CONNECTED')]));
   const items = runChecks(all, facts(unreachable)).map(({ item }) => item);
   expect(items).not.toContain('rights');
-});
-
-test('docs/monitoring.md lists the checks of the cluster', async () => {
-  const text = await readFile(join(packageRoot, 'docs/monitoring.md'), 'utf8');
-  const section = /^## Diagnosis$[^]*/m.exec(text)?.[0] ?? '';
-  const rows = section.matchAll(/^\| `(?<item>[a-z-]+)` *\| (?<rule>[^|]*?) *\|$/gm);
-  expect([...rows].map(({ groups }) => [groups?.['item'], groups?.['rule']])).toEqual(
-    Object.entries({ ...all, ...optionChecks, ...taskChecks }).map(([item, { rule }]) => [item, rule]),
-  );
 });
 
 test('the default config.yaml allows the gateway to call the functions that it needs', async () => {

@@ -313,15 +313,6 @@ describe('the checks of the settings', () => {
   });
 });
 
-test('docs/security.md lists the checks of the settings', async () => {
-  const text = await readFile(join(packageRoot, 'docs/security.md'), 'utf8');
-  const section = /^## Checklist$[^]*?(?=^## )/m.exec(text)?.[0] ?? '';
-  const rows = section.matchAll(/^\| `(?<id>[a-z-]+)` *\| (?<rule>[^|]*?) *\|$/gm);
-  expect([...rows].map(({ groups }) => [groups?.['id'], groups?.['rule']])).toEqual(
-    Object.entries(settingsChecks).map(([id, { rule }]) => [id, rule]),
-  );
-});
-
 test('public routes need a trusted proxy, as visitors do', async () => {
   const facts = await gatherSettingsFacts(await readConfiguration(production()));
   const findings = runChecks(settingsChecks, { ...facts, hasPublicRoutes: true });

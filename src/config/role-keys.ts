@@ -1,0 +1,78 @@
+import { isolationLevels } from '../extensions/declaration.js';
+import {
+  type KeyDefinition,
+  type KeyDefinitions,
+  oneOf,
+  shapes,
+} from '../records/declaration/key-definition.js';
+
+/** The default of `idempotency_ttl` in storage/outcomes.lua, in seconds. */
+export const defaultIdempotencyTtl = 600;
+
+/** The settings that roles/records.lua accepts. */
+export const roleKeys = {
+  access: {
+    type: 'any',
+    shape: shapes.optionalMap,
+    description:
+      'The [permissions](security.md#permissions) of visitors, of all signed-in users, and of roles.',
+  },
+  changes: {
+    type: 'any',
+    shape: shapes.booleanOrMap,
+    default: '`true`',
+    description:
+      'The limits of the [change log](changes.md). `false` turns off the log, which subscriptions, live queries, history and tasks with `on` need.',
+  },
+  idempotency_max_records: {
+    type: 'number',
+    shape: shapes.positiveInteger,
+    default: '`500000`',
+    description:
+      'How many results of mutations the nodes store for retries. Beyond the [limits on their number and memory](limits.md#writes), results can be removed early.',
+  },
+  idempotency_ttl: {
+    type: 'number',
+    shape: shapes.positiveInteger,
+    default: `\`${defaultIdempotencyTtl}\``,
+    description:
+      'For how many seconds the nodes store the result of a mutation, so that a [retry](writes.md#retries) is not applied twice. Must not be shorter than `REQUEST_TIMEOUT_MS`.',
+  },
+  isolation: {
+    type: 'string',
+    shape: oneOf(isolationLevels),
+    default: '`none`',
+    description:
+      'The [isolation](own-operations.md#isolation) of custom mutations, routes and tasks that do not declare their own. `init` writes `serializable`.',
+  },
+  spaces: {
+    type: 'any',
+    shape: shapes.map,
+    description: 'The [spaces](spaces.md) (tables) by name. Each gets queries, mutations and a subscription.',
+  },
+} satisfies KeyDefinitions;
+
+/** The keys of `changes`. Messages name the `unit`. */
+export const changeLogKeys = {
+  max_bytes: {
+    unit: 'bytes',
+    type: 'number',
+    shape: shapes.positiveInteger,
+    default: '1/16 of `memtx.memory`',
+    description: 'The size of the change log, in bytes.',
+  },
+  max_rows: {
+    unit: 'rows',
+    type: 'number',
+    shape: shapes.positiveInteger,
+    default: '`200000`',
+    description: 'How many changes the log keeps, for all spaces together.',
+  },
+  ttl: {
+    unit: 'seconds',
+    type: 'number',
+    shape: shapes.positiveInteger,
+    default: '`86400` (one day)',
+    description: 'For how many seconds the log keeps a change.',
+  },
+} satisfies Record<string, KeyDefinition & { unit: string }>;

@@ -1,0 +1,160 @@
+import { typeNames } from '../values/field-types.js';
+import { type KeyDefinitions, oneOf, shapes } from './key-definition.js';
+
+/** All YAML keys of a field. field-keys.ts decides which keys suit which field. */
+export const fieldKeys = {
+  collation: {
+    type: 'string',
+    shape: oneOf(['unicode_ci']),
+    description: 'Makes comparisons of a string [ignore case and accents](collation.md).',
+  },
+  default: {
+    type: 'any',
+    description:
+      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. A field that is nullable, unique or in the primary key can only have a claim. Rows that are older than the field show a constant default.',
+  },
+  deprecated: {
+    type: 'any',
+    shape: shapes.booleanOrString,
+    default: '`false`',
+    description: 'Marks the field as deprecated in GraphQL. A string tells clients the reason.',
+  },
+  description: {
+    type: 'string',
+    description: 'The documentation of the field in the GraphQL schema.',
+  },
+  generated: {
+    type: 'boolean',
+    default: '`true` if the key is the first field',
+    description:
+      'Whether the nodes generate the [ids](spaces.md#ids). Only for a primary key of one `unsigned` field. With `false`, clients must give the ids.',
+  },
+  immutable: {
+    type: 'boolean',
+    default: '`false`',
+    description: 'With `true`, an update [cannot change the value](constraints.md#immutable-fields).',
+  },
+  index: {
+    type: 'boolean',
+    default: '`false`',
+    description:
+      'With `true`, [filtering and sorting](filters.md) by the field are fast. A reference always has an index.',
+  },
+  inverse: {
+    type: 'string',
+    default: 'the plural of this space',
+    description: 'For a reference: the name of the [list on the other side](spaces.md#one-to-many).',
+  },
+  is_nullable: {
+    type: 'boolean',
+    default: '`false`',
+    description: 'With `true`, the field is optional.',
+  },
+  lowercase: {
+    type: 'boolean',
+    default: '`false`',
+    description:
+      'With `true`, the string is stored in lower case. Not for primary keys, references, enums, or fields that a rule compares with the claim `sub`.',
+  },
+  max: {
+    type: 'number',
+    default: 'depends on the [type](spaces.md#types)',
+    description:
+      'The highest value of a number, or the greatest length of a string. For `varbinary`, it counts bytes.',
+  },
+  min: {
+    type: 'number',
+    default: 'depends on the [type](spaces.md#types)',
+    description:
+      'The lowest value of a number, or the least length of a string. For `varbinary`, it counts bytes. `min: 0` allows the empty string.',
+  },
+  multiline: {
+    type: 'boolean',
+    default: '`false`',
+    description: 'With `true`, the string can contain line breaks and tabs.',
+  },
+  name: {
+    type: 'any',
+    shape: shapes.name,
+    isRequired: true,
+    description:
+      'The name of the field. `department_id`, `DEPARTMENT_ID` and `departmentId` all become `departmentId` in GraphQL.',
+  },
+  on_remove: {
+    type: 'string',
+    shape: oneOf(['restrict', 'cascade', 'set_null']),
+    default: '`restrict`',
+    description:
+      'For a reference: what happens [when the referenced row is removed](writes.md#removing-what-depends-on-a-row). `restrict` refuses the removal, `cascade` removes this row too, and `set_null` clears the field.',
+  },
+  on_update: {
+    type: 'any',
+    shape: oneOf(['now']),
+    description:
+      'Each update sets this `datetime` field to the [current time](writes.md#times). Needs `default: now` or `is_nullable: true`.',
+  },
+  pattern: {
+    type: 'string',
+    description:
+      'A [regular expression](spaces.md#patterns) that the string must match, after trimming and `lowercase`. Not for references and enums.',
+  },
+  permission: {
+    type: 'string',
+    description:
+      'The [permission](security.md#permissions) that is needed to read the field, and to filter, sort or compare by it, such as `salaries:read`.',
+  },
+  read: {
+    type: 'any',
+    shape: shapes.rule,
+    description: 'The [row-level rule](row-rules.md) for the rows in which a caller can see this field.',
+  },
+  references: {
+    type: 'string',
+    description: 'Makes the field a [reference](spaces.md#relations) to a row of the named space.',
+  },
+  renamed_from: {
+    type: 'string',
+    description:
+      'The former name of the field. A [release](releases.md#changes) renames the field, and keeps its values.',
+  },
+  same: {
+    type: 'list',
+    shape: shapes.fieldNames,
+    description:
+      'For a reference: the fields in which both rows must have [the same values](constraints.md#references-within-a-tenant), such as `[tenant]`.',
+  },
+  transitions: {
+    type: 'any',
+    shape: shapes.map,
+    description:
+      'For an enum: the [allowed changes](constraints.md#transitions) of the value, such as `{ OPEN: [DONE] }`.',
+  },
+  trim: {
+    type: 'boolean',
+    default: '`true`',
+    description:
+      'With `false`, the string keeps leading and trailing white space, as Markdown and code need.',
+  },
+  type: {
+    type: 'any',
+    shape: oneOf(typeNames),
+    isRequired: true,
+    description:
+      'The [type](spaces.md#types) of the values. A reference has the type of the primary key that it refers to.',
+  },
+  unique: {
+    type: 'boolean',
+    default: '`false`',
+    description: 'With `true`, no two rows can have the same value. Includes `index`.',
+  },
+  values: {
+    type: 'list',
+    description:
+      'Makes a string an [enum](spaces.md#enums), such as `[OPEN, DONE]`. A value has ASCII letters and digits, and can have spaces or `_-./:` between them.',
+  },
+  write: {
+    type: 'any',
+    shape: shapes.rule,
+    description: 'The [row-level rule](row-rules.md) for the rows in which a caller can set this field.',
+  },
+} satisfies KeyDefinitions;

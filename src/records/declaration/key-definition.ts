@@ -1,0 +1,63 @@
+/*
+ * How a key of config.yaml is defined. The parser accepts only defined keys, and `npm run reference` generates docs/declaration.md
+ * and config.schema.json from the same definitions.
+ */
+
+/** The types that a key can require of its value, by the names that messages use. */
+export interface ValueTypes {
+  readonly any: unknown;
+  readonly boolean: boolean;
+  readonly list: readonly unknown[];
+  readonly number: number;
+  readonly string: string;
+}
+
+export type JsonSchema = Readonly<Record<string, unknown>>;
+
+/** The valid values of a key: in words for the manual, and as a schema for editors. */
+export interface ValueShape {
+  readonly text: string;
+  readonly schema: JsonSchema;
+}
+
+export interface KeyDefinition {
+  /** `any` if the key has a check of its own, with a more helpful message. */
+  readonly type: keyof ValueTypes;
+  /** Narrows `type`. A shape must allow every value that the parser accepts. */
+  readonly shape?: ValueShape;
+  readonly isRequired?: true;
+  /** What applies without the key, in Markdown. */
+  readonly default?: string;
+  /** Markdown, with links that start at docs/. */
+  readonly description: string;
+}
+
+/** The keys that a map may have. Messages list them in this order. */
+export type KeyDefinitions = Readonly<Record<string, KeyDefinition>>;
+
+export function oneOf(values: readonly string[]): ValueShape {
+  const quotedValues = values.map((value) => `\`${value}\``);
+  return { text: quotedValues.join(', '), schema: { enum: values } };
+}
+
+const strings = { type: 'array', items: { type: 'string' } };
+const permissions = { ...strings, type: ['array', 'null'] };
+
+export const shapes = {
+  name: { text: 'string', schema: { type: 'string' } },
+  list: { text: 'list', schema: { type: 'array' } },
+  map: { text: 'map', schema: { type: 'object' } },
+  optionalMap: { text: 'map', schema: { type: ['object', 'null'] } },
+  booleanOrMap: { text: 'boolean or map', schema: { type: ['boolean', 'object', 'null'] } },
+  booleanOrString: { text: 'boolean or string', schema: { type: ['boolean', 'string', 'null'] } },
+  positiveInteger: { text: 'positive integer', schema: { type: 'integer', minimum: 1 } },
+  fieldNames: { text: 'list of field names', schema: strings },
+  fieldNameLists: {
+    text: 'list of lists of field names',
+    schema: { type: 'array', items: { ...strings, minItems: 2 } },
+  },
+  permissions: { text: 'list of permissions', schema: permissions },
+  permissionsByRole: { text: 'map', schema: { type: ['object', 'null'], additionalProperties: permissions } },
+  // The keys of a rule are the fields and relations of its space, which a schema cannot know.
+  rule: { text: 'rule', schema: { type: ['boolean', 'object'] } },
+} satisfies Record<string, ValueShape>;

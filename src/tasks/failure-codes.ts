@@ -1,0 +1,45 @@
+/** The codes that the gateway or a node stores with a failed task. docs/errors.md is generated from this table. */
+export const taskFailureCodes = {
+  TIMEOUT: {
+    cause: 'The attempt did not finish within `timeoutMs`.',
+    remedy: 'The task is retried. If the error persists, raise `timeoutMs` or split the work.',
+  },
+  CONFLICT: {
+    cause: 'Another write has changed rows that a serializable task has read.',
+    remedy: "The task is retried. If it does not depend on these rows, declare `isolation: 'none'`.",
+  },
+  GATEWAY_STOPPED: {
+    cause: 'The gateway was stopped, and the attempt did not finish within `STOP_TIMEOUT_MS`.',
+    remedy: 'Nothing: the task runs again.',
+  },
+  NO_INPUT: {
+    cause: 'A task that has no input, such as a report of missed changes, was retried.',
+    remedy: 'Cancel the task.',
+  },
+
+  // The nodes set the following codes, in tasks/leases.lua, tasks/change_tasks.lua and tasks/losses.lua.
+  LEASE_LOST: {
+    cause: 'The gateway died or froze while it ran the task.',
+    remedy: 'The task runs again. If the error persists, look for code that blocks or crashes the gateway.',
+  },
+  CHANGES_MISSED: {
+    cause:
+      'Some changes got no task. The change log dropped them too early, the space was truncated, or one row had too many waiting tasks.',
+    remedy: 'Bring the receiver up to date from a list of the rows, and cancel this task.',
+  },
+  CHAIN_TOO_LONG: {
+    cause: 'Tasks kept triggering each other by their writes. The 33rd task of a chain does not run.',
+    remedy: 'Compare `before` and `after`, so that a task does not react to its own write.',
+  },
+  ROW_TOO_LARGE: {
+    cause: '`before` and `after` together exceed `memtx.max_tuple_size`.',
+    remedy: 'Handle this change yourself, and cancel the task. Raise the limit for later changes.',
+  },
+  FAILED_TASKS_DROPPED: {
+    cause:
+      'The failed tasks of this kind exceeded `maxQueued` or `maxQueuedBytes`, so the oldest were removed.',
+    remedy: 'Correct the cause of the failures, and cancel this task. The removed tasks cannot be retried.',
+  },
+};
+
+export type TaskFailureCode = keyof typeof taskFailureCodes;

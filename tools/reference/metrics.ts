@@ -1,0 +1,49 @@
+/* The tables of docs/metrics.md, from the metrics that a gateway registers. */
+import { Registry } from 'prom-client';
+import { z } from 'zod';
+import { systemClock } from '../../src/base/clock.js';
+import { deprecatedKeys, deprecatedMetrics } from '../../src/base/deprecated-names.js';
+import { createMetrics, type MetricsSource } from '../../src/observability/metrics.js';
+import { metricPrefix } from '../../src/observability/prometheus.js';
+import { code, listAsCode, type Parts, renderTable } from './markdown.js';
+
+/** The types of prom-client omit the labels of a registered metric. */
+const metricSchema = z.object({ type: z.string(), labelNames: z.array(z.string()), help: z.string() });
+type Metric = z.output<typeof metricSchema>;
+
+/** Only a sharded cluster has all metrics. */
+const emptyShardedCluster: MetricsSource = {
+  attach: () => () => {},
+  readBuckets: () => ({ shards: [], missing: new Set(), duplicated: new Set(), toMove: 0 }),
+};
+
+/** Returns the current metrics of the gateway, sorted by their names without the prefix. */
+function collectMetrics(): Record<string, Metric> {
+  const registry = new Registry();
+  createMetrics(emptyShardedCluster, {
+    registry,
+    clock: systemClock,
+    logOutput: { dropped: 0 },
+    errorCodes: [],
+  });
+  const ownMetrics = registry.getMetricsAsArray().filter(({ name }) => name.startsWith(metricPrefix));
+
+  const metrics: Record<string, Metric> = {};
+  for (const metric of ownMetrics.toSorted((a, b) => a.name.localeCompare(b.name, 'en'))) {
+    const name = metric.name.slice(metricPrefix.length);
+    if (!Object.hasOwn(deprecatedMetrics, name)) metrics[name] = metricSchema.parse(metric);
+  }
+  return metrics;
+}
+
+function describeMetric({ type, labelNames, help }: Metric): readonly string[] {
+  const labels = labelNames.filter((label) => !Object.hasOwn(deprecatedKeys, label));
+  return [type, listAsCode(labels), `${help}.`];
+}
+
+export function renderMetrics(): Parts {
+  return {
+    metrics: renderTable(['Metric', 'Type', 'Labels', 'Shows'], collectMetrics(), describeMetric),
+    deprecated: renderTable(['Metric', 'Use instead'], deprecatedMetrics, (successor) => [code(successor)]),
+  };
+}

@@ -1,0 +1,113 @@
+/* Renders the generated parts of each reference page. The text around these parts is written in the page itself. */
+import type { DeploymentCheck } from '../../src/admin/checks/findings.js';
+import { optionChecks } from '../../src/admin/checks/option-checks.js';
+import { selectOnlyChecks } from '../../src/admin/checks/select-only-checks.js';
+import { settingsChecks } from '../../src/admin/checks/settings-checks.js';
+import { taskChecks } from '../../src/admin/checks/task-checks.js';
+import { accessKeys } from '../../src/auth/declared-access.js';
+import { inputErrorCodes } from '../../src/base/errors.js';
+import { replicaSetChecks, wholeClusterChecks } from '../../src/cli/check.js';
+import { parseCommandLine } from '../../src/cli/command-line.js';
+import { commandGroups } from '../../src/cli/commands.js';
+import { changeLogKeys, roleKeys } from '../../src/config/role-keys.js';
+import { type ErrorCodeDefinition, errorCodeGroups } from '../../src/graphql/errors/error-codes.js';
+import { fieldKeys } from '../../src/records/declaration/field-key-definitions.js';
+import { generatedIdKeys, primaryKeyKeys } from '../../src/records/declaration/field-keys.js';
+import type { KeyDefinitions } from '../../src/records/declaration/key-definition.js';
+import { spaceKeys } from '../../src/records/declaration/space-keys.js';
+import { recordErrorKinds } from '../../src/records/model/errors.js';
+import { transferRefusals } from '../../src/replicaset/errors.js';
+import { taskFailureCodes } from '../../src/tasks/failure-codes.js';
+import { code, listAsCode, type Parts, renderGroups, renderTable } from './markdown.js';
+import { renderMetrics } from './metrics.js';
+import { renderSettings } from './settings.js';
+
+export const renderersByPage: Readonly<Record<string, () => Parts>> = {
+  'docs/checks.md': renderChecks,
+  'docs/commands.md': renderCommands,
+  'docs/configuration.md': renderSettings,
+  'docs/declaration.md': renderDeclaration,
+  'docs/errors.md': renderErrors,
+  'docs/metrics.md': renderMetrics,
+};
+
+function renderChecks(): Parts {
+  return {
+    settings: renderCheckTable({ ...optionChecks, ...settingsChecks }),
+    'replica set': renderCheckTable(replicaSetChecks),
+    cluster: renderCheckTable({ ...wholeClusterChecks, ...taskChecks }),
+    'select-only': renderCheckTable(selectOnlyChecks),
+  };
+}
+
+function renderCheckTable(checks: Readonly<Record<string, DeploymentCheck<never>>>): string {
+  return renderTable(['Check', 'What must be true'], checks, ({ rule, severity = '' }) => [
+    `${rule} ${severity}`,
+  ]);
+}
+
+function renderCommands(): Parts {
+  const overview: string[] = [];
+  const sections: string[] = [];
+  for (const { heading, commands } of commandGroups) {
+    const title = heading.replace(/:$/, '');
+    const names = Object.keys(commands);
+    const links = names.map((name) => `[${code(name)}](#${name})`);
+    overview.push(`- ${title}: ${links.join(', ')}`);
+    sections.push(`## ${title}`, ...names.map(renderHelp));
+  }
+  return { commands: [overview.join('\n'), ...sections].join('\n\n') };
+}
+
+function renderHelp(command: string): string {
+  const reply = parseCommandLine(['help', command]);
+  if (reply.kind !== 'information') throw new Error(`${command} has no help`);
+  return `### ${command}\n\n\`\`\`text\n${reply.text}\`\`\``;
+}
+
+function renderDeclaration(): Parts {
+  return {
+    role: renderKeyTable(roleKeys),
+    access: renderKeyTable(accessKeys),
+    changes: renderKeyTable(changeLogKeys),
+    space: renderKeyTable(spaceKeys),
+    field: renderKeyTable(fieldKeys),
+    'primary key': [
+      `- A generated id: ${listAsCode(Object.keys(generatedIdKeys))}.`,
+      `- Any other field of a primary key: ${listAsCode(Object.keys(primaryKeyKeys))}.`,
+    ].join('\n'),
+  };
+}
+
+function renderKeyTable(keys: KeyDefinitions): string {
+  return renderTable(['Key', 'Value', 'Default', 'Meaning'], keys, (key) => [
+    key.shape?.text ?? key.type,
+    key.isRequired ? 'required' : (key.default ?? ''),
+    key.description,
+  ]);
+}
+
+function renderErrors(): Parts {
+  const rowErrors = Object.entries(recordErrorKinds).map(
+    ([suffix, kind]) => [`EMPLOYEE${suffix}`, kind] as const,
+  );
+  return {
+    ...renderGroups(errorCodeGroups, renderErrorTable),
+    inputs: renderTable(['`code`', 'Meaning'], inputErrorCodes, (meaning) => [meaning]),
+    rows: renderTable(['Code', 'Cause'], Object.fromEntries(rowErrors), ({ cause }) => [cause]),
+    tasks: renderTable(['Code', 'Cause', 'What to do'], taskFailureCodes, ({ cause, remedy }) => [
+      cause,
+      remedy,
+    ]),
+    transfers: renderTable(['`reason`', 'Cause'], transferRefusals, ({ cause }) => [cause]),
+  };
+}
+
+function renderErrorTable(codes: Readonly<Record<string, ErrorCodeDefinition>>): string {
+  return renderTable(['Code', 'Cause', 'What to do', 'Applied', 'Retryable'], codes, (error) => [
+    error.cause,
+    error.remedy,
+    error.applied ?? 'no',
+    error.retryable ? 'yes' : 'no',
+  ]);
+}

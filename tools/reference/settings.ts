@@ -1,0 +1,45 @@
+/* The tables of docs/configuration.md. test/compatibility reads the names and the defaults from these tables. */
+import { z } from 'zod';
+import { deprecatedSettings } from '../../src/base/deprecated-names.js';
+import { defineVariableGroups } from '../../src/config/variables.js';
+import { code, type Parts, renderGroups, renderTable } from './markdown.js';
+
+type Variables = Readonly<Record<string, z.ZodType>>;
+
+export function renderSettings(): Parts {
+  const groups = defineVariableGroups({ cwd: '.', packageRoot: '.' });
+  return {
+    ...renderGroups<Variables>(groups, (variables) =>
+      renderTable(['Variable', 'Default', 'Meaning'], variables, describeVariable),
+    ),
+    deprecated: renderTable(['Variable', 'Default', 'Use instead'], deprecatedSettings, describeDeprecated),
+  };
+}
+
+function describeVariable(schema: z.ZodType, name: string): readonly string[] {
+  const { description } = schema;
+  if (description === undefined) throw new Error(`${name} has no description`);
+  const range = findRange(schema);
+  return [describeDefault(schema), range === null ? description : `${description} Range: ${range}.`];
+}
+
+function describeDefault(schema: z.ZodType): string {
+  const text = schema.meta()?.['defaultText'];
+  if (typeof text === 'string') return text;
+
+  const value = schema.parse(undefined);
+  if (typeof value === 'boolean') return value ? 'on' : 'off';
+  if (typeof value === 'string' || typeof value === 'number') return code(String(value));
+  return Array.isArray(value) && value.length > 0 ? code(value.join(',')) : 'none';
+}
+
+function findRange(schema: z.core.$ZodType): string | null {
+  if (schema instanceof z.ZodDefault || schema instanceof z.ZodNullable) return findRange(schema.unwrap());
+  const range = z.globalRegistry.get(schema)?.['range'];
+  return typeof range === 'string' ? range : null;
+}
+
+function describeDeprecated(successor: string | null, name: string): readonly string[] {
+  if (name === 'WORKERS') return [code('1'), 'several gateways behind a load balancer'];
+  return ['none', successor === null ? 'nothing' : code(successor)];
+}
