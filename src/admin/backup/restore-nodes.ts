@@ -180,7 +180,7 @@ async function prepareShards(job: RestoreJob, scratch: string): Promise<readonly
     const isUnexpectedlySharded = opened.buckets.length > 0 && job.manifest.bucketCount === null;
     if (isUnexpectedlySharded)
       throw new OperatorError(`${job.folder} has only one shard of a cluster`, [
-        'see "By hand" in docs/backup.md',
+        'see "Backups by hand" in docs/sharding.md',
       ]);
 
     const copies = members.flatMap(({ name, uuid }) =>

@@ -3,7 +3,7 @@ import type { Kind, Keep } from '../../../cluster/cases/kinds.js';
 import type { Field, Space } from '../../../cluster/cases/table.js';
 import type { TestCluster } from '../../../support/cluster.js';
 
-/* A generated music shop with the spaces, references and sizes of the Chinook database: 15,607 rows. */
+/* A generated music shop with the spaces, references and sizes of Luis Rocha's Chinook database: 15,607 rows. */
 
 export type Value = string | number | null;
 export type Item = Readonly<Record<string, Value>>;
