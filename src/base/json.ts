@@ -13,3 +13,7 @@ export function parseJson(text: string): unknown {
 
 /** Returns the value if it is an object, and otherwise an empty object, so that keys can be read safely. */
 export const asObject = (value: unknown): Readonly<Record<string, unknown>> => (isObject(value) ? value : {});
+
+/** A replacer for `JSON.stringify` that writes a bigint as a string. Without a replacer, a bigint throws. */
+export const replaceBigInt = (_key: string, value: unknown): unknown =>
+  typeof value === 'bigint' ? String(value) : value;

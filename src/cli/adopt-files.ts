@@ -4,12 +4,13 @@ import { proposeFromFiles, type FilesProposal } from '../admin/adopt/files/propo
 import { renderSpaces } from '../admin/adopt/files/spaces-text.js';
 import { DisposeStack } from '../base/dispose-stack.js';
 import { BadInputError, OperatorError } from '../base/errors.js';
+import { formatQuantity } from '../base/quantities.js';
 import { quoteForShell } from '../base/shell-words.js';
 import { alignColumns } from '../base/terminal.js';
 import { openFolder } from '../import-export/folder/folder.js';
 import { readOptionNames } from '../import-export/read/options.js';
 import type { CommandArguments, GivenOption } from './command-arguments.js';
-import { formatQuantity, renderProblem, toPrintableLine } from './import-export/import-text.js';
+import { renderProblem, toPrintableLine } from './import-export/import-text.js';
 import {
   addOptions,
   assertPrefixesExist,

@@ -1,7 +1,11 @@
 import { formatDuration } from '../base/format-duration.js';
 import { type Paint, alignColumns } from '../base/terminal.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
-import type { ReplicationLinkStatus, ReplicationStreamStatus } from '../tarantool/node-status.js';
+import {
+  isReplicating,
+  type ReplicationLinkStatus,
+  type ReplicationStreamStatus,
+} from '../tarantool/node-status.js';
 
 /** The replication between a node and one peer, as that node reports it. */
 interface ReportedLink {
@@ -42,11 +46,6 @@ export function listReportedLinks({ nodes }: ReplicaSetView): readonly ReportedL
 
 export function isLinkHealthy({ upstream, downstream }: ReplicationLinkStatus): boolean {
   return isReplicating(upstream) && isReplicating(downstream);
-}
-
-/** Tarantool reports `sync` while a replica catches up, and `follow` afterward. */
-function isReplicating(stream: ReplicationStreamStatus | null): boolean {
-  return stream?.status === 'follow' || stream?.status === 'sync';
 }
 
 function describeStream(stream: ReplicationStreamStatus | null): string {

@@ -1,5 +1,6 @@
 import type { Paint } from '../base/terminal.js';
 import { findSickNodes, findLeaderUnableToResign } from '../leadership/health.js';
+import { capitalize } from '../records/model/names.js';
 import { findUnlistedMembers } from '../replicaset/members.js';
 import { explainNotWritable, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
 import { isLinkHealthy, listReportedLinks } from './replication-text.js';
@@ -90,5 +91,3 @@ function findDifferences(nodes: readonly NodeView[]): readonly string[] {
 }
 
 const isReachable = ({ reach }: NodeView): boolean => reach === 'reachable';
-
-const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

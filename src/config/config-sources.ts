@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ConfigMap, asMap, mergeScopes, valueAt } from './scopes.js';
+import { asObject } from '../base/json.js';
+import { type ConfigMap, mergeScopes, valueAt } from './scopes.js';
 
 /** The options by which Tarantool loads configuration from outside config.yaml. */
 const externalSources = [
@@ -34,7 +35,7 @@ function checkConditionalSections(document: ConfigMap, interpret: InterpretConfi
   // `mergeScopes` copies and normalizes its input. The document alone goes through it too, so that only a section can cause a difference.
   const withoutSections = interpret(mergeScopes(document));
   return conditional.flatMap((section, index) => {
-    const withSection = interpret(mergeScopes(document, asMap(section)));
+    const withSection = interpret(mergeScopes(document, asObject(section)));
     if (isDeepStrictEqual(withSection, withoutSections)) return [];
     return [
       `conditional[${index}] changes nodes, users, spaces or timeouts, and the gateway does not know the version of the nodes: move these out of it`,

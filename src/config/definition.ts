@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { AccessPolicy } from '../auth/access-policy.js';
 import { type DeclaredAccess, parseAccess } from '../auth/declared-access.js';
+import { asObject, isObject } from '../base/json.js';
 import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
@@ -21,7 +22,7 @@ import { type Instance, findDuplicateNames, findReplicaSets } from './instances.
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';
 import { type DoubtfulOption, findDoubtfulOptions, warnOfOption } from './options/doubtful-options.js';
-import { type ConfigMap, asMap, asText, fillTemplate, hasTemplate, isMap, valueAt } from './scopes.js';
+import { type ConfigMap, asText, fillTemplate, hasTemplate, valueAt } from './scopes.js';
 import { checkShardingLogin, findSharding, warnOfShardingKeys } from './sharding.js';
 
 interface ReplicaSetDefinition {
@@ -72,7 +73,7 @@ export type DefinitionResult<Cluster = ClusterContent> =
 
 /** Finds the cluster in a parsed config.yaml, or all problems with it. */
 export function defineCluster(document: unknown): DefinitionResult {
-  if (!isMap(document)) return failWith('it must be a mapping with "groups" at its top level');
+  if (!isObject(document)) return failWith('it must be a mapping with "groups" at its top level');
   const sourceProblems = checkSources(document, interpretDocument);
   if (sourceProblems.length > 0) return failWith(...sourceProblems);
   const definition = interpretDocument(document);
@@ -221,7 +222,7 @@ function warnOfClosedSpaces(spaces: readonly Space[]): readonly string[] {
  */
 function warnOfTemplates(value: unknown, path: string): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => warnOfTemplates(item, `${path}[${index}]`));
-  if (isMap(value))
+  if (isObject(value))
     return Object.entries(value).flatMap(([key, item]) => warnOfTemplates(item, `${path}.${key}`));
   if (!hasTemplate(asText(value))) return [];
   return [
@@ -233,7 +234,7 @@ function warnOfTemplates(value: unknown, path: string): readonly string[] {
 function collectPasswords(instances: readonly Instance[]): ReadonlyMap<string, string | null> {
   const passwords = new Map<string, string | null>();
   for (const { options, variables } of instances) {
-    const users = asMap(valueAt(options, 'credentials', 'users'));
+    const users = asObject(valueAt(options, 'credentials', 'users'));
     for (const user of Object.keys(users)) {
       const template = asText(valueAt(users, user, 'password'));
       const password = fillTemplate(template, variables);

@@ -2,7 +2,8 @@
  * Lists the replica sets and instances of a Tarantool config.yaml, which nests them as
  * `groups.<name>.replicasets.<name>.instances.<name>`. Each level is a scope whose options the inner levels inherit.
  */
-import { type ConfigMap, asMap, isMap, mergeScopes } from './scopes.js';
+import { asObject, isObject } from '../base/json.js';
+import { type ConfigMap, mergeScopes } from './scopes.js';
 
 export interface ConfigScope {
   readonly kind: 'global' | 'group' | 'replicaset' | 'instance';
@@ -32,7 +33,7 @@ export interface ConfiguredReplicaSet {
 export function findReplicaSets(document: ConfigMap): readonly ConfiguredReplicaSet[] {
   const { groups, ...options } = document;
   const globalScope: ConfigScope = { kind: 'global', path: '', options };
-  return Object.entries(asMap(groups))
+  return Object.entries(asObject(groups))
     .flatMap(([name, body]) => parseGroup(name, body, globalScope))
     .filter(({ instances }) => instances.length > 0);
 }
@@ -44,27 +45,27 @@ interface ParentLevel extends Pick<Instance, 'scopes' | 'variables'> {
 }
 
 function parseGroup(name: string, body: unknown, globalScope: ConfigScope): readonly ConfiguredReplicaSet[] {
-  const { replicasets, ...options } = asMap(body);
+  const { replicasets, ...options } = asObject(body);
   const path = `groups.${name}.`;
   const group: ParentLevel = {
     path,
     scopes: [globalScope, { kind: 'group', path, options }],
     variables: { group_name: name },
   };
-  return Object.entries(asMap(replicasets)).map(([replicaSetName, replicaSetBody]) =>
+  return Object.entries(asObject(replicasets)).map(([replicaSetName, replicaSetBody]) =>
     parseReplicaSet(replicaSetName, replicaSetBody, group),
   );
 }
 
 function parseReplicaSet(name: string, body: unknown, group: ParentLevel): ConfiguredReplicaSet {
-  const { instances: instanceBodies, ...options } = asMap(body);
+  const { instances: instanceBodies, ...options } = asObject(body);
   const path = `${group.path}replicasets.${name}.`;
   const replicaSet: ParentLevel = {
     path,
     scopes: [...group.scopes, { kind: 'replicaset', path, options }],
     variables: { replicaset_name: name, ...group.variables },
   };
-  const instances = Object.entries(asMap(instanceBodies)).map(([instanceName, instanceBody]) =>
+  const instances = Object.entries(asObject(instanceBodies)).map(([instanceName, instanceBody]) =>
     parseInstance(instanceName, instanceBody, replicaSet),
   );
   return { name, instances };
@@ -74,11 +75,11 @@ function parseInstance(name: string, body: unknown, replicaSet: ParentLevel): In
   const path = `${replicaSet.path}instances.${name}.`;
   const scopes: readonly ConfigScope[] = [
     ...replicaSet.scopes,
-    { kind: 'instance', path, options: asMap(body) },
+    { kind: 'instance', path, options: asObject(body) },
   ];
   return {
     name,
-    hasValidBody: body === null || isMap(body),
+    hasValidBody: body === null || isObject(body),
     scopes,
     options: mergeScopes(...scopes.map(({ options }) => options)),
     variables: { instance_name: name, ...replicaSet.variables },

@@ -1,9 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { asObject } from '../base/json.js';
 import { readTextFile } from '../base/text-file.js';
 import { type ClusterDefinition, type Login, chooseLogin, readConfigText } from './cluster-config.js';
 import { cleanVariableValue } from './environment.js';
 import { type Instance, findReplicaSets } from './instances.js';
-import { asMap, asText, type ConfigMap, fillTemplate, hasTemplate, valueAt } from './scopes.js';
+import { asText, type ConfigMap, fillTemplate, hasTemplate, valueAt } from './scopes.js';
 import { readNextPasswordFile, readPasswordFile } from './setting-files.js';
 import type { Settings } from './settings.js';
 import { parseTarantoolYaml } from './tarantool-yaml.js';
@@ -91,13 +92,13 @@ export async function readConfiguredPassword(
   const instance = await readFirstInstance(cluster);
   if (instance === undefined) return null;
   const template = asText(valueAt(instance.options, 'credentials', 'users', user, 'password'));
-  const contextSources = asMap(valueAt(instance.options, 'config', 'context'));
+  const contextSources = asObject(valueAt(instance.options, 'config', 'context'));
 
   const variables = { ...instance.variables };
   for (const [name, source] of Object.entries(contextSources)) {
     const variable = `context.${name}`;
     if (!template.includes(variable)) continue;
-    const value = await readContextValue(asMap(source), environment);
+    const value = await readContextValue(asObject(source), environment);
     if (value !== null) variables[variable] = value;
   }
 
@@ -109,7 +110,7 @@ export async function readConfiguredPassword(
 /** Reads the options of the cluster's first node from config.yaml; undefined if the file no longer has that node. */
 async function readFirstInstance(cluster: ClusterDefinition): Promise<Instance | undefined> {
   const text = await readConfigText(cluster.path);
-  const document = asMap(parseTarantoolYaml(text).value);
+  const document = asObject(parseTarantoolYaml(text).value);
   const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
   return instances.find(({ name }) => name === cluster.nodes[0]?.name);
 }

@@ -1,6 +1,7 @@
 import { type Address, formatAddress, isWildcard, parseAddress } from '../base/address.js';
+import { asObject } from '../base/json.js';
 import type { Instance } from './instances.js';
-import { asMap, asText, fillTemplate, hasTemplate, valueAt } from './scopes.js';
+import { asText, fillTemplate, hasTemplate, valueAt } from './scopes.js';
 
 /** One node of a replica set. `host` and `port` are where clients reach it. */
 export interface NodeDefinition extends Address {
@@ -40,7 +41,7 @@ const getAdvertisedUri = ({ options }: Instance): unknown =>
 /** Returns the addresses of `iproto.listen` that the gateway can use; null if any is invalid. */
 function parseListenAddresses(instance: Instance, report: ReportProblem): readonly Address[] | null {
   const entries = valueAt(instance.options, 'iproto', 'listen');
-  const allUris = Array.isArray(entries) ? entries.map((entry) => asMap(entry)['uri']) : [];
+  const allUris = Array.isArray(entries) ? entries.map((entry) => asObject(entry)['uri']) : [];
   const usableUris = allUris.filter((uri) => !isForNodesOnly(uri));
   const hasClientUri = usableUris.length > 0 || getAdvertisedUri(instance) != null;
   // If clients have no URI at all, the unusable URIs are parsed too, so that `parseUri` reports why they are unusable.

@@ -1,4 +1,5 @@
-import { type ConfigMap, asMap, isMap, valueAt } from './scopes.js';
+import { asObject, isObject } from '../base/json.js';
+import { type ConfigMap, valueAt } from './scopes.js';
 
 interface OptionType {
   /** Completes the message "<option> must be …". */
@@ -6,7 +7,7 @@ interface OptionType {
   readonly accepts: (value: unknown) => boolean;
 }
 
-const mapType: OptionType = { description: 'a map', accepts: isMap };
+const mapType: OptionType = { description: 'a map', accepts: isObject };
 const listType: OptionType = { description: 'a list', accepts: Array.isArray };
 const uriListType: OptionType = {
   description: 'a list such as [{uri: "127.0.0.1:3301"}]',
@@ -42,7 +43,7 @@ const typedOptions = [
  * problems show no value, because it can be a password.
  */
 export function checkOptionTypes(options: ConfigMap): readonly string[] {
-  const users = asMap(valueAt(options, 'credentials', 'users'));
+  const users = asObject(valueAt(options, 'credentials', 'users'));
   const passwordOptions = Object.keys(users).map((user) => ({
     path: ['credentials', 'users', user, 'password'],
     type: stringType,

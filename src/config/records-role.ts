@@ -1,6 +1,7 @@
+import { asObject } from '../base/json.js';
 import { isolationLevels, type Isolation } from '../extensions/declaration.js';
 import { checkRetention } from './retention-settings.js';
-import { type ConfigMap, asMap, valueAt } from './scopes.js';
+import { type ConfigMap, valueAt } from './scopes.js';
 
 /*
  * Reads the settings of `roles.records`, the Lua role that serves the gateway on the Tarantool nodes. `options` is
@@ -51,9 +52,9 @@ export function hasRecordsRole(options: ConfigMap): boolean {
 
 /** Returns the settings of `roles.records`. For an instance with the former role, returns the equivalent settings. */
 export function getRecordsRoleSettings(options: ConfigMap): ConfigMap {
-  if (!hasFormerRole(options)) return asMap(valueAt(options, 'roles_cfg', recordsRole));
+  if (!hasFormerRole(options)) return asObject(valueAt(options, 'roles_cfg', recordsRole));
 
-  const formerSettings = asMap(valueAt(options, 'roles_cfg', formerRole));
+  const formerSettings = asObject(valueAt(options, 'roles_cfg', formerRole));
   const { idempotency_ttl: ttl, keep_outcomes_for: deprecatedTtl } = formerSettings;
   return { spaces: formerRoleSpaces, idempotency_ttl: ttl === undefined ? deprecatedTtl : ttl };
 }
@@ -89,7 +90,7 @@ function checkIsolation(options: ConfigMap): readonly string[] {
 
 /** Returns problems: misspelled or invalid settings of the role, and settings under a misspelled role name. */
 export function checkRecordsSettings(options: ConfigMap): readonly string[] {
-  const settingsByRole = asMap(valueAt(options, 'roles_cfg'));
+  const settingsByRole = asObject(valueAt(options, 'roles_cfg'));
   const isFormer = hasFormerRole(options);
   if (!isFormer && settingsByRole[recordsRole] === undefined) return findMisspelledRoles(settingsByRole);
 
@@ -98,7 +99,9 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
   const fix = isFormer
     ? 'rename the role to roles.records, which has more settings'
     : `use ${settingNames.join(', ')}`;
-  const unknownNames = Object.keys(asMap(settingsByRole[role])).filter((name) => !knownNames.includes(name));
+  const unknownNames = Object.keys(asObject(settingsByRole[role])).filter(
+    (name) => !knownNames.includes(name),
+  );
 
   const problems = [
     ...unknownNames.map((name) => `${name}: is unknown; ${fix}`),

@@ -1,4 +1,5 @@
-import { type ConfigMap, isMap } from './scopes.js';
+import { isObject } from '../base/json.js';
+import type { ConfigMap } from './scopes.js';
 
 /** The unit of each limit of the change log, in which the nodes keep recent changes of rows. */
 const unitsByLimit = new Map([
@@ -21,7 +22,7 @@ export function checkRetention(roleSettings: ConfigMap): readonly string[] {
 function checkChangeLogLimits(changes: unknown): readonly string[] {
   if (changes == null || typeof changes === 'boolean') return [];
   const names = [...unitsByLimit.keys()].join(', ');
-  if (!isMap(changes)) return [`changes: must be false, or a map with ${names}`];
+  if (!isObject(changes)) return [`changes: must be false, or a map with ${names}`];
   return Object.entries(changes).flatMap(([name, value]) => {
     const unit = unitsByLimit.get(name);
     if (unit === undefined) return [`changes.${name}: is unknown; use ${names}`];

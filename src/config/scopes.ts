@@ -3,18 +3,10 @@
  * replica set, instance), and a string can have template variables such as `{{ instance_name }}`. See
  * "Configuration scopes" in Tarantool's manual.
  */
+import { asObject, isObject } from '../base/json.js';
 
 /** A YAML map whose values have not been validated. */
 export type ConfigMap = Readonly<Record<string, unknown>>;
-
-/** Returns the value if it is a map, else an empty map. */
-export function asMap(value: unknown): ConfigMap {
-  return isMap(value) ? value : {};
-}
-
-export function isMap(value: unknown): value is ConfigMap {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 /** Returns a string or a number as a string, and '' for other values. YAML parses an unquoted 3301 as a number. */
 export function asText(value: unknown): string {
@@ -23,7 +15,7 @@ export function asText(value: unknown): string {
 
 /** Returns the value at a path of nested maps; undefined if the path does not exist. */
 export function valueAt(map: ConfigMap, ...path: readonly string[]): unknown {
-  return path.reduce<unknown>((value, key) => asMap(value)[key], map);
+  return path.reduce<unknown>((value, key) => asObject(value)[key], map);
 }
 
 /** Merges scopes, outermost first: inner values win, maps are merged by key, lists are replaced. */
@@ -36,8 +28,8 @@ export function mergeScopes(...scopes: readonly ConfigMap[]): ConfigMap {
       if (value === null) {
         // Null does not override the value of an outer scope.
         merged[key] ??= null;
-      } else if (isMap(value)) {
-        merged[key] = mergeScopes(asMap(merged[key]), value);
+      } else if (isObject(value)) {
+        merged[key] = mergeScopes(asObject(merged[key]), value);
       } else {
         merged[key] = value;
       }

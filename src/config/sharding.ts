@@ -3,11 +3,12 @@
  * spread over the shards: the replica sets with the sharding role `storage`. Each shard also needs the application
  * role `roles.records`, our Lua code. The `check…` functions return problems as messages.
  */
+import { asObject, isObject } from '../base/json.js';
 import type { CustomOperation } from '../extensions/declaration.js';
 import type { Space } from '../records/model/space.js';
 import { hasRecordsRole } from './records-role.js';
 import { type ConfigScope, type ConfiguredReplicaSet, type Instance, joinItemNames } from './instances.js';
-import { type ConfigMap, asMap, fillTemplate, isMap, valueAt } from './scopes.js';
+import { type ConfigMap, fillTemplate, valueAt } from './scopes.js';
 
 /** Tarantool's default for `sharding.bucket_count`. */
 const defaultBucketCount = 3_000;
@@ -54,7 +55,7 @@ function checkShardingOptions({ kind, path, options }: ConfigScope): readonly st
   // `weight` belongs inside `sharding`, not beside it.
   if (weight != null) return [`${path}weight: write it as "sharding: { weight: ${JSON.stringify(weight)} }"`];
   if (sharding == null) return [];
-  if (!isMap(sharding)) return [`${path}sharding must be a map, such as { roles: [storage] }`];
+  if (!isObject(sharding)) return [`${path}sharding must be a map, such as { roles: [storage] }`];
 
   const { roles, bucket_count: bucketCount } = sharding;
   const problems: string[] = [];
@@ -115,15 +116,15 @@ export function warnOfShardingKeys(spaces: readonly Space[]): readonly string[] 
 
 /** Checks the login with which other shards connect to this instance, to move buckets to it. */
 export function checkShardingLogin({ options, variables }: Instance): readonly string[] {
-  const { sharding, peer } = asMap(valueAt(options, 'iproto', 'advertise'));
+  const { sharding, peer } = asObject(valueAt(options, 'iproto', 'advertise'));
   // Without `advertise.sharding`, the shards use `advertise.peer`; without a login, they connect as `guest`.
-  const { login, password } = asMap(sharding ?? peer);
+  const { login, password } = asObject(sharding ?? peer);
   const name = typeof login === 'string' ? fillTemplate(login, variables) : 'guest';
   const user = valueAt(options, 'credentials', 'users', name);
 
   // A user that config.yaml does not declare can still exist in the database. It is accepted if the login has a password.
   if (user == null && password != null) return [];
-  if (user != null && hasShardingRole(asMap(user), options)) return [];
+  if (user != null && hasShardingRole(asObject(user), options)) return [];
 
   if (sharding == null || login == null) {
     return [

@@ -5,6 +5,7 @@ import { listCustomPermissions } from '../auth/permission-names.js';
 import { getErrorMessage, OperatorError } from '../base/errors.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
 import { getFormerNameMap, listSpaceNames } from '../records/model/former-names.js';
+import { listGraphqlNames } from '../records/model/names.js';
 import { listSpacePermissions } from '../records/model/permissions.js';
 import { findSpace, isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
 import { listChildRelations } from '../records/query/children.js';
@@ -134,9 +135,6 @@ function printFieldType(field: SpaceField): string {
   const type = printNonNullType(field);
   return field.isNullable ? `${type} | null` : type;
 }
-
-const listGraphqlNames = (fields: readonly SpaceField[]): string[] =>
-  fields.map(({ graphqlName }) => graphqlName);
 
 /** Returns the former names of a field or a relation. Empty if it was not renamed. */
 function listFormerNames(space: Space, name: string): string[] {

@@ -1,6 +1,6 @@
 import { Arg, Ctx, Extensions, Int, Mutation, Query, Resolver, Root, Subscription } from 'type-graphql';
 import { BadInputError } from '../base/errors.js';
-import type { Shard, Shards } from '../shards/shards.js';
+import { listNodeNames, type Shard, type Shards } from '../shards/shards.js';
 import type { LeadershipFeed } from './feed.js';
 import { shardListCost, LeadershipChange, TopologySnapshot } from './leadership.type.js';
 import { Topology } from './topology.type.js';
@@ -116,6 +116,3 @@ function getShardByNodeName(to: string, shards: Shards): Shard {
   const nodeNames = shards.all.flatMap(listNodeNames);
   throw new BadInputError('to', `must be one of ${nodeNames.join(', ')}`);
 }
-
-const listNodeNames = ({ replicaSet }: Shard): readonly string[] =>
-  replicaSet.view.nodes.map(({ name }) => name);

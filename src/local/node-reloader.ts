@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isObject } from '../base/json.js';
 import { type ClusterDefinition, readConfigText } from '../config/cluster-config.js';
-import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../base/errors.js';
 import { NodeSteps } from '../admin/node-steps.js';
@@ -163,7 +163,7 @@ function checkReloadable(path: string, { previousText, text }: { previousText: s
 
 /** Returns a copy of parsed YAML without the key `roles_cfg`, also in nested maps. */
 function omitRoleSettings(scope: unknown): unknown {
-  if (!isMap(scope)) return scope;
+  if (!isObject(scope)) return scope;
   const otherEntries = Object.entries(scope).filter(([key]) => key !== 'roles_cfg');
   return Object.fromEntries(otherEntries.map(([key, value]) => [key, omitRoleSettings(value)]));
 }

@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { findReplicaSets } from '../config/instances.js';
-import { asMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../base/errors.js';
 import { asObject } from '../base/json.js';
@@ -31,7 +30,7 @@ export function validatesWithVshard({ version }: TarantoolBinary, configText: st
   const isOlderVersion = version.localeCompare('3.8', 'en', { numeric: true }) < 0;
   if (isOlderVersion) return false;
 
-  const config = asMap(parseTarantoolYaml(configText).value);
+  const config = asObject(parseTarantoolYaml(configText).value);
   const instances = findReplicaSets(config).flatMap((replicaSet) => replicaSet.instances);
   return instances.some(({ options }) => options['sharding'] != null);
 }

@@ -19,6 +19,7 @@
  * with `BEHIND`, and the next attempt goes to the leader.
  */
 import type { Clock } from '../base/clock.js';
+import { replaceBigInt } from '../base/json.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
@@ -353,11 +354,9 @@ export class Router implements ReplicaSet {
 const isStandInForNamedNode = (node: string, { target }: RoutedRequest): boolean =>
   target.kind === 'node' && target.name !== node;
 
-/** Estimates the memory of arguments by their JSON. A key from a node's reply can be a bigint, which plain JSON.stringify refuses. */
+/** Estimates the memory of arguments by their JSON. A key from a node's reply can be a bigint. */
 function estimateBytes(args: readonly unknown[]): number {
-  const json = JSON.stringify(args, (_key, value: unknown) =>
-    typeof value === 'bigint' ? String(value) : value,
-  );
+  const json = JSON.stringify(args, replaceBigInt);
   return Buffer.byteLength(json);
 }
 

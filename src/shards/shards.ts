@@ -27,6 +27,10 @@ export function getFirstShard<R>(shards: Pick<Shards<R>, 'all'>): Shard<R> {
   return first;
 }
 
+/** Returns the names of all nodes of a shard, whether or not they are reachable. */
+export const listNodeNames = ({ replicaSet }: Shard): readonly string[] =>
+  replicaSet.view.nodes.map(({ name }) => name);
+
 /**
  * Calls `attach` for each shard, present or added later. `attach` returns a cleanup function, which is called when that shard is
  * removed. Returns a function that cleans up for all shards, and stops watching for new shards.

@@ -194,6 +194,10 @@ export interface ReplicationStreamStatus {
   readonly message: string | null;
 }
 
+/** True if a stream carries rows. Tarantool reports `sync` while a replica catches up, and `follow` afterward. */
+export const isReplicating = (stream: Pick<ReplicationStreamStatus, 'status'> | null | undefined): boolean =>
+  stream?.status === 'follow' || stream?.status === 'sync';
+
 const count = z.number().int().min(0);
 /** A term must fit into GraphQL's `Int`. */
 const term = count.max(2 ** 31 - 1);

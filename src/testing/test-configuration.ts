@@ -1,10 +1,10 @@
 import { randomInt } from 'node:crypto';
 import { type Document, isMap, parseDocument, visit } from 'yaml';
+import { asObject } from '../base/json.js';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { loadDotEnv } from '../config/dot-env.js';
 import { findReplicaSets } from '../config/instances.js';
-import { asMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import type { DisposeStack } from '../base/dispose-stack.js';
 import { OperatorError } from '../base/errors.js';
@@ -84,7 +84,7 @@ function checkProjectIsTestable({ cluster }: Configuration): void {
 async function buildTestConfigText({ cluster }: Configuration, releases: DisposeStack): Promise<string> {
   const text = await readConfigText(cluster.path);
   const document = parseEditableDocument(text);
-  const config = asMap(parseTarantoolYaml(text).value);
+  const config = asObject(parseTarantoolYaml(text).value);
   const instances = findReplicaSets(config).flatMap((replicaSet) => replicaSet.instances);
 
   for (const { name, variables } of instances) {

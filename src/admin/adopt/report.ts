@@ -3,6 +3,7 @@
  * Tarantool stores it; its `SpaceEntry` is what `adopt` proposes for it in the gateway's config.yaml.
  */
 import { formatAddress } from '../../base/address.js';
+import { formatPlainQuantity } from '../../base/quantities.js';
 import { alignColumns } from '../../base/terminal.js';
 import { joinItemNames } from '../../config/instances.js';
 import type { AdoptionFindings } from './config-text.js';
@@ -79,7 +80,7 @@ function summarizeSpace(space: SurveyedSpace, { key, fields }: SpaceEntry): stri
 
 function describeRowCount(sampledRows: number): string {
   if (sampledRows >= sampleSize) return `${sampledRows} rows or more`;
-  return sampledRows === 1 ? '1 row' : `${sampledRows} rows`;
+  return formatPlainQuantity(sampledRows, 'row');
 }
 
 const typesServedAsJson = ['map', 'array', 'any', 'scalar'];

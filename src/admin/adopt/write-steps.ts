@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Document, isSeq, visit } from 'yaml';
-import { asMap, valueAt } from '../../config/scopes.js';
+import { asObject } from '../../base/json.js';
+import { valueAt } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 import { getDefaultClusterConfigPath, packageRoot } from '../../base/package-root.js';
 import { hasVersionAtLeast } from '../../select-only/session.js';
@@ -102,7 +103,7 @@ function listInstallationSteps(configLines: readonly string[]): readonly StepLin
 /** Renders, as lines of YAML, the options of the package's own config.yaml that safe writes and failovers depend on. */
 async function renderRequiredOptions(): Promise<readonly string[]> {
   const text = await readFile(shippedConfigPath, 'utf8');
-  const config = asMap(parseTarantoolYaml(text).value);
+  const config = asObject(parseTarantoolYaml(text).value);
 
   const getPrivileges = (user: string) => valueAt(config, 'credentials', 'users', user, 'privileges');
   const users = {

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { sortDistinct } from '../../base/sort-distinct.js';
 
 /*
  * The config.yaml with which a backup is restored can declare other spaces than the file with which the backup was made.
@@ -53,8 +54,6 @@ export function findRefusedLosses(
 ): readonly RestoreLoss[] {
   return losses.filter((loss) => !consent[loss.kind].includes(nameLoss(loss)));
 }
-
-const sortDistinct = (texts: readonly string[]): string[] => [...new Set(texts)].toSorted();
 
 /** Combines the comparisons of several shards, without duplicates. */
 export function mergeComparisons(shards: readonly BackupComparison[]): BackupComparison {

@@ -1,3 +1,4 @@
+import { formatQuantity } from '../../base/quantities.js';
 import { alignColumns } from '../../base/terminal.js';
 import { type BackupComparison, nameLoss, type RestoreLoss } from './comparison.js';
 import type { ReleasePlan } from '../release/plan.js';
@@ -12,9 +13,6 @@ export interface NextGeneratedId {
   readonly id?: string | undefined;
 }
 
-const formatRowCount = (rows: number): string =>
-  `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
-
 /** Returns the title and the indented lines; or nothing if there are no lines. */
 function renderSection(title: string, lines: readonly string[]): readonly string[] {
   if (lines.length === 0) return [];
@@ -23,7 +21,7 @@ function renderSection(title: string, lines: readonly string[]): readonly string
 
 function renderLosses(losses: readonly RestoreLoss[], kind: RestoreLoss['kind']): readonly string[] {
   const matching = losses.filter((loss) => loss.kind === kind);
-  return alignColumns(matching.map((loss) => [nameLoss(loss), formatRowCount(loss.rows)]));
+  return alignColumns(matching.map((loss) => [nameLoss(loss), formatQuantity(loss.rows, 'row')]));
 }
 
 /**
@@ -51,7 +49,7 @@ export function describeComparison(
 /** Explains what to write into config.yaml to avoid a loss, and which option allows the loss. */
 export function explainLoss(loss: RestoreLoss): string {
   const name = nameLoss(loss);
-  const rows = formatRowCount(loss.rows);
+  const rows = formatQuantity(loss.rows, 'row');
   if (loss.kind === 'erase')
     return `${name} would be erased in ${rows}. To keep the values, take it out of \`removed\`, and ${adviseDeclaring(loss)}. To erase them, give --erase ${name}`;
   return `${name} would be hidden in ${rows}. ${adviseRenaming(loss)}To show it as before, ${adviseDeclaring(loss)}. To hide it, give --hide ${name}`;

@@ -2,9 +2,11 @@ import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { parseAddress } from '../../base/address.js';
 import { isLoopbackHost } from '../../auth/loopback.js';
+import { asObject } from '../../base/json.js';
+import { formatPlainQuantity } from '../../base/quantities.js';
 import { type ClusterDefinition, readConfigText } from '../../config/cluster-config.js';
 import { findReplicaSets, type Instance, joinItemNames } from '../../config/instances.js';
-import { asMap, asText, type ConfigMap, valueAt } from '../../config/scopes.js';
+import { asText, type ConfigMap, valueAt } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 import { OperatorError } from '../../base/errors.js';
 import type { BackupManifest, ShardBackup } from './manifest.js';
@@ -144,13 +146,13 @@ const isAnonymous = ({ options }: Instance): boolean => valueAt(options, 'replic
 
 function describeSharding(shardCount: number, bucketCount: number | null): string {
   if (bucketCount === null) return 'no sharding';
-  return `${bucketCount} buckets in ${shardCount} ${shardCount === 1 ? 'shard' : 'shards'}`;
+  return `${bucketCount} buckets in ${formatPlainQuantity(shardCount, 'shard')}`;
 }
 
 /** Reads the replica sets of the cluster from config.yaml, with all Tarantool options of their instances. */
 async function readReplicaSets(cluster: ClusterDefinition): Promise<readonly ConfiguredReplicaSet[]> {
   const text = await readConfigText(cluster.path);
-  const config = asMap(parseTarantoolYaml(text).value);
+  const config = asObject(parseTarantoolYaml(text).value);
   const usedNames = new Set(cluster.replicaSets.map(({ name }) => name));
   return findReplicaSets(config).filter(({ name }) => usedNames.has(name));
 }
@@ -164,16 +166,16 @@ function deriveUuid(parts: readonly string[]): string {
 
 /** Returns the users of Tarantool, the name of the user that replicates, and the sources of passwords in `config.context`. */
 function collectLogins(options: ConfigMap) {
-  const context = asMap(valueAt(options, 'config', 'context'));
+  const context = asObject(valueAt(options, 'config', 'context'));
   const sources = Object.entries(context).map(([name, value]) => {
-    const source = asMap(value);
+    const source = asObject(value);
     // The path must be absolute, because Lua reads the file from another working directory.
     const file = resolve(asText(source['file']));
     return [name, { ...source, file }] as const;
   });
   return {
     config: { context: Object.fromEntries(sources) },
-    users: asMap(valueAt(options, 'credentials', 'users')),
+    users: asObject(valueAt(options, 'credentials', 'users')),
     replicator: valueAt(options, 'iproto', 'advertise', 'peer', 'login'),
   };
 }

@@ -4,7 +4,7 @@ import { findRequiredUpgrade } from '../../config/options/versions.js';
 import { computeQuorum } from '../../replicaset/leadership.js';
 import { explainUnlistedMembers, getMembership } from '../../replicaset/members.js';
 import type { PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
-import type { FiberFailure, ReplicationStreamStatus } from '../../tarantool/node-status.js';
+import { isReplicating, type FiberFailure } from '../../tarantool/node-status.js';
 import { explainNotWritable } from '../../replicaset/view.js';
 import {
   type ClusterFacts,
@@ -117,12 +117,8 @@ function adviseOnMissingNodes(facts: ClusterFacts): string {
 function isCutOffFromLeader({ name, status }: ReachableNode, leader: string | null): boolean {
   if (leader === null || name === leader) return false;
   const link = status.replication.find(({ peer }) => peer === leader);
-  return !isFollowing(link?.upstream);
+  return !isReplicating(link?.upstream);
 }
-
-/** True if a node receives rows from a peer. Tarantool reports `sync` while the node catches up, and `follow` afterwards. */
-const isFollowing = (upstream: ReplicationStreamStatus | null | undefined): boolean =>
-  upstream?.status === 'follow' || upstream?.status === 'sync';
 
 /** Warns of registered members of the replica set that config.yaml does not list. */
 function findUnlistedMembers(facts: ClusterFacts): readonly CheckVerdict[] {
@@ -175,7 +171,7 @@ function findLinkProblem(
     return error(`${node.name} does not know ${peer.name}`, 'use the same config.yaml for all nodes');
 
   const { upstream } = link;
-  if (upstream === null || !isFollowing(upstream)) {
+  if (upstream === null || !isReplicating(upstream)) {
     // If the peer is cut off from the leader, the peer is at fault. It is reported once, for its link to the leader.
     if (isCutOffFromLeader(peer, leader)) return null;
     const reason = upstream === null ? 'no connection' : (upstream.message ?? upstream.status);

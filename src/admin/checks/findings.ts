@@ -1,4 +1,5 @@
 /* Runs the checks of the command `check`, and renders their results as text or JSON. */
+import { formatPlainQuantity } from '../../base/quantities.js';
 import { type Paint, alignColumns } from '../../base/terminal.js';
 
 /** The result of a check. */
@@ -66,12 +67,10 @@ const isLevel = (text: string): text is CheckVerdict['level'] => Object.hasOwn(f
 
 function renderSummary(findings: readonly CheckFinding[], paint: Paint): string {
   const { errors, warnings } = summarizeFindings(findings);
-  const counts = `${formatCount(errors, 'error')}, ${formatCount(warnings, 'warning')}`;
+  const counts = `${formatPlainQuantity(errors, 'error')}, ${formatPlainQuantity(warnings, 'warning')}`;
   if (errors > 0) return paint('red', `Failed: ${counts}`);
   return paint(warnings > 0 ? 'yellow' : 'green', `Passed: ${counts}`);
 }
-
-const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** Counts the errors and the warnings. `ok` is true if there is no error. */
 export function summarizeFindings(findings: readonly CheckFinding[]) {

@@ -1,3 +1,4 @@
+import { formatQuantity } from '../../base/quantities.js';
 import { alignColumns, type Paint } from '../../base/terminal.js';
 import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
 import { releaseStages, type ReleasePlan } from './plan.js';
@@ -27,12 +28,9 @@ const minShownSeconds = 0.1;
 
 const formatMegabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6).toLocaleString('en')} MB`;
 
-const formatRowCount = (rows: number): string =>
-  `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
-
 /** Describes what a new `expires` does to the stored rows whose time has passed. */
 export const describeExpiry = (dueRows: number): string =>
-  dueRows === 0 ? 'no row is due now' : `REMOVES ${formatRowCount(dueRows)} now`;
+  dueRows === 0 ? 'no row is due now' : `REMOVES ${formatQuantity(dueRows, 'row')} now`;
 
 function describeEstimate(estimate: NonNullable<PlannedStep['estimate']>): string {
   const seconds = Math.max(minShownSeconds, replicationFactor * estimate.seconds);
@@ -50,7 +48,7 @@ function describeWork({ work, rows, estimate }: PlannedStep): string {
   if (work === undefined || rows === 0) return '';
 
   const { text, microseconds } = workKinds[work];
-  const rowCount = formatRowCount(rows);
+  const rowCount = formatQuantity(rows, 'row');
   if (estimate !== undefined) return `${text}: ${rowCount}, ${describeEstimate(estimate)}`;
 
   const seconds = Math.round((rows * microseconds) / 1e6);

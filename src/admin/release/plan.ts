@@ -1,4 +1,5 @@
 import { parseAccess } from '../../auth/declared-access.js';
+import { sortDistinct } from '../../base/sort-distinct.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { OperatorError } from '../../base/errors.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
@@ -120,8 +121,6 @@ function getsFirstRule(space: Space, currentSpaces: readonly Space[]): boolean {
   const names = [space.name, space.renamedFrom];
   return currentSpaces.some((current) => names.includes(current.name) && !current.hasRules);
 }
-
-const sortDistinct = (texts: readonly string[]) => [...new Set(texts)].toSorted();
 
 /** Keeps one layout for each space, sorted by name. */
 function mergeLayouts(layouts: readonly StoredSpaceLayout[]): readonly StoredSpaceLayout[] {

@@ -1,6 +1,7 @@
 import { type Document, isMap, type YAMLMap } from 'yaml';
 import { ConfigError } from '../../base/errors.js';
-import { hasTemplate, isMap as isPlainMap } from '../../config/scopes.js';
+import { isObject } from '../../base/json.js';
+import { hasTemplate } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 import {
   ensureMap,
@@ -184,6 +185,6 @@ function parseOverrides(text: string): YAMLMap | null {
   const { value, problems } = parseTarantoolYaml(text);
   if (problems.length > 0) throw new ConfigError(title, problems);
   if (value === null || value === '') return null;
-  if (!isPlainMap(value)) throw new ConfigError(title, ['write a map of options, as in config.yaml']);
+  if (!isObject(value)) throw new ConfigError(title, ['write a map of options, as in config.yaml']);
   return getRoot(parseEditable(text));
 }

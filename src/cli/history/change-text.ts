@@ -1,4 +1,5 @@
 import { listChangedFields, readLoggedValue } from '../../admin/history/selection.js';
+import { replaceBigInt } from '../../base/json.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import type { Author } from '../../records/query/history.js';
@@ -15,9 +16,7 @@ const plainText = /^[\p{L}\p{N}_.:@|/+-]+$/u;
 
 /** Returns JSON in which unsafe characters are escaped, and bigints are strings. */
 export function toTerminalSafeJson(value: unknown): string {
-  const json = JSON.stringify(value, (_key, item: unknown) =>
-    typeof item === 'bigint' ? String(item) : item,
-  );
+  const json = JSON.stringify(value, replaceBigInt);
   return json.replaceAll(unsafeCharacters, toUnicodeEscape);
 }
 
@@ -40,11 +39,6 @@ export function renderAuthor(author: Author | null): string {
 /** Returns the time, author and id of the transaction that has made a change. */
 export function renderTransaction({ at, author, transaction }: VisiblePastChange): string {
   return `${at.toISOString()}  ${renderAuthor(author)}  transaction ${transaction}`;
-}
-
-/** Returns a phrase such as `1 row` or `1500 rows`. */
-export function countNoun(count: number, noun: string): string {
-  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
 }
 
 /**

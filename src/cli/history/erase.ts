@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { readChanges, ignoreMissingLog, readLoggedValue } from '../../admin/history/selection.js';
 import { OperatorError } from '../../base/errors.js';
+import { formatPlainQuantity } from '../../base/quantities.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import { formatId, parseId, type Id } from '../../records/model/ids.js';
 import { findSpace } from '../../records/model/space.js';
@@ -11,7 +12,7 @@ import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import type { Shutdown } from '../run-command.js';
 import { runOnSpaceAsOperator } from '../space-command.js';
-import { countNoun, quoteUnlessPlain } from './change-text.js';
+import { quoteUnlessPlain } from './change-text.js';
 
 /**
  * `employee-gateway erase`: after a row is removed, the nodes still have copies of it in the change log, in tasks, and in the results
@@ -24,8 +25,11 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
     await assertRemoved(ids, job);
 
     const { changes, results, tasks } = await eraseCopies(ids, job, session);
-    terminal.say(`Erased ${countNoun(changes, 'change')} and ${countNoun(results, 'stored result')}`);
-    if (tasks > 0) terminal.say(`Erased the rows in ${countNoun(tasks, 'task')}, except for their ids`);
+    terminal.say(
+      `Erased ${formatPlainQuantity(changes, 'change')} and ${formatPlainQuantity(results, 'stored result')}`,
+    );
+    if (tasks > 0)
+      terminal.say(`Erased the rows in ${formatPlainQuantity(tasks, 'task')}, except for their ids`);
     if (changes + results + tasks === 0)
       terminal.say('No copy was found. If these rows were not erased before, check the space and the ids');
 

@@ -1,4 +1,5 @@
 import { readChanges, readLoggedValue } from '../../admin/history/selection.js';
+import { formatPlainQuantity } from '../../base/quantities.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
@@ -7,7 +8,6 @@ import { exitCodes } from '../exit-codes.js';
 import type { Shutdown } from '../run-command.js';
 import { runOnSpace } from '../space-command.js';
 import {
-  countNoun,
   quoteUnlessPlain,
   renderRowDifference,
   renderTransaction,
@@ -29,7 +29,7 @@ export function runHistoryCommand(args: CommandArguments, { signal }: Shutdown):
     if (args.has('--json')) printAsJsonLines(space, listedChanges);
     else printAsText(space, listedChanges);
 
-    const count = countNoun(listedChanges.length, 'change');
+    const count = formatPlainQuantity(listedChanges.length, 'change');
     const summary = changes.length > limit ? `The newest ${count}; --limit shows more` : count;
     process.stderr.write(`${summary}. The log of ${space.name} reaches back to ${reach.at.toISOString()}\n`);
     return exitCodes.success;

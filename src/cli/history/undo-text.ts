@@ -1,13 +1,8 @@
 import type { ReusedIdConflict, RowLog } from '../../admin/history/reused-ids.js';
 import type { UndoCheck } from '../../admin/history/undo-check.js';
 import type { Reversal, UndoPlan } from '../../admin/history/undo-plan.js';
-import {
-  countNoun,
-  quoteUnlessPlain,
-  renderAuthor,
-  renderRowDifference,
-  renderTransaction,
-} from './change-text.js';
+import { formatPlainQuantity } from '../../base/quantities.js';
+import { quoteUnlessPlain, renderAuthor, renderRowDifference, renderTransaction } from './change-text.js';
 
 /*
  * The output of the command `undo`. A reversal takes one row from its current state (`last.row`) back to its state before the
@@ -50,8 +45,8 @@ export function suggestApplyOptions({ selected }: UndoPlan): string {
 
 function renderSelectedTransactions({ selected }: UndoPlan, limit: number): readonly string[] {
   const changeByTransaction = new Map(selected.map((change) => [change.transaction, change]));
-  const changeCount = countNoun(selected.length, 'change');
-  const transactionCount = countNoun(changeByTransaction.size, 'transaction');
+  const changeCount = formatPlainQuantity(selected.length, 'change');
+  const transactionCount = formatPlainQuantity(changeByTransaction.size, 'transaction');
   return [
     `Selected: ${changeCount} in ${transactionCount}, including all other rows of these transactions`,
     ...renderList(
@@ -66,7 +61,7 @@ function renderReversalsByAction({ reversals }: UndoPlan, limit: number): readon
   const actions = new Set(reversals.map(describeAction));
   return [...actions].flatMap((action) => {
     const group = reversals.filter((reversal) => describeAction(reversal) === action);
-    const heading = `${action} ${countNoun(group.length, 'row')}`;
+    const heading = `${action} ${formatPlainQuantity(group.length, 'row')}`;
     return [heading].concat(renderList(group, limit, renderReversal));
   });
 }
@@ -84,7 +79,7 @@ function renderReversal({ space, first, last }: Reversal): string {
 function renderRowsChangedSince({ overtaken }: UndoPlan, limit: number): readonly string[] {
   if (overtaken.length === 0) return [];
 
-  const heading = `Changed since, and left alone: ${countNoun(overtaken.length, 'row')}. Correct them by hand: history SPACE ID has their former values`;
+  const heading = `Changed since, and left alone: ${formatPlainQuantity(overtaken.length, 'row')}. Correct them by hand: history SPACE ID has their former values`;
   const lines = renderList(overtaken, limit, ({ space, later }) => {
     const laterChange = `${later.kind.toLowerCase()} at ${later.at.toISOString()} by ${renderAuthor(later.author)}`;
     return `${space.name} ${quoteUnlessPlain(later.id)}  ${laterChange}`;
@@ -95,7 +90,7 @@ function renderRowsChangedSince({ overtaken }: UndoPlan, limit: number): readonl
 function renderRowsWithReusedIds({ reusedIdConflicts }: UndoPlan, limit: number): readonly string[] {
   if (reusedIdConflicts.size === 0) return [];
 
-  const heading = `Left alone, because an id was used again for another row: ${countNoun(reusedIdConflicts.size, 'row')}`;
+  const heading = `Left alone, because an id was used again for another row: ${formatPlainQuantity(reusedIdConflicts.size, 'row')}`;
   const lines = renderList([...reusedIdConflicts], limit, ([row, reference]) =>
     explainReusedId(row, reference),
   );
@@ -120,11 +115,11 @@ function nameRow({ space, id }: RowLog): string {
 
 function renderCheck({ refused, due }: UndoCheck, limit: number): readonly string[] {
   const refusals = [
-    `Cannot be put back: ${countNoun(refused.size, 'row')}`,
+    `Cannot be put back: ${formatPlainQuantity(refused.size, 'row')}`,
     ...renderRefusedReversals(refused, limit),
   ];
   const expiries = [
-    `Will expire at tasks resume, unless you change the time first: ${countNoun(due.length, 'row')}`,
+    `Will expire at tasks resume, unless you change the time first: ${formatPlainQuantity(due.length, 'row')}`,
     ...renderList(due, limit, ({ space, last }) => `${space.name} ${quoteUnlessPlain(last.id)}`),
   ];
   return [...(refused.size > 0 ? refusals : []), ...(due.length > 0 ? expiries : [])];
@@ -132,7 +127,7 @@ function renderCheck({ refused, due }: UndoCheck, limit: number): readonly strin
 
 function renderTaskWrites({ taskWrites, reversals, overtaken }: UndoPlan): readonly string[] {
   if (taskWrites.count === 0 || reversals.length + overtaken.length === 0) return [];
-  const transactions = countNoun(taskWrites.count, 'transaction');
+  const transactions = formatPlainQuantity(taskWrites.count, 'transaction');
   if (taskWrites.areIncluded) return [`This includes ${transactions} of tasks`];
   return [
     `Tasks have since written about these rows, in ${transactions}. To revert those too, add --with-task-writes`,

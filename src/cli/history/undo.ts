@@ -2,12 +2,12 @@ import { checkUndo } from '../../admin/history/undo-check.js';
 import { planUndo, type Reversal } from '../../admin/history/undo-plan.js';
 import { applyUndo } from '../../admin/history/undo.js';
 import { OperatorError } from '../../base/errors.js';
+import { formatPlainQuantity } from '../../base/quantities.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import type { Shutdown } from '../run-command.js';
 import { runOnSpaceAsOperator } from '../space-command.js';
 import { describeCausedTasks, type PlannedChanges } from '../tasks/caused-tasks.js';
-import { countNoun } from './change-text.js';
 import { parseListLimit } from './limit.js';
 import { parseSelection } from './options.js';
 import { renderRefusedReversals, renderUndoPlan, suggestApplyOptions } from './undo-text.js';
@@ -45,7 +45,7 @@ export function runUndoCommand(args: CommandArguments, { signal }: Shutdown): Pr
 
       leftAloneCount += refusals.size;
       const restoredCount = reversals.length - refusals.size;
-      terminal.say(`Put back ${countNoun(restoredCount, 'row')}, and left ${leftAloneCount} alone`);
+      terminal.say(`Put back ${formatPlainQuantity(restoredCount, 'row')}, and left ${leftAloneCount} alone`);
     } else {
       terminal.say(`Nothing was changed. To do exactly this, add: ${suggestApplyOptions(plan)}`);
     }

@@ -1,7 +1,7 @@
+import { asObject } from '../../base/json.js';
 import { readConfigText } from '../../config/cluster-config.js';
 import { getRecordsRoleSettings } from '../../config/records-role.js';
 import { findReplicaSets } from '../../config/instances.js';
-import { asMap } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 
 /** The capacity of the change log, in which a replica set records its writes. Beyond it, the oldest entries are dropped. */
@@ -20,12 +20,12 @@ export async function readChangeLogLimits(
   node: { readonly name: string; readonly memoryBytes: number },
 ): Promise<ChangeLogLimits> {
   const configText = await readConfigText(configPath);
-  const document = asMap(parseTarantoolYaml(configText).value);
+  const document = asObject(parseTarantoolYaml(configText).value);
   const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
   const instance = instances.find(({ name }) => name === node.name);
 
   const roleSettings = getRecordsRoleSettings(instance?.options ?? {});
-  const logSettings = asMap(roleSettings['changes']);
+  const logSettings = asObject(roleSettings['changes']);
   return {
     maxRows: Number(logSettings['max_rows'] ?? defaultMaxRows),
     maxBytes: Number(logSettings['max_bytes'] ?? defaultShareOfMemory * node.memoryBytes),

@@ -1,5 +1,6 @@
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
+import { formatQuantity } from '../../base/quantities.js';
 import { Exporter } from '../../import-export/export/export.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
@@ -7,7 +8,6 @@ import { withProgressBar } from '../progress-bar.js';
 import type { Shutdown } from '../run-command.js';
 import { runOnSpace } from '../space-command.js';
 import { chooseFileFormat } from './file-format.js';
-import { formatQuantity } from './import-text.js';
 
 /** `employee-gateway export`: writes the rows of a space to the standard output, or to the file of `--output`. */
 export function runExportCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {

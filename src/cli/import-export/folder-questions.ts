@@ -1,3 +1,4 @@
+import { formatQuantity } from '../../base/quantities.js';
 import { quoteForShell } from '../../base/shell-words.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import type { FolderTable } from '../../import-export/folder/folder.js';
@@ -7,7 +8,7 @@ import { UnreadableFileError, type RowFile } from '../../import-export/read/row-
 import type { CommandArguments, GivenOption } from '../command-arguments.js';
 import { chooseFileFormat } from './file-format.js';
 import type { MatchedTable } from './folder-tables.js';
-import { formatQuantity, renderProblem } from './import-text.js';
+import { renderProblem } from './import-text.js';
 import { addOptions } from './table-options.js';
 
 /* Collects the questions of all files of a folder, so that one more command can answer them all. */

@@ -1,5 +1,6 @@
 import type { ClusterConnection } from '../../admin/cluster-connection.js';
 import { OperatorError } from '../../base/errors.js';
+import { formatQuantity } from '../../base/quantities.js';
 import type { Terminal } from '../../base/terminal.js';
 import { findInternalCause } from '../../graphql/errors/format-error.js';
 import { formatFailure } from '../../import-export/failure.js';
@@ -10,7 +11,7 @@ import { readLastId } from '../../import-export/import/lost-writes.js';
 import { RepeatedRowGuard } from '../../import-export/import/repeats/repeats.js';
 import type { ByteSource } from '../../import-export/read/row-file.js';
 import { assertStillStored, type ImportInvocation, readImportState } from './import-state.js';
-import { renderChangedColumns, formatQuantity } from './import-text.js';
+import { renderChangedColumns } from './import-text.js';
 import { warnBeforeWriting } from './import-warnings.js';
 
 /* What the command `import` does for each file, whether it imports one file or a folder. */

@@ -1,3 +1,4 @@
+import { formatCount, formatQuantity } from '../../base/quantities.js';
 import type { ImportPreview, ImportProblem, ImportSummary } from '../../import-export/import/report.js';
 import { quoteExcerpt } from '../../import-export/read/row-file.js';
 
@@ -11,11 +12,6 @@ export function renderProblem(path: string, { line, column, message }: ImportPro
   const location = line === null ? path : `${path}:${line}`;
   const description = column === null ? message : `${column}: ${message}`;
   return toPrintableLine(`${location}: ${description}`);
-}
-
-/** Returns a phrase such as `1 row` or `1,500 rows`. */
-export function formatQuantity(count: number, noun: string): string {
-  return count === 1 ? `1 ${noun}` : `${formatNumber(count)} ${noun}s`;
 }
 
 /** Returns the last line of an import or of a dry run. */
@@ -58,9 +54,9 @@ export function renderFolderSummary(
 
 /** The summary's `updated` includes the `unchanged` rows; the output lists them apart. */
 function renderEffects({ added, updated, unchanged = 0, skipped }: ImportSummary): string {
-  const effects = [`${formatNumber(added)} added`, `${formatNumber(updated - unchanged)} updated`];
-  if (unchanged > 0) effects.push(`${formatNumber(unchanged)} unchanged`);
-  effects.push(`${formatNumber(skipped)} skipped`);
+  const effects = [`${formatCount(added)} added`, `${formatCount(updated - unchanged)} updated`];
+  if (unchanged > 0) effects.push(`${formatCount(unchanged)} unchanged`);
+  effects.push(`${formatCount(skipped)} skipped`);
   return effects.join(', ');
 }
 
@@ -93,5 +89,3 @@ function renderFirstChange({ columns, rows }: ImportPreview, columnIndex: number
 }
 
 const renderValue = (value: string | null): string => (value === null ? 'null' : quoteExcerpt(value));
-
-const formatNumber = (count: number): string => count.toLocaleString('en-US');

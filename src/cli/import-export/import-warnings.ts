@@ -1,3 +1,4 @@
+import { formatQuantity } from '../../base/quantities.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { formatFailure } from '../../import-export/failure.js';
 import type { FileJob } from '../../import-export/file-job.js';
@@ -13,7 +14,6 @@ import type { OpenShards } from '../../shards/open-shards.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
 import { describeTasksOfImport } from '../tasks/caused-tasks.js';
 import { readChangeLogLimits, type ChangeLogLimits } from './change-log-limits.js';
-import { formatQuantity } from './import-text.js';
 
 /** Where an import writes: the cluster, its replica sets, and the space, which is `job.space`. */
 interface ImportDestination {

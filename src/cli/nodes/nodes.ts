@@ -3,7 +3,7 @@ import { transferToAny } from '../../admin/nodes/transfer-to-any.js';
 import { waitForReplication } from '../../admin/nodes/wait.js';
 import { OperatorError } from '../../base/errors.js';
 import { findUnlistedMembers } from '../../replicaset/members.js';
-import { getFirstShard, type Shard, type Shards } from '../../shards/shards.js';
+import { getFirstShard, listNodeNames, type Shard, type Shards } from '../../shards/shards.js';
 import { runAsOperator, runOnCluster } from '../cluster-command.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
@@ -105,8 +105,4 @@ function findShardByNode(node: string | undefined, shards: Shards): Shard {
   const shard = shards.all.find((candidate) => listNodeNames(candidate).includes(node));
   if (shard === undefined) throw new OperatorError(`config.yaml has no node ${node}`, [advice]);
   return shard;
-}
-
-function listNodeNames({ replicaSet }: Shard): readonly string[] {
-  return replicaSet.view.nodes.map(({ name }) => name);
 }

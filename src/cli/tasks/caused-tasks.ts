@@ -1,4 +1,5 @@
 import { OperatorError } from '../../base/errors.js';
+import { formatQuantity } from '../../base/quantities.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import { isNameOfSpace } from '../../records/model/former-names.js';
 import type { Space } from '../../records/model/space.js';
@@ -6,7 +7,6 @@ import type { Follower } from '../../records/protocol/task-admin-calls.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import type { Shards } from '../../shards/shards.js';
 import { listFollowers } from '../../tasks/admin/followers.js';
-import { formatTaskCount } from './tasks-text.js';
 
 /* Tells the operator which tasks with `on` the writes of `undo` or `import` cause. */
 
@@ -34,7 +34,7 @@ export async function describeCausedTasks(
   return followers.flatMap((follower) => {
     const count = countTasks(follower, changes);
     if (count === 0) return [];
-    const tasks = `up to ${formatTaskCount(count)} of ${follower.name}`;
+    const tasks = `up to ${formatQuantity(count, 'task')} of ${follower.name}`;
     if (skipsTasks) return [`Skips ${tasks}`];
     const condition = follower.kinds === undefined ? ', if a gateway runs it again' : '';
     return [`Causes ${tasks}${condition}. To cause none, add --skip-tasks`];

@@ -1,12 +1,8 @@
 import { formatDuration } from '../../base/format-duration.js';
+import { formatCount } from '../../base/quantities.js';
 import { alignColumns } from '../../base/terminal.js';
 import type { KindSummary, ListedTask } from '../../tasks/admin/model.js';
 import { quoteUnlessPlain, toTerminalSafeJson } from '../history/change-text.js';
-
-export const formatCount = (count: number): string => count.toLocaleString('en-US');
-
-export const formatTaskCount = (count: number): string =>
-  `${formatCount(count)} ${count === 1 ? 'task' : 'tasks'}`;
 
 function listNotes({ isFull, isKnown, unrecordedSpace }: KindSummary): readonly string[] {
   const notes = [];

@@ -1,12 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../base/clock.js';
 import { OperatorError } from '../../base/errors.js';
+import { formatQuantity } from '../../base/quantities.js';
 import type { Terminal } from '../../base/terminal.js';
 import type { TaskAction } from '../../records/protocol/task-admin-calls.js';
 import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { BulkChange, changeTask, noInputAdvice, setPause } from '../../tasks/admin/actions.js';
 import { describeCallFailure } from '../../tasks/admin/call-failures.js';
-import { formatChangeCount, skipBacklog } from '../../tasks/admin/followers.js';
+import { skipBacklog } from '../../tasks/admin/followers.js';
 import { listTasks } from '../../tasks/admin/listing.js';
 import type { TaskSelection, TaskSummary } from '../../tasks/admin/model.js';
 import { summarizeTasks } from '../../tasks/admin/summary.js';
@@ -18,7 +19,7 @@ import { exitCodes } from '../exit-codes.js';
 import { quoteUnlessPlain, toTerminalSafeJson } from '../history/change-text.js';
 import { readOrReport, type Shutdown } from '../run-command.js';
 import { parseTasksRequest, type TasksRequest } from './request.js';
-import { formatTaskCount, renderKinds, renderTasks } from './tasks-text.js';
+import { renderKinds, renderTasks } from './tasks-text.js';
 
 interface TasksSession {
   readonly queue: TaskQueue;
@@ -109,7 +110,7 @@ async function skip(kind: string, { queue, terminal }: TasksSession): Promise<vo
       'employee-gateway plan names the tasks that return with a backlog',
     ]);
   terminal.say(
-    `${kind} skips ${formatChangeCount(count)}, and all further changes until a gateway has it. Its stored tasks stay`,
+    `${kind} skips ${formatQuantity(count, 'change')}, and all further changes until a gateway has it. Its stored tasks stay`,
   );
 }
 
@@ -143,7 +144,7 @@ async function changeAll(
   assertKindExists(selection, session);
 
   const change = new BulkChange(queue, action, selection);
-  const describeProgress = () => `${pastTenses[action]} ${formatTaskCount(change.changed)}`;
+  const describeProgress = () => `${pastTenses[action]} ${formatQuantity(change.changed, 'task')}`;
   const running = change.run(signal);
   const isDone = await hasSettledSoon(running);
   const result = await (isDone
@@ -159,7 +160,9 @@ async function changeAll(
     ]);
   }
   if (result.withoutInput === 0) return exitCodes.success;
-  process.stderr.write(`Cannot retry ${formatTaskCount(result.withoutInput)}. For each: ${noInputAdvice}\n`);
+  process.stderr.write(
+    `Cannot retry ${formatQuantity(result.withoutInput, 'task')}. For each: ${noInputAdvice}\n`,
+  );
   return exitCodes.failure;
 }
 

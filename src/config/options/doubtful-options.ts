@@ -1,5 +1,6 @@
 import { countEdits } from '../../base/edit-distance.js';
-import { type ConfigMap, asMap, asText } from '../scopes.js';
+import { asObject } from '../../base/json.js';
+import { type ConfigMap, asText } from '../scopes.js';
 import { enterpriseOptions, laterOptions, optionNames } from './option-names.js';
 
 /** An option in config.yaml that at least one release or edition of Tarantool 3 refuses, whatever its value. */
@@ -40,7 +41,7 @@ export function findDoubtfulOptions(document: ConfigMap): readonly DoubtfulOptio
   });
 
   const { conditional } = document;
-  const sections = Array.isArray(conditional) ? conditional.map(asMap) : [];
+  const sections = Array.isArray(conditional) ? conditional.map(asObject) : [];
   const conditionalOptions = sections.flatMap((section, index) =>
     searchScope(section, {
       pathPrefix: `conditional[${index}].`,
@@ -72,9 +73,9 @@ function searchScope(scope: ConfigMap, context: MapContext): readonly DoubtfulOp
     const structuralKeys = nestedStructuralKeys.get(key);
     if (structuralKeys === undefined) return [];
 
-    return Object.entries(asMap(scope[key])).flatMap(([name, nestedScope]) => {
+    return Object.entries(asObject(scope[key])).flatMap(([name, nestedScope]) => {
       const pathPrefix = `${context.pathPrefix}${key}.${name}.`;
-      return searchScope(asMap(nestedScope), { ...context, pathPrefix, structuralKeys });
+      return searchScope(asObject(nestedScope), { ...context, pathPrefix, structuralKeys });
     });
   });
   return [...searchMap(scope, '', context), ...inNestedScopes];
@@ -123,12 +124,12 @@ function searchValue(
     condition,
     structuralKeys: [],
   });
-  if (schemaPath in optionNames) return searchMap(asMap(value), schemaPath, createContext(path));
+  if (schemaPath in optionNames) return searchMap(asObject(value), schemaPath, createContext(path));
 
   const itemSchemaPath = `${schemaPath}.*`;
   if (!(itemSchemaPath in optionNames)) return [];
   return listItems(value, path).flatMap((item) =>
-    searchMap(asMap(item.value), itemSchemaPath, createContext(item.path)),
+    searchMap(asObject(item.value), itemSchemaPath, createContext(item.path)),
   );
 }
 
@@ -136,7 +137,7 @@ function searchValue(
 function listItems(collection: unknown, path: string): readonly { path: string; value: unknown }[] {
   if (Array.isArray(collection))
     return collection.map((value: unknown, index) => ({ path: `${path}[${index}]`, value }));
-  return Object.entries(asMap(collection)).map(([key, value]) => ({ path: `${path}.${key}`, value }));
+  return Object.entries(asObject(collection)).map(([key, value]) => ({ path: `${path}.${key}`, value }));
 }
 
 /** Returns what a known option needs: a later release, the Enterprise edition, both or neither. */

@@ -2,6 +2,7 @@ import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
 import { formatId, toCanonicalIdKey, parseId, type Id } from '../../records/model/ids.js';
+import { listGraphqlNames } from '../../records/model/names.js';
 import { findSpace, hasSerialIds, type Space, type SpaceField } from '../../records/model/space.js';
 import { toEqualityKey } from '../../records/model/values.js';
 import { listFilterKeys, getKeyAsIdField, type FilterKey } from '../../records/query/filter-keys.js';
@@ -36,9 +37,6 @@ function isKeyedObject(value: unknown): value is object {
   // A promise or a Map has no keys, and would pass for an empty object. Such objects are recognized by their `toStringTag`.
   return !Array.isArray(value) && !(Symbol.toStringTag in value);
 }
-
-const listGraphqlNames = (items: readonly { readonly graphqlName: string }[]): string[] =>
-  items.map(({ graphqlName }) => graphqlName);
 
 /** Returns the candidate for each name. Throws for an unknown name, with `noun` as the word for a candidate. */
 export function pickByGraphqlName<T extends { graphqlName: string }>(

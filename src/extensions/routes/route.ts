@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { sortDistinct } from '../../base/sort-distinct.js';
 import type { Space } from '../../records/model/space.js';
 import {
   buildChoiceSchema,
@@ -109,7 +110,7 @@ export function parseRoute(given: NamedCode, project: RouteProject): Route | str
     run: data.run,
     methods: [...new Set(method.includes('GET') ? [...method, 'HEAD'] : method)],
     isPublic,
-    callerHeaders: [...new Set(options.callerHeaders)].toSorted(),
+    callerHeaders: sortDistinct(options.callerHeaders ?? []),
     permissions: permission ?? defaultPermissions,
     isolation: isolation ?? project.isolation,
     writes: [...new Set(writes)],

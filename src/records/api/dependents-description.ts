@@ -1,3 +1,4 @@
+import { isFormerSpace } from '../model/former-names.js';
 import { findSpace, type Space } from '../model/space.js';
 import type { ClientView } from './client-view.js';
 
@@ -6,9 +7,6 @@ import type { ClientView } from './client-view.js';
  * removes rows, at any depth. In the `cleared` spaces, references are set to null.
  */
 export type DependentsDescription = Readonly<Record<'removed' | 'cleared', readonly string[]>>;
-
-/** True for the generated copy that keeps the former API of a renamed space. */
-export const isFormerSpace = (space: Space): boolean => space.renamedTo !== null;
 
 /** Finds the spaces that the removal of a row can affect, by following cascading references. */
 export function describeDependents(start: Space, { spaces }: ClientView): DependentsDescription {

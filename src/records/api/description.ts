@@ -1,4 +1,5 @@
 import { findOwnConstraint } from '../model/constraints.js';
+import { isFormerSpace } from '../model/former-names.js';
 import { chooseLabelFields } from '../model/label.js';
 import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
@@ -25,7 +26,7 @@ import {
   type MutationAccess,
 } from './client-view.js';
 import { describeConstraints, type ConstraintDescription } from './constraint-description.js';
-import { describeDependents, isFormerSpace, type DependentsDescription } from './dependents-description.js';
+import { describeDependents, type DependentsDescription } from './dependents-description.js';
 import { describeFormerNames, type FormerNamesDescription } from './former-name-description.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
 

@@ -1,3 +1,4 @@
+import { isFormerSpace } from '../model/former-names.js';
 import {
   avoidTakenNames,
   listBuiltInNamesForFields,
@@ -66,9 +67,6 @@ export function addReferrers(
     return { ...space, referrers };
   });
 }
-
-/** True for the generated copy that keeps the former API of a renamed space. Such copies come last, so they lose name conflicts. */
-const isFormerSpace = (space: Space): boolean => space.renamedTo !== null;
 
 /** Wraps `report` so that it drops the problems of former spaces, which the user has not declared. */
 function ignoreFormerSpaces(spaces: readonly Space[], report: ReportProblem): ReportProblem {

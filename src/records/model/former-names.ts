@@ -118,3 +118,6 @@ export const listSpaceNames = ({ name, renamedFrom, renamedTo }: Space): readonl
 
 export const isNameOfSpace = (name: unknown, space: Space): boolean =>
   listSpaceNames(space).some((spaceName) => spaceName === name);
+
+/** True for the generated copy that keeps the former API of a renamed space. Such copies come last, so they lose name conflicts. */
+export const isFormerSpace = (space: Space): boolean => space.renamedTo !== null;

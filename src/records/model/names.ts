@@ -182,3 +182,6 @@ export function listFixedNames(spaces: readonly NamedSpace[]): readonly string[]
   const spaceNames = spaces.flatMap(({ names }) => listSpaceGraphqlNames(names));
   return [...gatewayNames, ...spaceNames];
 }
+
+export const listGraphqlNames = (items: readonly { readonly graphqlName: string }[]): string[] =>
+  items.map(({ graphqlName }) => graphqlName);

@@ -228,7 +228,8 @@ export const listComparableFields = (space: Space): readonly SpaceField[] => {
   return space.fields.filter((field) => field.isUpdateTime || changeable.includes(field));
 };
 
-const isNumeric = ({ type }: SpaceField): boolean => fieldTypes[type].limits?.of === 'value';
+/** True if a field stores integers, floats or decimals. */
+export const isNumeric = ({ type }: SpaceField): boolean => fieldTypes[type].limits?.of === 'value';
 
 /** Returns the numeric fields that an update can add an amount to. */
 export const listIncrementableFields = (space: Space): readonly SpaceField[] =>

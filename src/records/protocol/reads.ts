@@ -1,3 +1,4 @@
+import { replaceBigInt } from '../../base/json.js';
 import type { Id } from '../model/ids.js';
 import type { Space } from '../model/space.js';
 import { needsBudget, type RowFilter } from '../query/filter.js';
@@ -135,6 +136,3 @@ export const buildCountRequest = (read: Read<'count' | 'groups'>): CountRequest 
 /** Serializes a request for comparisons. `after` can contain bigints, which plain JSON.stringify refuses. */
 export const serializeListRequest = (request: { readonly after?: unknown }): string =>
   JSON.stringify(request, request.after == null ? undefined : replaceBigInt);
-
-const replaceBigInt = (_key: string, value: unknown): unknown =>
-  typeof value === 'bigint' ? String(value) : value;

@@ -1,6 +1,13 @@
 import { BadInputError } from '../../base/errors.js';
 import { capitalize, NameRegistry } from '../model/names.js';
-import { isId, getOrderName, getRelationName, type Space, type SpaceField } from '../model/space.js';
+import {
+  isId,
+  getOrderName,
+  getRelationName,
+  isNumeric,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
 import { getFieldType, fieldTypes } from '../values/field-types.js';
 import type { TimeZoneOffsets, Period } from '../values/periods.js';
 
@@ -96,7 +103,6 @@ export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
 
 /** True if the GraphQL type of a field has an order. False for ids and foreign keys. */
 const isOrdered = (field: SpaceField): boolean => getFieldType(field).operators.includes('range');
-const isNumeric = ({ type }: SpaceField): boolean => fieldTypes[type].limits?.of === 'value';
 
 /** Returns the fields for which this kind of total can be computed. */
 export function listFieldsForTotal({ fields }: Space, kind: TotalKind): readonly SpaceField[] {

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.js';
+import { sortDistinct } from '../../base/sort-distinct.js';
 import type { ObservedRead, ReadDescription, ReadObserver } from '../../observability/operation-observer.js';
 import { formatIndexDeclaration } from '../model/errors.js';
 import type { Space } from '../model/space.js';
@@ -72,7 +73,7 @@ export class ReadTally implements ExaminedRowsTally, ObservedRead {
     return {
       space: read.space.name,
       read: read.kind,
-      filter: [...new Set(conditions)].toSorted(),
+      filter: sortDistinct(conditions),
       order: order.map(({ field }) => field.name),
       rowsExamined: this.rowsExamined,
       plan: this.#plan?.text ?? null,

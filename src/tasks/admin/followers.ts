@@ -1,4 +1,5 @@
 import { systemClock } from '../../base/clock.js';
+import { formatQuantity } from '../../base/quantities.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
 import { isNameOfSpace } from '../../records/model/former-names.js';
 import type { AdminArguments, Follower } from '../../records/protocol/task-admin-calls.js';
@@ -63,12 +64,9 @@ export async function warnOfReturningKinds(
     .filter(({ backlog }) => backlog > 0)
     .map(
       ({ name, space, backlog }) =>
-        `The task ${name} returns with a backlog: it will run for up to ${formatChangeCount(backlog)} of ${space} since a gateway last had it. To drop the backlog, first run employee-gateway tasks skip --kind ${name}`,
+        `The task ${name} returns with a backlog: it will run for up to ${formatQuantity(backlog, 'change')} of ${space} since a gateway last had it. To drop the backlog, first run employee-gateway tasks skip --kind ${name}`,
     );
 }
-
-export const formatChangeCount = (count: number): string =>
-  `${count.toLocaleString('en-US')} ${count === 1 ? 'change' : 'changes'}`;
 
 /** Drops the backlog of a kind. Resolves to its size, or to null if no kind of this name has ever followed changes. */
 export async function skipBacklog(queue: TaskQueue, kind: string): Promise<number | null> {

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { checkOptions } from '../../../src/admin/checks/option-checks.js';
+import { asObject } from '../../../src/base/json.js';
 import { findDoubtfulOptions } from '../../../src/config/options/doubtful-options.js';
-import { asMap } from '../../../src/config/scopes.js';
 import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
@@ -32,7 +32,9 @@ test('the list has every option of the installed Tarantool 3', needs('Tarantool 
     .object({ version: z.string(), all: z.unknown(), community: z.unknown() })
     .parse(JSON.parse(execFileSync(tarantool.path, ['-e', script], { encoding: 'utf8' })));
   const findingsOf = (document: unknown) =>
-    checkOptions({ doubtfulOptions: findDoubtfulOptions(asMap(document)), isSelectOnly: false }, [version]);
+    checkOptions({ doubtfulOptions: findDoubtfulOptions(asObject(document)), isSelectOnly: false }, [
+      version,
+    ]);
   expect(community).toHaveProperty('groups.any.replicasets.any.instances.any.memtx.memory');
   expect(findingsOf(community)).toEqual([]);
   expect(findingsOf(all).filter(({ text }) => !text.endsWith('needs Tarantool Enterprise'))).toEqual([]);

@@ -1,3 +1,4 @@
+import { isReplicating } from '../../../tarantool/node-status.js';
 import type { ArchiveMark } from '../../steps/step-results.js';
 import type { ReplicaStatus } from './replica.js';
 
@@ -24,9 +25,7 @@ export function decideReplicaHealth(status: ReplicaStatus, mark: WrittenMark | u
   if (diskError !== undefined) return { kind: 'stopped', reason: diskError.message };
 
   // Each node relays the log of the leader, so one of them is enough.
-  const isReceiving = upstreams.some(
-    (upstream) => upstream.status === 'follow' || upstream.status === 'sync',
-  );
+  const isReceiving = upstreams.some(isReplicating);
   if (isReceiving) return { kind: 'healthy' };
 
   if (upstreams.some(({ message }) => missingLogPattern.test(message)))

@@ -1,5 +1,6 @@
 import { AccessPolicy, type AccessSource } from '../../../auth/access-policy.js';
 import { listGrants, wildcards } from '../../../auth/declared-access.js';
+import { sortDistinct } from '../../../base/sort-distinct.js';
 import { toReadPermission, toWritePermission } from '../../../records/model/permissions.js';
 import type { Space } from '../../../records/model/space.js';
 import type { DeclarationMatches } from './matches.js';
@@ -47,7 +48,7 @@ export function describeGrantChanges(
   const userPaths = [...visitorPaths, 'access.users'];
   const ofVisitors = compare((policy) => policy.ofVisitors);
   const ofUsers = compare((policy) => policy.ofUsers);
-  const roles = [...new Set([...before.roles, ...after.roles])].toSorted();
+  const roles = sortDistinct([...before.roles, ...after.roles]);
   const roleLines = roles.flatMap((role) => {
     const change = compare((policy) => policy.ofRole(role), ofUsers);
     const marked = markWildcards(change, [...userPaths, `access.roles.${role}`]);

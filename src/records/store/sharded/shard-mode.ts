@@ -1,9 +1,7 @@
 import { UnknownNodeError } from '../../../replicaset/errors.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
-import type { Shard } from '../../../shards/shards.js';
+import { listNodeNames, type Shard } from '../../../shards/shards.js';
 import { leaderMode, type ReadMode } from '../../query/read-mode.js';
-
-const listNodeNames = ({ replicaSet }: Shard): string[] => replicaSet.view.nodes.map(({ name }) => name);
 
 /**
  * Adapts a read mode, which says which node may reply, to one shard. A mode can name a node, or have a bookmark: the

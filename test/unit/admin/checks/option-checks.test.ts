@@ -1,15 +1,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { checkOptions } from '../../../../src/admin/checks/option-checks.js';
+import { asObject } from '../../../../src/base/json.js';
 import { parseClusterConfig } from '../../../../src/config/cluster-config.js';
 import { findDoubtfulOptions } from '../../../../src/config/options/doubtful-options.js';
 import { meetsCondition } from '../../../../src/config/options/versions.js';
-import { asMap } from '../../../../src/config/scopes.js';
 import { parseTarantoolYaml } from '../../../../src/config/tarantool-yaml.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
 
 function findingsOf(yaml: string, ...versions: readonly string[]): readonly string[] {
-  const doubtfulOptions = findDoubtfulOptions(asMap(parseTarantoolYaml(yaml).value));
+  const doubtfulOptions = findDoubtfulOptions(asObject(parseTarantoolYaml(yaml).value));
   return checkOptions({ doubtfulOptions, isSelectOnly: false }, versions).map(
     ({ level, text }) => `${level}: ${text}`,
   );

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
+import { asObject } from '../../../../src/base/json.js';
 import { findReplicaSets } from '../../../../src/config/instances.js';
-import { asMap } from '../../../../src/config/scopes.js';
 import { parseTarantoolYaml } from '../../../../src/config/tarantool-yaml.js';
 import { readDeployed } from '../../../support/hosts/deploy.js';
 import { createProject, exampleConfig, threeHosts } from './project.js';
 
 /** Returns the options that apply to each node. */
 function listNodeOptions(text: string) {
-  const replicaSets = findReplicaSets(asMap(parseTarantoolYaml(text).value));
+  const replicaSets = findReplicaSets(asObject(parseTarantoolYaml(text).value));
   return replicaSets.flatMap(({ instances }) => instances).map(({ options }) => options);
 }
 
