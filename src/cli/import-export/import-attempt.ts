@@ -65,7 +65,7 @@ export async function readAttempt(
   const { isDryRun, repeated } = importer.options;
   const { journal, contentDigest, previous } = await readImportState(source, invocation);
 
-  // The same file was imported with the same options. Only rows that were skipped because of a problem can be left to import.
+  // Only rows that were skipped because of a problem can be left to import.
   if (previous?.relation === 'sameCommand') {
     await assertStillStored(previous, job);
     if (previous.skipped.length === 0) {
@@ -79,7 +79,7 @@ export async function readAttempt(
   if (isDryRun && journal.hasBegun)
     terminal.say(`${path}: warning: A dry run ignores the unfinished import that ${journal.path} records`);
 
-  // A foreign journal belongs to a run with other contents, options or nodes, and says nothing about these rows.
+  // A foreign journal says nothing about these rows.
   if (journal.isForeign) return { journal, repeats: undefined };
 
   const repeats = new RepeatedRowGuard(journal, {

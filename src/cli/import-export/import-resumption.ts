@@ -4,9 +4,9 @@ import type { ImportBatch } from '../../import-export/import/run.js';
 import type { ImportInvocation } from './import-state.js';
 
 /*
- * Continues an interrupted import from its journal, the file that records its progress. A batch is "in doubt" if it was sent, but
- * the journal does not say whether it was written. Sending it again is safe while the nodes remember its idempotency key. After that,
- * the user must look at the rows, and name the first unwritten line with `--resume-at`.
+ * Continues an interrupted import from its journal. A batch is "in doubt" if it was sent, but the journal does not say whether it was
+ * written. Sending it again is safe while the nodes remember its idempotency key. After that, the user must look at the rows, and name
+ * the first unwritten line with `--resume-at`.
  */
 
 /**
@@ -18,7 +18,6 @@ export function prepareResumption(
   invocation: ImportInvocation,
   resumeAt: string | undefined,
 ): void {
-  // A foreign journal is from a run with other file contents, options or nodes.
   if (journal.isForeign)
     throw new OperatorError(
       `${journal.path} records an unfinished import with other contents, options or nodes. ${describeImportProgress(journal)}`,

@@ -12,10 +12,7 @@ import { isSpaceEmpty } from '../../import-export/import/stored-rows.js';
 import type { ByteSource } from '../../import-export/read/row-file.js';
 import { listSpaceNames } from '../../records/model/former-names.js';
 
-/*
- * What the command `import` knows about its earlier runs. Each run records its progress in a journal, a file beside the imported
- * file. A journal is "foreign" if its run had other file contents, options or nodes than this run.
- */
+/* Finds the journals of earlier runs of the command `import`. import-export/import/repeats/repeats.ts explains their states. */
 
 /** One run of the command `import`. */
 export interface ImportInvocation {
@@ -90,7 +87,6 @@ async function findPreviousImport(
   // If this file has a journal, or `--state` names a journal, no other journal counts.
   if (journal.hasBegun || job.parameters.has('state')) {
     if (!isCompleteOnCluster(journal, cluster)) return null;
-    // `sameCommand`: the same file name, contents, options and nodes. `sameFile`: the same name, but something else differs.
     const relation = journal.isForeign ? 'sameFile' : 'sameCommand';
     return { ...journal.importedRows, path: journal.path, relation };
   }

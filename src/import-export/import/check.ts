@@ -43,7 +43,7 @@ interface CheckOptions {
   readonly job: FileJob;
   readonly options: ImportOptions;
   readonly forbidden: ForbiddenFields;
-  /** True to ask the user before an upsert adds a row that has no id and has a "twin": a stored row with the same values. */
+  /** True to ask the user before an upsert adds a row that has a twin: see repeats/repeats.ts. */
   readonly asksAboutTwins: boolean;
   /** True for an import from the command line. */
   readonly isByOperator: boolean;

@@ -228,8 +228,6 @@ export class Importer {
     const selectedRows = repeats === undefined ? wholeFile : await repeats.selectAndTrackRows(plan);
     const file = preserveStoredValues(selectedRows, { plan, job, options, forbidden });
 
-    // A twin is a stored row that equals a row without an id. The user is not asked about twins after `--repeated add`, or if the rows
-    // of the previous import are already left out.
     const asksAboutTwins = options.repeated !== 'add' && !repeats?.hasOmittedRows;
     const isByOperator = this.#commandHooks !== undefined;
     const hasFileOrder = run?.hasFileOrder === true;

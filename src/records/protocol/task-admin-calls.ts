@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 /* The requests of operators about tasks: records/tasks/inspection.lua and records/tasks/admin.lua. task-calls.ts sends them. */
 
-/** A `blocked` task waits for an earlier task about the same row. */
+/** records/tasks/queue.lua explains the states. */
 export const storedTaskStates = ['failed', 'running', 'waiting', 'blocked'] as const;
 export type StoredTaskState = (typeof storedTaskStates)[number];
 

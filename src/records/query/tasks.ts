@@ -1,6 +1,6 @@
 import { StoreError } from '../model/errors.js';
 
-/* The tasks in a `Write`. A task is a row in a queue on the nodes, from which any gateway takes it, and runs a function of the project. */
+/* The tasks that a write enqueues or completes. records/tasks/queue.lua explains their states. */
 
 /** The limits for the stored tasks of one kind, on each shard. */
 export interface QueueLimits {

@@ -26,6 +26,7 @@ export interface TaskSummary {
   readonly kinds: readonly KindSummary[];
 }
 
+/** The states of records/tasks/queue.lua. Operators see a blocked task as waiting. */
 export const taskStates = ['waiting', 'running', 'failed'] as const;
 export type TaskState = (typeof taskStates)[number];
 

@@ -60,7 +60,7 @@ test('the links to a node that re-executes in its own process work again', needs
   const [follower = ''] = of.names.filter((name) => name !== leader);
   const { pid } = of.process(follower);
   const reExecute = "require('fiber').new(function() require('tarantool2.restart').now('A test') end)";
-  // The process used to abort one time in five: its threads met files that had been closed beneath them.
+  // A restart must not close files that other threads still use. That is a race, so the test restarts several times.
   for (let time = 1; time <= 10; time += 1) {
     const { bootId } = await waitFor('it answers', () => of.status(follower));
     // Its answer may be lost with it.

@@ -7,7 +7,7 @@ import { decideReplicaHealth, type WrittenMark } from './replica-health.js';
 import { isBaseDue } from './retention.js';
 import { BrokenLogError } from './segments.js';
 
-/* While the anonymous replica runs, this watches it, and copies its files into segments and bases. */
+/* The state "following" of shard-archiver.ts: watches the anonymous replica, and copies its files into segments and bases. */
 
 const pollIntervalMs = 250;
 /** A copy of the closed files on another host lacks at most this much. */

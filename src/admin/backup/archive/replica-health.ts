@@ -4,13 +4,9 @@ import type { ReplicaStatus } from './replica.js';
 
 export type WrittenMark = Pick<ArchiveMark, 'at' | 'nodeId' | 'lsn'>;
 
+/** A healthy replica keeps following. shard-archiver.ts explains the states. */
 export type ReplicaHealth =
-  /** The replica receives the log, or will when the nodes are reachable. */
-  | { readonly kind: 'healthy' }
-  /** The replica must be restarted, and can then continue its log. */
-  | { readonly kind: 'stopped'; readonly reason: string }
-  /** The replica can never continue its log, so the archive needs a new generation. */
-  | { readonly kind: 'broken'; readonly reason: string };
+  { readonly kind: 'healthy' } | { readonly kind: 'stopped' | 'broken'; readonly reason: string };
 
 const diskErrorPattern = /Failed to write to disk|No space left/;
 const missingLogPattern = /Missing \.xlog file/;

@@ -23,7 +23,7 @@ export interface LogPiece {
   readonly content: Buffer;
 }
 
-/** The archive cannot go on with its log, and needs a new generation. */
+/** The log of the archive can never be continued: the state "broken" in shard-archiver.ts. */
 export class BrokenLogError extends OperatorError {
   constructor(reason: string) {
     super('The log cannot be continued', [reason]);

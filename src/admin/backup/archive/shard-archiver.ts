@@ -14,7 +14,26 @@ import { ArchiveReplica, type ReplicaSettings } from './replica.js';
 import { findOldestKeptRoute, listPathsBefore } from './retention.js';
 import { BrokenLogError } from './segments.js';
 
-/* Keeps the archive of a replica set: has the leader write marks, and runs an anonymous replica, which it restarts after any failure. */
+/*
+ * Keeps the archive of one replica set. layout.ts describes the files: generations, bases and segments.
+ *
+ * Two loops run side by side. One has the leader write a mark every second, which puts the time into the log. The other runs an
+ * anonymous replica, which receives that log. No variable holds the state of the archive. The state follows from the files, so a
+ * restart of the command continues like a restart of the replica.
+ *
+ * | state | what happens | next state |
+ * | --- | --- | --- |
+ * | copying | The replica has no snapshot. A new generation begins, and the replica copies all data from a node. | following |
+ * | loading | The replica has a snapshot, and loads its files to continue the newest generation. | following |
+ * | following | follow.ts copies the log into segments, and adds bases. From the first base on, each received mark can be restored. | stopped or broken |
+ * | stopped | A failure, such as a full disk, has ended the replica. Its files stay. | loading; copying without a snapshot |
+ * | broken | The log can never be continued (`BrokenLogError`). The files of the replica are removed. | copying |
+ *
+ * Copying and loading can also end as stopped or broken. Unreachable nodes do not end following, because the replica reconnects.
+ *
+ * The log is broken if the nodes cannot supply its next rows (replica-health.ts), if the files of the replica are damaged, or if the
+ * replica set was replaced. Earlier generations can still be restored. The time from their end to the next base is a gap.
+ */
 
 /** The precision of a restore for the writes that only marks can date. */
 const markIntervalMs = 1_000;
@@ -101,7 +120,7 @@ export class ShardArchiver {
     this.#markFailures.clear();
   }
 
-  /** Runs the replica until it fails. If it can never go on, removes its files, so that the next run begins a new generation. */
+  /** Runs the replica once. Resolves if its log is broken, and rejects if it has stopped for another reason. */
   async #runReplica(identity: ArchivedShard, signal: AbortSignal): Promise<void> {
     const { location, tarantool, project, keepMs, listSources, onBase, report } = this.#options;
     // On a full disk, this can make room for the replica.

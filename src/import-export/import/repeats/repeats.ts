@@ -11,13 +11,36 @@ import { maxFileRows, repeatedChoices, type ImportOptions } from '../options.js'
 import type { ImportPlan } from '../plan.js';
 import { hashValues } from './row-hash.js';
 
+/*
+ * What happens when an import is repeated.
+ *
+ * A row without an id gets a new id each time that it is added, so the nodes cannot tell that it is a repeat. The command `import`
+ * therefore keeps a journal (journal.ts) beside the file. A journal is "foreign" if its run had other file contents, options or nodes
+ * than this run. The state of the journal decides what the command does:
+ *
+ * | journal of the file | `relation` | the command |
+ * | --- | --- | --- |
+ * | unfinished | | resumes, and leaves out the same rows as before (import-resumption.ts) |
+ * | unfinished and foreign | | refuses to run |
+ * | complete | `sameCommand` | imports only the lines that were skipped, if there are any |
+ * | complete and foreign | `sameFile` | asks the user when any row repeats the previous import |
+ * | none, but the space's newest journal in the folder is complete | `otherFile` | asks the user when at least half of the rows without an id repeat |
+ * | none | | imports all rows |
+ *
+ * `--repeated skip` or `--repeated add` answers the question in advance. The rows of an unchanged file are recognized by their lines,
+ * and other rows by their hashes. A complete journal is kept only if it has rows that could be added twice.
+ *
+ * A journal is ignored with `--restart`, if the space has been emptied since, or if it records a complete import into another cluster.
+ * import-state.ts has the exact conditions.
+ *
+ * An upsert by id has a second guard, which needs no journal and so also works over HTTP. It asks the user when a row without an id has a "twin":
+ * a stored row with the same values (stored-twins.ts). This guard is off with `--repeated add`, or if repeats are already left out.
+ */
+
 export interface PreviousImport extends ImportedRows {
   /** The path of the journal that records the previous import. */
   readonly path: string;
-  /**
-   * What the previous import shares with this import. `sameCommand`: the file name, the contents and the options. `sameFile`: the file
-   * name, but not all of the rest. `otherFile`: not even the file name.
-   */
+  /** What the previous import shares with this import: see the table at the top of repeats.ts. */
   readonly relation: 'sameCommand' | 'sameFile' | 'otherFile';
 }
 
@@ -37,11 +60,7 @@ function hashRow(fields: readonly SpaceField[], { values, pendingReferences = []
   return hashValues(fields, ({ index }) => (isPending(index) ? undefined : values[index]));
 }
 
-/**
- * Keeps the command `import` from adding a row without an id twice, as when a corrected file is imported again. It finds the rows that
- * the previous import has written, by their hashes in its journal (the file that records an import). It also collects the hashes of
- * this import for the next one.
- */
+/** Leaves out the rows that the previous import has written, and collects the hashes of this import for the next one. */
 export class RepeatedRowGuard {
   readonly #journal: ImportJournal;
   readonly #options: RepeatsOptions;
@@ -128,7 +147,7 @@ export class RepeatedRowGuard {
     }
     if (isRetry || answer === 'skip' || repeatedLines.length === 0) return repeatedLines;
 
-    // Different files, such as the payments of two days, can share some rows by chance. If fewer than half repeat, all rows count as new.
+    // Different files, such as the payments of two days, can share some rows by chance.
     const isCoincidence = previous.relation === 'otherFile' && repeatedLines.length < candidateCount / 2;
     if (isCoincidence) return [];
     throw askAboutRepeats(repeatedLines, { candidateCount, path: previous.path });

@@ -13,10 +13,7 @@ import { readValidValue } from '../differences.js';
 import type { ImportPlan } from '../plan.js';
 import { hashValues } from './row-hash.js';
 
-/*
- * An import that upserts by id adds each row that has no id, so repeating the import would add these rows again. To notice that, it
- * searches the newest stored rows for a "twin": a stored row with the same values as a row without an id.
- */
+/* Searches for twins: stored rows with the same values as a row without an id. repeats.ts explains when an import does so. */
 
 /**
  * No index finds a twin, so the search is limited to the newest rows: as many as the file would add, plus this number. It allows for

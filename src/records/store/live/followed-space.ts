@@ -50,10 +50,7 @@ export function isTemporaryOutage(
   return toleratesOutdatedNode && error instanceof NodeOutdatedError;
 }
 
-/**
- * Reads the change logs of a space on all shards, once for all live queries. Each query registers watches, which describe the rows
- * that it depends on, and is notified of the changes that can affect them.
- */
+/** Reads the change logs of a space on all shards, once for all live queries. live-query.ts explains how the queries use it. */
 export class FollowedSpace {
   readonly space: Space;
   readonly listeners = new Set<SpaceListener>();

@@ -13,6 +13,27 @@ import { maxChangesPerRun } from './recent-changes.js';
 import { LiveRun, type WatchedReads } from './run.js';
 import type { Watch, WatchedChange } from './watch.js';
 
+/*
+ * How a live query works.
+ *
+ * A run (run.ts) is one execution of the query. Each read of a run has watches (watch.ts), which describe the rows that the read
+ * depends on. A `FollowedSpace` reads the change log of one space for all queries, and reports each change that can affect a watch.
+ *
+ * | state | the query | a reported change | next state |
+ * | --- | --- | --- | --- |
+ * | `idle` | waits for a change, a new subscriber, or a change log that is not ready | schedules a run if it affects the result | `scheduled` |
+ * | `scheduled` | waits for its timer, and then for its turn (pacer.ts) | is ignored, because the run will see it | `running`; `idle` if a log is not ready |
+ * | `running` | executes | is kept, and tested against the new result | `idle` after publishing; otherwise `scheduled` |
+ * | `closed` | has ended by `close` or by an error, from any state | is ignored | none |
+ *
+ * A run is repeated without publishing its result in three cases:
+ * - The cluster was unavailable.
+ * - The run has read a space whose log the query did not follow yet.
+ * - The run is torn: its reads may have seen different states of the data. After `tornLimits`, the result is published anyway.
+ *
+ * After publishing, the query schedules the next run at once if the result is torn or outdated, or if a new subscriber waits.
+ */
+
 export interface LiveRequest<T> extends Pick<StoreOperation, 'observer'> {
   /** The spaces that the query is known to read. Its runs can reveal more. */
   readonly spaces: readonly Space[];
@@ -33,7 +54,7 @@ export interface LiveRequest<T> extends Pick<StoreOperation, 'observer'> {
 interface RunOutcome<T> {
   readonly result: T;
   readonly reads: WatchedReads;
-  /** True if all reads have seen one state of the data. Otherwise the run is called torn. */
+  /** True if all reads have seen one state of the data. */
   readonly isSnapshot: boolean;
 }
 
@@ -41,16 +62,12 @@ interface RunOutcome<T> {
 const minIntervalMs = 20;
 /** A query with a failed read runs again within this time, because its result can differ without any change of the rows. */
 const maxRetryDelayMs = 5_000;
-/** A torn run, whose reads have seen different states, is repeated. Once the repeats reach both limits, the result is sent anyway. */
+/** Torn runs are repeated until they have reached both limits. */
 const tornLimits = { runs: 3, ms: 1_000 };
 /** This many reads, or characters of a result, cost as much as a small query, which has the weight 1. */
 const weightUnit = { reads: 5, characters: 4_000 };
 
-/**
- * Runs a query, and again whenever its result can differ. Runs never overlap, so no result is older than the previous one.
- * Each read of a run has watches, which describe the rows that it depends on. The watches are put into the index of their
- * `FollowedSpace`, which reads the change log and calls `considerChange`.
- */
+/** Runs a query, and again whenever its result can differ. Runs never overlap, so no result is older than the previous one. */
 export class LiveQuery<T> implements SpaceListener {
   readonly #scope: LiveScope;
   readonly #request: LiveRequest<T>;
@@ -76,7 +93,7 @@ export class LiveQuery<T> implements SpaceListener {
   readonly #torn = { runs: 0, ms: 0 };
   /** When the first run began that has failed in the current outage of the cluster. Null without an outage. */
   #outageStartedAt: number | null = null;
-  /** The estimated cost of a run. The pacer, which schedules the runs of all queries, limits the total weight that starts together. */
+  /** The estimated cost of a run. The pacer limits the total weight that starts together. */
   #weight = 1;
   /** True if the last run has needed a long scan or many replies. */
   #hasLongReads = false;
@@ -99,7 +116,7 @@ export class LiveQuery<T> implements SpaceListener {
     this.invalidate();
   }
 
-  /** Schedules a run if the query is idle. A run in progress checks at its end whether its result is outdated. */
+  /** Schedules a run if the query is idle. */
   invalidate(): void {
     if (this.#state !== 'idle') return;
     const earliestStartAt = this.#runStartedAt + minIntervalMs;
@@ -186,6 +203,7 @@ export class LiveQuery<T> implements SpaceListener {
 
     const run = new LiveRun(runScope, this.#reads);
     try {
+      run.prefetch();
       const result = await this.#request.execute(run, deadlineAt);
       const reads = run.finish();
       const isSnapshot = await run.isSnapshot();
@@ -252,7 +270,7 @@ export class LiveQuery<T> implements SpaceListener {
     // The added watches were in no index during the run, so they were not told of changes. The run has recorded all changes
     // since its start, and tests the added watches against them.
     const addedWatches = this.#reindexWatches();
-    const isOutdated = run.hasMissedChange(addedWatches) || this.#isAffectedByDeferredChanges();
+    const isOutdated = run.changes.mayAffect(addedWatches) || this.#isAffectedByDeferredChanges();
 
     if (this.#isRefreshRequested || !isSnapshot || isOutdated) this.invalidate();
     else if (run.errors.length > 0) this.#timer = setTimeout(() => this.invalidate(), maxRetryDelayMs);

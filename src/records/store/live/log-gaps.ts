@@ -15,7 +15,6 @@ export interface ShardStamp {
 }
 
 interface StampedRead {
-  /** Describe the rows that the read depends on. */
   readonly watches: readonly Watch[];
   /** One stamp for each reply to the read. */
   readonly stamps: readonly ShardStamp[];

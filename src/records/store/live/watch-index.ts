@@ -20,10 +20,9 @@ interface KeyTable<T> {
 const lookupsPerTest = 20;
 
 /**
- * Finds the watches of one space that a changed row can affect, without testing all of them. A watch is a filter that a live query
- * depends on. Each watch is stored under string keys (watch-keys.ts). A key has the codes of the values that the filter tests for
- * equality, followed by a suffix for a range or a substring. For a changed row, the index builds every key that the row can match, and
- * looks these keys up.
+ * Finds the watches of one space that a changed row can affect, without testing all of them. Each watch is stored under string keys
+ * (watch-keys.ts). A key has the codes of the values that the filter tests for equality, followed by a suffix for a range or a substring.
+ * For a changed row, the index builds every key that the row can match, and looks these keys up.
  */
 export class WatchIndex<T> {
   readonly #tables = new Map<string, KeyTable<T>>();

@@ -3,7 +3,6 @@ local backfill = require('records.storage.backfill')
 local bucket_field = require('records.catalog.bucket_field')
 local bucket_states = require('records.catalog.bucket_states')
 local buckets = require('records.catalog.buckets')
-local declared_kinds = require('records.tasks.declared_kinds')
 local entries = require('records.declaration.entries')
 local followers = require('records.sharding.followers')
 local founding = require('records.sharding.founding')
@@ -15,6 +14,7 @@ local samples = require('records.catalog.samples')
 local shard_index = require('records.sharding.shard_index')
 local spaces = require('records.catalog.spaces')
 local sweeper = require('records.storage.sweeper')
+local task_departure = require('records.tasks.departure')
 local vshard = require('records.catalog.vshard')
 
 local shard = {}
@@ -112,7 +112,7 @@ local function guard(old, new)
         or is_leaving and is_held and 'a backup is running'
         or is_leaving and followers.departure_obstacle() or is_arriving and followers.arrival_obstacle()
     if not obstacle and new[2] == 'sending' then
-        obstacle = declared_kinds.catch_up(new[1])
+        obstacle = task_departure.prepare(new[1])
     end
     if obstacle then
         error(('Bucket %d cannot move now: %s'):format(new[1], obstacle), 0)

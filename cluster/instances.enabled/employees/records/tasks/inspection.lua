@@ -127,7 +127,7 @@ local function count_strays()
 end
 
 -- Adds what only the declaration of a kind tells.
----@param declared {kind: DeclaredKind, hash: string?}
+---@param declared KindAnnouncement
 local function add_declared_facts(summary, declared)
     local kind = declared.kind
     summary.is_full = queue.is_full(kind.name, kind)

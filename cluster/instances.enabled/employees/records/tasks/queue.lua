@@ -1,4 +1,28 @@
--- Moves tasks from one state to the next (tasks/storage.lua lists them). All functions run in the open transaction.
+-- The states of a task, and the transitions between them. All functions run in the open transaction.
+--
+--   state     meaning                                      `due_at`
+--   waiting   a gateway can claim the task when it is due  when the task is due
+--   blocked   the task is behind the head of its lane      no effect yet
+--   running   a gateway has a lease for one attempt        when the lease ends, unless the gateway renews it
+--   failed    the task is kept for an operator             when the task is removed
+--
+--   from      to        when                                                            where
+--   (new)     waiting   a write, a schedule or a change adds the task                   add()
+--   (new)     failed    the task must not run, or only reports a loss                   add(), losses.lua
+--   blocked   waiting   the head of the lane is removed, or becomes failed              advance_lane()
+--   waiting   running   a gateway claims the task                                       leases.lua
+--   running   (gone)    the attempt commits, together with its writes                   in_write.lua, forwarding.lua
+--   running   waiting   the attempt fails or its lease ends, and a retry is allowed     fail()
+--   running   failed    the attempt fails or its lease ends, and no retry is allowed    fail()
+--   failed    waiting   an operator retries the task                                    restart()
+--   failed    (gone)    `due_at` has passed, or the kind has too many failed tasks      cleanup.lua, losses.lua
+--   blocked   (gone)    the lane keeps its kind full, and has newer tasks               change_tasks.lua
+--   any       (gone)    an operator cancels the task                                    admin.lua
+--
+-- A lane keeps the tasks of one kind about one row in order. The head of a lane is its only waiting or running task. If a lane has a
+-- head, a new or retried task becomes blocked instead of waiting. That task gets the bucket of the head, so both move together.
+--
+-- A pause (pause.lua) is not a state: tasks keep their states, and gateways cannot claim them.
 local msgpack = require('msgpack')
 local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
@@ -41,8 +65,7 @@ function queue.measure(payload)
     return OVERHEAD_BYTES + #msgpack.encode(payload)
 end
 
--- A lane has the tasks of one kind about one row. Its head is the one that is waiting or running. The others are blocked, and have the
--- bucket of the head, so that no move parts them. Returns nil for a lane without a head, or with one that has left this shard.
+-- Returns nil if a lane has no head, or if its head has left this shard.
 ---@return Task?
 local function find_head(lane, kind, bucket)
     if lane == '' then

@@ -11,20 +11,13 @@ local storage = {
     changed = fiber.cond(),
 }
 
--- The state of a task says what its `due_at` means:
---
---   waiting   it runs at that time
---   blocked   nothing: it waits for an earlier task about the same row
---   running   the lease of its gateway ends at that time
---   failed    it is removed at that time
---
--- Rows with the kind '' are no tasks, but record the fate of one attempt that writes on this shard: tasks/forwarding.lua.
+-- Rows with the kind '' are not tasks, but record the fate of one attempt that writes on this shard: tasks/forwarding.lua.
 
 ---@class Task A row of TASKS. Times are milliseconds since 1970, by tasks/clock.lua.
 ---@field id string
 ---@field kind string The name under which the project exports the task.
----@field state string
----@field due_at number
+---@field state string tasks/queue.lua explains the states.
+---@field due_at number Its meaning depends on the state.
 ---@field attempt integer The number of begun attempts.
 ---@field created_at number
 ---@field first_run_at number The beginning of the time in which it is retried; 0 before its first attempt.
