@@ -47,8 +47,8 @@ import { isPausable, logPauses } from './tasks/pause.js';
 import { TaskRunner } from './tasks/runner.js';
 
 /**
- * A GraphQL server in front of a Tarantool cluster. It serves a project: config.yaml, which lists the database nodes and
- * declares the spaces (tables), plus the project's custom operations and plugins.
+ * A GraphQL server in front of a Tarantool cluster. It serves a project: config.yaml, which lists the nodes and declares the spaces, plus
+ * the project's custom operations and plugins.
  */
 export interface Gateway {
   /** The connections to the replica sets of the cluster. */

@@ -1,6 +1,6 @@
 /*
- * The example operations that the GraphQL editors open on a first visit. They are generated from the description of a space (a table),
- * which supplies its names: `one` (employee), `many` (employees), `type` (Employee) and `types` (Employees).
+ * The example operations that the GraphQL editors open on a first visit. They are generated from the description of a space, which
+ * supplies its names: `one` (employee), `many` (employees), `type` (Employee) and `types` (Employees).
  */
 
 import { isSerialId, camelCaseToWords, type FieldDescription, type SpaceDescription } from './spaces.js';

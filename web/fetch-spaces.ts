@@ -7,7 +7,7 @@ const timeoutMs = 10_000;
 
 /** What the user may do. */
 export interface Abilities {
-  /** The spaces (tables) that the user may read. */
+  /** The spaces that the user may read. */
   readonly spaces: readonly SpaceDescription[];
   /** True if the user may transfer leadership, and stop local nodes. */
   readonly canManage: boolean;

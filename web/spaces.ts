@@ -1,4 +1,4 @@
-/* The types with which `/spaces.json` describes the spaces (tables) of the gateway, and functions that format their names for display. */
+/* The types with which `/spaces.json` describes the spaces of the gateway, and functions that format their names for display. */
 
 import type { FieldDescription } from '../src/records/api/description.js';
 

@@ -3,8 +3,8 @@ import { isPermission, type ReportProblem } from '../records/declaration/declare
 import type { RolePermissions } from './roles.js';
 
 /*
- * Parses the key `access` of config.yaml, which gives permissions to visitors (clients without a token), to all signed-in
- * users, and to roles. The nodes only hash and store this key.
+ * Parses the key `access` of config.yaml, which gives permissions to visitors, to all signed-in users, and to roles. The nodes only hash
+ * and store this key.
  */
 
 /** The lists of `access` as they are written, possibly with wildcards. */

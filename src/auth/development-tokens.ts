@@ -23,7 +23,7 @@ interface DevelopmentOptions {
     readonly jwtRolePermissions: RolePermissions;
     readonly anonymousPermissions: readonly string[] | null;
   };
-  /** Returns the spaces (tables) and the `access` that are declared now; a reload can change them. */
+  /** Returns the spaces and the `access` that are declared now; a reload can change them. */
   readonly project: () => AccessSource;
   readonly clock: Clock;
 }
@@ -46,9 +46,9 @@ const lifetimeSeconds = 30 * 24 * 3_600;
 const keyBytes = 32;
 
 /**
- * Signs and verifies development tokens, with which a developer tries the API as another user, without an identity
- * provider. `employee-gateway token` and "View as" in the web pages issue them. Each token carries a viewer: a user, a
- * visitor (a client without a token), or an unrestricted client.
+ * Signs and verifies development tokens, with which a developer tries the API as another user, without an identity provider.
+ * `employee-gateway token` and "View as" in the web pages issue them. Each token carries a viewer: a user, a visitor, or an unrestricted
+ * client.
  */
 export class DevelopmentTokens {
   readonly #options: DevelopmentOptions;

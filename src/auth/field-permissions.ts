@@ -9,8 +9,8 @@ import type { Space } from '../records/model/space.js';
 export type RequiredPermissions = Readonly<Record<string, readonly string[]>>;
 
 /**
- * Returns the permissions that the root fields about the cluster require. It needs the declared spaces (tables) only
- * for the name of the query that lists all topologies: that name changes if it would collide with a query of a space.
+ * Returns the permissions that the root fields about the cluster require. It needs the declared spaces only for the name of the query
+ * that lists all topologies: that name changes if it would collide with a query of a space.
  */
 export const buildClusterFieldPermissions = (spaces: readonly Space[]): RequiredPermissions => ({
   'Query.topology': ['cluster:read'],

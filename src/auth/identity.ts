@@ -34,8 +34,8 @@ export interface Identity {
   /** Absent if `access` of config.yaml does not apply to the client. */
   readonly grantee?: Grantee;
   /**
-   * The claims of the token, which row-level rules compare with rows. Empty for a visitor (a client without a token).
-   * Null for an unrestricted client, to which no row-level rules apply.
+   * The claims of the token, which row-level rules compare with rows. Empty for a visitor. Null for an unrestricted client, to which no
+   * row-level rules apply.
    */
   readonly claims: Readonly<Record<string, unknown>> | null;
   /** The time of expiry in milliseconds since 1970; null if the identity never expires. */

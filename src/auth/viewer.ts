@@ -8,8 +8,8 @@ import { isVisitorSubject } from './visitors.js';
 const stringList = z.array(z.string()).readonly();
 
 /**
- * A viewer is the identity that a developer chooses for a development token (a token that is signed locally, for
- * testing): a client with all permissions, a visitor without a token, or a user. Each entry of `claims` is `name=value`.
+ * A viewer is the identity that a developer chooses for a development token (a token that is signed locally, for testing): a client with
+ * all permissions, a visitor, or a user. Each entry of `claims` is `name=value`.
  */
 export const viewerSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['unrestricted', 'visitor']) }),

@@ -7,8 +7,8 @@ const subjectPrefix = 'visitor:';
 const noClaims = Object.freeze({});
 
 /**
- * Returns the identity of a visitor: a client without a token, which is known only by its network address. Its claims
- * are empty rather than null, so that row-level rules apply.
+ * Returns the identity of a visitor, which is known only by its network address. Its claims are empty rather than null, so that row-level
+ * rules apply.
  */
 export const createVisitorIdentity = (address: string, permissions: Identity['permissions']): Identity => ({
   subject: subjectPrefix + getClientNetwork(address),

@@ -1,7 +1,7 @@
 /*
  * A wave is a batch of callbacks (steps) that run back to back. Requests that arrive together go through each stage in one wave, from
- * their HTTP hooks to the write to the socket of a database node. This has two benefits. Code that runs many times in a row, without
- * system calls in between, takes less CPU time. And the calls to a node share network packets.
+ * their HTTP hooks to the write to the socket of a node. This has two benefits. Code that runs many times in a row, without system calls
+ * in between, takes less CPU time. And the calls to a node share network packets.
  */
 
 /**

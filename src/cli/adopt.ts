@@ -102,7 +102,7 @@ async function readNodeInfo(session: SelectSession) {
 
 /**
  * Reads the spaces from one node of each replica set, preferably a writable node, and merges the results. The first result is from the
- * home shard: the replica set that stores the spaces without a sharding key.
+ * home shard.
  */
 async function surveyReplicaSets(
   { replicaSets }: ClusterLayout,

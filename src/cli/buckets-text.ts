@@ -6,10 +6,7 @@ import { type BucketReport, isHomeShard } from '../shards/bucket-report.js';
 /** `target` is the number of buckets that a shard should have. `garbage` buckets have moved away, but their rows are not removed yet. */
 const countColumns = ['active', 'target', 'sending', 'receiving', 'garbage'] as const;
 
-/**
- * Renders how the buckets, the partitions of the sharded rows, are spread over the shards: a table with a row for each shard,
- * followed by what is wrong or in progress.
- */
+/** Renders how the buckets are spread over the shards: a table with a row for each shard, followed by what is wrong or in progress. */
 export function renderBuckets(report: BucketReport, paint: Paint): string {
   // The blank first column indents the table.
   const headings = [' ', 'shard', ...countColumns];

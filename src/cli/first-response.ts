@@ -28,8 +28,8 @@ interface ProbeResponse {
 }
 
 /**
- * Queries a starting gateway for one row of each space (table) until that succeeds: then all parts work, from HTTP to the rows on
- * the leader. Does not wait for a space that has a lasting problem. Rejects with the signal's reason.
+ * Queries a starting gateway for one row of each space until that succeeds: then all parts work, from HTTP to the rows on the leader.
+ * Does not wait for a space that has a lasting problem. Rejects with the signal's reason.
  */
 export async function waitForFirstResponse(url: string, options: ProbeOptions): Promise<void> {
   const { spaces, shards, signal } = options;

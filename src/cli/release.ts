@@ -25,10 +25,7 @@ import { exitCodes } from './exit-codes.js';
 import { parseTimeoutMs } from './nodes/timeout.js';
 import { readOrReport, type Shutdown } from './run-command.js';
 
-/*
- * A release makes running nodes and gateways serve a changed declaration: the spaces of config.yaml, identified by a hash.
- * Its plan lists the steps, the warnings, and the obstacles that prevent the release.
- */
+/* The plan of a release lists the steps, the warnings, and the obstacles that prevent the release. */
 
 /** The result of loading the project's custom operations and plugins. */
 interface ProjectReport {

@@ -1,6 +1,6 @@
 /*
- * The common beginning of the commands that read or write the rows of a space (a table), which their first operand names.
- * Such a command gets a job: the space, the command's options, and unrestricted access to the rows.
+ * The common beginning of the commands that read or write the rows of a space, which their first operand names. Such a command gets a
+ * job: the space, the command's options, and unrestricted access to the rows.
  */
 
 import { ClusterConnection } from '../admin/cluster-connection.js';

@@ -30,7 +30,7 @@ export async function runTopologyCommand(
   printWarnings(configuration);
 
   const shards = await observeShards(configuration, signal);
-  // Buckets are the partitions of the rows that are spread over the shards. Without sharding there are none.
+  // Without sharding there are no buckets.
   const { bucketCount } = configuration.cluster;
   const bucketReport = bucketCount === null ? null : reportBuckets(bucketCount, shards);
 

@@ -7,7 +7,7 @@ import type { CustomOperation, NamedCode } from './declaration.js';
 import { PlainRows } from './database/plain-rows.js';
 import { copyAsJson } from './values.js';
 
-/* Prepares the context for a function that a project has written (a custom operation), and calls it with a deadline. */
+/* Prepares the context for a custom operation, and calls it with a deadline. */
 
 /** The part of the GraphQL context that custom operations need. */
 export interface CustomOperationContext extends RecordContext {

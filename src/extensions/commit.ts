@@ -16,9 +16,8 @@ import { runSerializable } from './serializable.js';
 import type { TurnQueue } from './turns.js';
 
 /*
- * Turns a call of a custom mutation or a route into one transaction. The project's function queues writes, and the leader (the
- * writable database node) applies them. The leader stores the outcome (the written rows, or a failure) under an idempotency key, and
- * returns that outcome for a retry.
+ * Turns a call of a custom mutation or a route into one transaction. The project's function queues writes, and the leader applies them.
+ * The leader stores the outcome (the written rows, or a failure) under an idempotency key, and returns that outcome for a retry.
  */
 
 /** Temporary failures, such as a timeout. They are not stored under the idempotency key, so that a retry can succeed. */

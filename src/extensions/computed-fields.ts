@@ -14,8 +14,8 @@ import { maxRowsPerCall, type CustomOperation } from './declaration.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
 
 /*
- * A computed field is a GraphQL field that a project adds to the rows of a space (table). GraphQL resolves it row by row.
- * Like DataLoader, this module collects these rows in batches, and calls the project's function once for each batch.
+ * A computed field is a GraphQL field that a project adds to the rows of a space. GraphQL resolves it row by row. Like DataLoader, this
+ * module collects these rows in batches, and calls the project's function once for each batch.
  */
 
 interface Batch {

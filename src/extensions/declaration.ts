@@ -5,8 +5,8 @@ import { listDeclaredFieldPermissions } from '../records/model/permissions.js';
 import { findSpace, type Space } from '../records/model/space.js';
 
 /*
- * Validates the custom operations that a project declares with `query`, `mutation` and `field` of api.ts. The project's code
- * is loaded without a type check, so any value can be wrong. A space is a table that config.yaml declares.
+ * Validates the custom operations that a project declares with `query`, `mutation` and `field` of api.ts. The project's code is loaded
+ * without a type check, so any value can be wrong.
  */
 
 /** The validated type of an argument or a result, which a project writes as `t.string` or `t.list(t.int)`. */

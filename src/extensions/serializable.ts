@@ -11,10 +11,9 @@ import {
 import type { QueuedTurn, TurnQueue } from './turns.js';
 
 /*
- * Optimistic concurrency for serializable mutations. An attempt logs its reads, and sends them with its writes to the
- * leader (the writable database node). If a read now has another result, the leader refuses the attempt, and the mutation
- * runs again. Before it runs again, the call waits for its "turn": a lock on the reads that have changed. Only the calls
- * of this gateway respect that lock.
+ * Optimistic concurrency for serializable mutations. An attempt logs its reads, and sends them with its writes to the leader. If a read
+ * now has another result, the leader refuses the attempt, and the mutation runs again. Before it runs again, the call waits for its
+ * "turn": a lock on the reads that have changed. Only the calls of this gateway respect that lock.
  */
 
 /**

@@ -16,8 +16,8 @@ import { getFieldType } from '../records/values/field-types.js';
 import { getOperationsFolder, type ProjectConfig } from './load.js';
 
 /*
- * Generates operations/spaces.d.ts: the TypeScript types of the spaces (tables) in a project's config.yaml. Editors and tsc
- * check the project's custom operations against these types. A renamed field or space also keeps its former name.
+ * Generates operations/spaces.d.ts: the TypeScript types of the spaces in a project's config.yaml. Editors and tsc check the project's
+ * custom operations against these types. A renamed field or space also keeps its former name.
  */
 
 /** The options of the generated tsconfig.json. Without a tsconfig.json, an editor does not find spaces.d.ts. */

@@ -9,8 +9,8 @@ import {
 } from './declaration.js';
 
 /*
- * Prints the custom operations of a project in the GraphQL schema language, and finds conflicts among their names. A shape
- * is the declared type of an argument or a result. A space is a table, for which the gateway generates GraphQL types.
+ * Prints the custom operations of a project in the GraphQL schema language, and finds conflicts among their names. A shape is the
+ * declared type of an argument or a result.
  */
 
 /** Lists the named types in the arguments and the result of an operation, at every depth. */

@@ -60,7 +60,7 @@ export function toPlainGroupKey(field: SpaceField, value: unknown): unknown {
   return readPlainValue(new Row(rowValues), field);
 }
 
-/** Converts a plain object to a row of a space (table). */
+/** Converts a plain object to a row of a space. */
 export function fromPlainRow(space: Space, plain: Input): Row {
   const SpaceRow = getRowClass(space);
   const values = space.fields.map((field) => readWireValue(plain, field));

@@ -91,7 +91,7 @@ export function createContextFactory(
 ): (source: OperationSource) => GatewayContext {
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
   const router = createBucketRouter(shards, clock);
-  // The home shard stores the spaces without a sharding key. Without sharding, `router` is null, and the only shard is home.
+  // Without sharding, `router` is null, and the only shard is the home shard.
   const home = router?.home ?? getFirstShard(shards).replicaSet;
   const openStore = createStores(
     { spaces, router, clock, isSelectOnly: shards.isSelectOnly, home },

@@ -3,8 +3,8 @@ import { asObject } from '../base/json.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
 /**
- * True if no cache may answer the operation, because an argument `read` in its document asks for fresh data: either
- * with LINEARIZABLE consistency, or with a bookmark, which names a write that the result must include.
+ * True if no cache may answer the operation, because an argument `read` in its document asks for fresh data: either with LINEARIZABLE
+ * consistency, or with a bookmark.
  */
 export function hasFreshRead(operation: PreparedOperation): boolean {
   let isFound = false;

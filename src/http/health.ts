@@ -22,8 +22,7 @@ interface HealthOptions {
 }
 
 /**
- * Adds the health checks. They read memory only: no probe waits for a database node. A shard is a replica set with one
- * elected leader, and a bucket is a portion of the rows that belongs to one shard.
+ * Adds the health checks. They read memory only: no probe waits for a node.
  *
  * | path | 200 when |
  * | --- | --- |
@@ -84,7 +83,7 @@ function describeCluster(shards: ObservedShards): object {
 
 function describeLeadership({ leader, term, declarationProblems }: ReplicaSetView): object {
   if (leader === null) return { term };
-  // A problem with one declared space (table) does not affect other spaces, so it is listed but fails no check.
+  // A problem with one declared space does not affect other spaces, so it is listed but fails no check.
   return { leader, term, declarationProblems };
 }
 

@@ -11,7 +11,7 @@ export interface LocalProcessStatus {
   readonly state: 'running' | 'frozen' | 'ended';
 }
 
-/** Controls the processes of the database nodes that `npm start` runs on this machine. */
+/** Controls the processes of the nodes that `npm start` runs on this machine. */
 export interface LocalNodeControl {
   list(): Promise<readonly LocalProcessStatus[]>;
   /** Resolves to `done` when the process has its new state, or to the reason why the action was refused. */

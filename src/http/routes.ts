@@ -44,7 +44,7 @@ interface RoutesOptions
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly expensiveOperations: ExpensiveOperations;
   readonly taskRunner?: ConsoleTasks;
-  /** Controls the processes of the database nodes; null if this process has not started them. */
+  /** Controls the processes of the nodes; null if this process has not started them. */
   readonly localNodes: LocalNodeControl | null;
   /** Signs tokens for local development; null or absent on any other gateway. */
   readonly developmentTokens?: DevelopmentTokens | null;

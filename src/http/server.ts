@@ -27,7 +27,7 @@ export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutM
   readonly authenticator?: Authenticator;
   /** The resolver classes. The default is the list in graphql/resolvers.ts. */
   readonly resolvers?: PipelineOptions['resolvers'];
-  /** Controls the processes of the database nodes; null or absent unless `npm start` runs them. */
+  /** Controls the processes of the nodes; null or absent unless `npm start` runs them. */
   readonly localNodes?: LocalNodeControl | null;
   /** Signs tokens for local development; null or absent unless `npm start` serves only this machine. */
   readonly developmentTokens?: DevelopmentTokens | null;

@@ -43,7 +43,7 @@ export interface HttpSettings {
   readonly pages?: readonly PageName[];
   /** The name that the pages show. */
   readonly projectName?: string;
-  /** True if the database nodes do not run our Lua role, so that all mutations are refused. */
+  /** True in select-only mode, in which all mutations are refused. */
   readonly isReadOnly?: boolean;
   /** Other origins whose pages may use the API. */
   readonly corsOrigins?: readonly string[];

@@ -24,9 +24,9 @@ export interface FileJobOptions {
 }
 
 /**
- * One export or import of one space (a table), requested over HTTP or by a command. It provides the options and the access to rows.
- * The caller needs the same permissions as for the equivalent parts of the GraphQL schema. A "coordinate" names such a part:
- * `Type.field`, `Input.field`, `Input.field: null` or `Enum.VALUE`.
+ * One export or import of one space, requested over HTTP or by a command. It provides the options and the access to rows. The caller
+ * needs the same permissions as for the equivalent parts of the GraphQL schema. A "coordinate" names such a part: `Type.field`,
+ * `Input.field`, `Input.field: null` or `Enum.VALUE`.
  */
 export class FileJob {
   readonly space: Space;

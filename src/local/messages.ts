@@ -124,7 +124,7 @@ function describeTarantool({ engine, version, path }: TarantoolBinary): string {
   return `${version} (${path})${warning}`;
 }
 
-/** Lists the problems that keep the spaces (tables) from matching config.yaml. For an empty list, says that the problems are solved. */
+/** Lists the problems that keep the spaces from matching config.yaml. For an empty list, says that the problems are solved. */
 export function describeDeclarationProblems(
   problems: readonly ReportedDeclarationProblem[],
   configPath: string,

@@ -4,7 +4,7 @@ import { createTimeoutSignal } from '../base/clock.js';
 import type { EvaluateOnNode } from '../admin/node-steps.js';
 import { getConsoleSocketPath, getNodeDirectory } from '../node-setup/node-command.js';
 
-/** The timeout is long because planning a schema change reads all rows of the affected spaces (tables). */
+/** The timeout is long because planning a schema change reads all rows of the affected spaces. */
 const timeoutMs = 120_000;
 
 /** A console replies to each line with a YAML document, which ends with this marker. */

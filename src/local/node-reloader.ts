@@ -32,8 +32,8 @@ const timeouts = {
 type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;
 
 /**
- * Applies a saved config.yaml to the running local Tarantool nodes by a release: a planned rollout, first to the nodes and then to
- * the gateway. The nodes read the "applied configuration", which is a copy of config.yaml in the data directory. Calls must not overlap.
+ * Applies a saved config.yaml to the running local Tarantool nodes by a release, first to the nodes and then to the gateway. The nodes
+ * read the "applied configuration", which is a copy of config.yaml in the data directory. Calls must not overlap.
  */
 export class NodeReloader {
   /** Runs administrative Lua functions on the nodes. */

@@ -23,10 +23,10 @@ export function checkClusterIsLocal({ cluster, settings }: Configuration, backup
       `${reason}. Run employee-gateway serve, which starts no nodes`,
     ]);
 
-  // In select-only mode, the nodes do not run the Lua application of this package, so they belong to another application.
+  // In select-only mode, the nodes belong to another application.
   if (cluster.isSelectOnly) throw createError('its roles lack roles.records');
 
-  // `isExisting` marks a space (table) that another application has created. Nodes that start without data would not have that space.
+  // `isExisting` marks a space that another application has created. Nodes that start without data would not have that space.
   const usesExistingSpaces = cluster.spaces.some(({ isExisting }) => isExisting);
   const hasData =
     backupFolder !== undefined ||

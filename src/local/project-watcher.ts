@@ -126,8 +126,8 @@ export class ProjectWatcher {
   }
 
   /**
-   * Warns of the fields whose values the nodes erase, because a space (table) in config.yaml lists them under `removed`. Normally
-   * a reload gives this warning, but there was no reload if the user added that entry while nothing was running.
+   * Warns of the fields whose values the nodes erase, because a space in config.yaml lists them under `removed`. Normally a reload gives
+   * this warning, but there was no reload if the user added that entry while nothing was running.
    */
   async #reportErasuresAtStart(): Promise<void> {
     const { declaration } = this.#options.configuration.cluster;

@@ -20,8 +20,8 @@ export const listShardViews = (shards: ObservedShards): readonly NamedShardView[
   shards.all.map(({ name, replicaSet }) => ({ ...replicaSet.view, shard: getDisplayName(shards, name) }));
 
 /**
- * Prints each change of leadership. Also prints, now and whenever they change, the problems that keep the spaces (tables) from being
- * as config.yaml declares them, and the errors of the nodes' background jobs. Returns a function that stops the reports.
+ * Prints each change of leadership. Also prints, now and whenever they change, the problems that keep the spaces from being as
+ * config.yaml declares them, and the errors of the nodes' background jobs. Returns a function that stops the reports.
  */
 export function reportShards(
   shards: ObservedShards,

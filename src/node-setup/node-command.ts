@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { packageRoot } from '../base/package-root.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
 
-/** Describes how to start one node (a Tarantool instance) as a process of this machine. */
+/** Describes how to start one node as a process of this machine. */
 export interface NodeCommand {
   /** The name of the node in config.yaml. */
   readonly name: string;

@@ -1,7 +1,6 @@
 /*
  * What metrics and traces read from the cluster. These types repeat parts of types in src/shards, src/replicaset and src/tarantool,
- * because this folder must not import those folders. A shard is one replica set: a leader and its followers. A cluster without
- * sharding has one shard.
+ * because this folder must not import those folders. A cluster without sharding has one shard.
  */
 
 export interface ClusterSource<ReplicaSet> {
@@ -43,7 +42,7 @@ export interface ReplicaSetSource {
     /** The name of the writable leader; null if there is none. */
     readonly leader: string | null;
     readonly nodes: readonly ObservedNode[];
-    /** The problems that keep the leader from altering the spaces (tables) to match config.yaml. */
+    /** The problems that keep the leader from altering the spaces to match config.yaml. */
     readonly declarationProblems?: readonly unknown[] | undefined;
   };
   readonly counts: {

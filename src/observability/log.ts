@@ -83,5 +83,5 @@ function serializeErrorWithoutTuples(error: unknown): unknown {
   return { ...rest, message: redactTuples(message), stack: redactTuples(stack) };
 }
 
-/** Removes tuples (rows) from a message. Tarantool quotes rejected rows in its errors, with personal data such as salaries. */
+/** Removes tuples from a message. Tarantool quotes rejected rows in its errors, with personal data such as salaries. */
 export const redactTuples = (text: string): string => text.replaceAll(/\btuple - \[.*\]/g, 'tuple - [...]');

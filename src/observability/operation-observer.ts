@@ -39,7 +39,7 @@ export interface OperationResult {
 
 /** Describes a database read by the names in config.yaml, without any values. See docs/slow-requests.md. */
 export interface ReadDescription {
-  /** The space (table) that was read. */
+  /** The space that was read. */
   readonly space: string;
   /** The kind of read: a page of rows, a count, or an aggregation. */
   readonly read: string;

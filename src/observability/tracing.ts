@@ -48,7 +48,7 @@ export interface TracingOptions {
   /** The OTLP/HTTP endpoint of a collector. */
   readonly url: string;
   readonly logger: Logger;
-  /** Reports each finished call to a database node, and each finished wait for an available node. */
+  /** Reports each finished call to a node, and each finished wait for an available node. */
   readonly source: ClusterSource<Pick<ReplicaSetSource, 'onCall' | 'onWait'>>;
 }
 

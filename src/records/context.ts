@@ -5,9 +5,7 @@ import type { ChangeLogPosition, ChangeLogPositions } from './query/position.js'
 import type { ReadMode } from './query/read-mode.js';
 import type { Store } from './store/store.js';
 
-/**
- * The part of a GraphQL operation's context that the resolvers of spaces (the Tarantool tables in config.yaml) use.
- */
+/** The part of a GraphQL operation's context that the resolvers of spaces use. */
 export interface RecordContext {
   readonly identity: { readonly permissions: Pick<ReadonlySet<string>, 'has'> };
   /** When the operation times out, in milliseconds on the monotonic clock. */

@@ -32,8 +32,8 @@ function assertPatterns(step: WriteStep): void {
 }
 
 /**
- * Lets a custom resolver change rows of declared spaces (Tarantool tables), once per idempotency key. Fields have
- * their GraphQL names. Create the instance first in the resolver, so that a retried operation gets the same keys.
+ * Lets a custom resolver change rows of declared spaces, once per idempotency key. Fields have their GraphQL names. Create the instance
+ * first in the resolver, so that a retried operation gets the same keys.
  */
 export class CustomMutation {
   readonly #context: RecordContext;

@@ -19,8 +19,8 @@ import { getRowClass, type Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
 
 /*
- * Lists the features of the GraphQL API that is generated for the spaces (Tarantool tables) in config.yaml. A feature
- * is a function that returns type definitions together with their resolvers, permissions and costs.
+ * Lists the features of the GraphQL API that is generated for the spaces in config.yaml. A feature is a function that returns type
+ * definitions together with their resolvers, permissions and costs.
  */
 
 /**

@@ -15,8 +15,7 @@
  * If a write gets no reply, it may have been applied. Unless a node replies to a retry, the caller gets an error that says so, even if
  * later attempts fail in other ways. MongoDB's retryable writes have the same rule.
  *
- * A read can carry a bookmark, which names an earlier write that the read must see. A follower that lacks this write fails the call
- * with `BEHIND`, and the next attempt goes to the leader.
+ * A read can carry a bookmark. A follower that lacks this write fails the call with `BEHIND`, and the next attempt goes to the leader.
  */
 import type { Clock } from '../base/clock.js';
 import { replaceBigInt } from '../base/json.js';

@@ -1,6 +1,6 @@
 /**
- * The view is what this gateway knows about one replica set, from polling the status of its nodes. The nodes elect their leader
- * with Raft, and a term is the number of an election.
+ * The view is what this gateway knows about one replica set, from polling the status of its nodes. The nodes elect their leader with
+ * Raft.
  */
 import type { ArchiveStatus } from '../tarantool/archive-status.js';
 import type { SicknessReason } from '../tarantool/node-health.js';

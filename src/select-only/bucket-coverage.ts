@@ -3,8 +3,8 @@ import type { StoredBuckets } from './buckets.js';
 import type { SelectSession } from './session.js';
 
 /**
- * Tracks the buckets that one call reads on a shard. A bucket is a group of rows that vshard can move to another shard at any time,
- * and a SELECT cannot prevent that. So the node's list of buckets is read before the rows, and again afterwards.
+ * Tracks the buckets that one call reads on a shard. A SELECT cannot keep a bucket from moving, so the node's list of buckets is read
+ * before the rows, and again afterwards.
  */
 export class BucketCoverage {
   readonly #readBuckets: () => Promise<StoredBuckets>;

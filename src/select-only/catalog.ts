@@ -2,7 +2,10 @@ import { decodeValue, encodeValue, type EncodedTuple, type MsgpackValue } from '
 import { hasKnownCollation, type IndexPart } from './order.js';
 import { PrivilegeMissingError, type SelectSession } from './session.js';
 
-/* Reads the definitions of spaces (tables) from Tarantool's system views `_vspace` and `_vindex`. They list the spaces on which the user has any privilege. */
+/*
+ * Reads the definitions of spaces from Tarantool's system views `_vspace` and `_vindex`. They list the spaces on which the user has any
+ * privilege.
+ */
 
 export interface StoredIndex {
   readonly id: number;

@@ -26,9 +26,8 @@ import { toWireRow } from './wire.js';
 
 /*
  * Reads pages and counts with SELECT requests alone. Ranges of an index supply candidate rows, and the gateway tests each candidate
- * against the filter. For a scan (a request for a page), two sets of ranges compete: the narrowest ranges have the fewest
- * candidates, and the ordered ranges yield their candidates in the requested order. All functions reject if the reader fails or reaches
- * a limit. A bucket is a group of rows that moves between shards as a whole.
+ * against the filter. For a scan (a request for a page), two sets of ranges compete: the narrowest ranges have the fewest candidates, and
+ * the ordered ranges yield their candidates in the requested order. All functions reject if the reader fails or reaches a limit.
  */
 
 /**

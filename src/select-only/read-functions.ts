@@ -156,7 +156,7 @@ function addAccessRule<Request extends NodeListRequest>(request: Request): Reque
   return { ...request, filter: intersectFilters([request.filter, request.access]) };
 }
 
-/** Returns the part of a reply that names the buckets (vshard's groups of rows) that it covers. Empty without sharding. */
+/** Returns the part of a reply that names the buckets that it covers. Empty without sharding. */
 const describeBuckets = ({ buckets }: TableReader): { buckets?: string } =>
   buckets === null ? {} : { buckets: String(buckets) };
 

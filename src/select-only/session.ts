@@ -19,7 +19,7 @@ import {
   voteRequest,
 } from '../tarantool/plain-requests.js';
 
-/* In select-only mode, the nodes do not run the gateway's Lua role, so the gateway sends only requests that are built into Tarantool. */
+/* In select-only mode, the gateway sends only requests that are built into Tarantool. */
 
 /** A failure that a retry would not fix. It becomes a reply with the status `rejected`. */
 export class CallRefusedError extends Error {

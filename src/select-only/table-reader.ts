@@ -59,7 +59,7 @@ function isLongDecimal(encoded: Buffer = nil): boolean {
 export class TableReader {
   readonly table: ReadableTable;
   readonly node: NodeInfo;
-  /** The buckets (vshard's groups of rows) to which the read is restricted. Null for all rows. */
+  /** The buckets to which the read is restricted. Null for all rows. */
   readonly buckets: BucketSet | null;
   readonly #session: SelectSession;
   #examinedRows = 0;

@@ -11,8 +11,8 @@ interface BucketClaim {
 }
 
 /**
- * Remembers which shard owns each bucket. A bucket is a group of rows that moves between shards as a whole. The map learns from
- * status polls and from replies. It is only a hint: each node checks whether it has the buckets of a request.
+ * Remembers which shard owns each bucket. The map learns from status polls and from replies. It is only a hint: each node checks whether
+ * it has the buckets of a request.
  */
 export class BucketMap {
   /** All buckets of the cluster. */

@@ -4,8 +4,8 @@ import { homeBucket } from './bucket-router.js';
 import { BucketSet } from './bucket-set.js';
 
 /**
- * Tells an operator where the buckets are. A bucket is a group of rows that moves between shards as a whole. Shards report at
- * different moments, so a bucket that is moving can appear as missing or duplicated.
+ * Tells an operator where the buckets are. Shards report at different moments, so a bucket that is moving can appear as missing or
+ * duplicated.
  */
 export interface BucketReport {
   /** The number of buckets in the cluster. */

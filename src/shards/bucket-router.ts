@@ -21,8 +21,8 @@ const maxWaiting = 10_000;
 const refreshTimeoutMs = 1000;
 
 /**
- * Sends requests to the shard that has their bucket. A bucket is a group of rows that moves between shards as a whole. The router
- * retries only because of such moves: the replica set of each shard handles all other failures.
+ * Sends requests to the shard that has their bucket. The router retries only if a bucket has moved: the replica set of each shard handles
+ * all other failures.
  */
 export class BucketRouter {
   readonly shards: Shards;

@@ -1,9 +1,6 @@
 import { binarySearch } from '../base/binary-search.js';
 
-/**
- * An immutable set of bucket numbers, which start at 1. A bucket is a group of rows that moves between shards as a whole. Nodes and
- * gateways send a set as ascending ranges: `1-1500,1502`.
- */
+/** An immutable set of bucket numbers, which start at 1. Nodes and gateways send a set as ascending ranges: `1-1500,1502`. */
 export class BucketSet {
   static readonly empty: BucketSet = new this([]);
   /**

@@ -18,8 +18,8 @@ export const findLeaderStatus = ({ leader, nodes }: ReplicaSetView): NodeStatus 
   nodes.find(({ name }) => name === leader)?.status ?? null;
 
 /**
- * Counts the buckets (groups of rows) on the shards that have a writable leader. The count is approximate while buckets move,
- * because shards are polled at different times.
+ * Counts the buckets on the shards that have a writable leader. The count is approximate while buckets move, because shards are polled at
+ * different times.
  */
 export function countServedBuckets(shards: ObservedShards): number {
   let count = 0;

@@ -15,9 +15,8 @@ interface ShardMembers {
 interface ShardsOptions extends Omit<ReplicaSetOptions, 'nodes' | 'openNode'> {
   readonly cluster: {
     readonly replicaSets: readonly ShardMembers[];
-    /** The number of buckets, the groups in which rows move between shards; null without sharding. */
+    /** The number of buckets; null without sharding. */
     readonly bucketCount: number | null;
-    /** True in select-only mode: the nodes do not run our Lua role. */
     readonly isSelectOnly?: boolean;
   };
   /** Returns a custom function that creates the connections to nodes. Called once for each shard. */

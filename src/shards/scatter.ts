@@ -1,6 +1,6 @@
 /**
- * Scatter-gather reads. A bucket is a group of rows that moves between shards as a whole. Each result names the buckets that it
- * covers, so the gateway can make sure that exactly one result covers each bucket, even while buckets move.
+ * Scatter-gather reads. Each result names the buckets that it covers, so the gateway can make sure that exactly one result covers each
+ * bucket, even while buckets move.
  */
 import type { ReplicaSetRequestOptions } from '../replicaset/replica-set.js';
 import type { BucketRouter } from './bucket-router.js';

@@ -10,9 +10,9 @@ export interface Shard<R = WholeReplicaSet> {
 
 /** The replica sets of config.yaml. `R` is the part of a replica set's interface that the consumer needs. */
 export interface Shards<R = WholeReplicaSet> {
-  /** The number of buckets, the groups in which rows move between shards. Null without `sharding`: there is then always one shard. */
+  /** The number of buckets. Null without `sharding`: there is then always one shard. */
   readonly bucketCount: number | null;
-  /** True in select-only mode: the nodes do not run our Lua role, so the gateway emulates its read functions with SELECT. */
+  /** True in select-only mode, in which the gateway emulates the read functions of the nodes with SELECT. */
   readonly isSelectOnly?: boolean;
   /** The shards in the order of config.yaml; never empty. A change replaces the array. */
   readonly all: readonly Shard<R>[];

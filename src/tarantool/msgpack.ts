@@ -1,7 +1,7 @@
 /*
- * Encodes and decodes the MessagePack values in tuples (rows of Tarantool) that other programs have written. Each field stays
- * encoded until it is needed: a field that cannot be decoded then fails alone, and can still be sent back as part of a key.
- * The first byte of an encoded value, its marker, gives its format.
+ * Encodes and decodes the MessagePack values in tuples that other programs have written. Each field stays encoded until it is needed: a
+ * field that cannot be decoded then fails alone, and can still be sent back as part of a key. The first byte of an encoded value, its
+ * marker, gives its format.
  */
 import { isUtf8 } from 'node:buffer';
 import { decodeExtension, type MsgpackExtension } from './msgpack-extensions.js';

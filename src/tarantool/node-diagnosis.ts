@@ -13,7 +13,7 @@ export interface NodeDiagnosis {
   readonly rights: readonly PrivilegeGrant[];
   /** Privileges of the role `public` that are too wide. Nodes do not revoke them, because other applications can need them. */
   readonly publicRights: readonly PrivilegeGrant[];
-  /** The existing spaces (tables) of the application. */
+  /** The existing spaces of the application. */
   readonly spaces: readonly { readonly name: string; readonly isSynchronous: boolean }[];
   readonly schema: {
     /** The schema version of the node's code. */

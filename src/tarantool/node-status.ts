@@ -1,7 +1,6 @@
 /*
- * The status that the gateway polls from each Tarantool node, and its parser. The declaration is the part of config.yaml that
- * defines the spaces (tables). An older node runs an earlier version of this package's Lua application. A select-only node does
- * not run the application at all, so the gateway assembles its status.
+ * The status that the gateway polls from each Tarantool node, and its parser. An older node runs an earlier version of this package's Lua
+ * application. In select-only mode, the gateway assembles the status itself.
  */
 import { z } from 'zod';
 import { type ArchiveStatus, archiveStatusSchema } from './archive-status.js';
@@ -115,7 +114,7 @@ export interface DisturbedJoin {
   readonly attempts: number;
 }
 
-/** The uncaught errors in the fibers (background tasks) of one name. */
+/** The uncaught errors in the fibers of one name. */
 export interface FiberFailure {
   readonly fiber: string;
   readonly count: number;
@@ -125,7 +124,7 @@ export interface FiberFailure {
   readonly ageSeconds: number;
 }
 
-/** The buckets of a shard, as one of its nodes knows them. A bucket is a numbered set of rows that moves between shards as a whole. */
+/** The buckets of a shard, as one of its nodes knows them. */
 export interface BucketStatus {
   /** The buckets that the shard can read, as ranges such as `1-1500,1502`. */
   readonly readable: string;

@@ -34,7 +34,7 @@ const ballotKeys = { isConfiguredReadOnly: 0x01, isReadOnly: 0x04, canLead: 0x07
 
 /** The parameters of a SELECT request. */
 export interface SelectParameters {
-  /** The id of the space (table). */
+  /** The id of the space. */
   readonly space: number;
   /** The id of the index within the space. */
   readonly index: number;

@@ -39,8 +39,8 @@ const blockedAfterMs = 5_000;
 const startCallId = 0;
 
 /**
- * Controls the child process (test-process.ts) that runs a gateway and its database nodes for a project's tests. The child
- * does not keep the test process alive, and ends together with it.
+ * Controls the child process (test-process.ts) that runs a gateway and its nodes for a project's tests. The child does not keep the test
+ * process alive, and ends together with it.
  */
 export class GatewayProcess {
   /** The URL of the GraphQL endpoint. Empty until the gateway is ready. */

@@ -1,8 +1,8 @@
 /*
- * Lua scripts that save and restore the rows of a Tarantool leader, so that each test can start with the same data. The
- * copies are stored in a space (table) of their own. They are thus replicated to any later leader, and no value is decoded.
- * A copy is the original row with two more fields in front: the id of its space, and a serial number.
- * In a tuple update, `{'!', 1, value}` inserts a field at the front, and `{'#', 1, 2}` deletes the first two fields.
+ * Lua scripts that save and restore the rows of a Tarantool leader, so that each test can start with the same data. The copies are stored
+ * in a space of their own. They are thus replicated to any later leader, and no value is decoded. A copy is the original row with two
+ * more fields in front: the id of its space, and a serial number. In a tuple update, `{'!', 1, value}` inserts a field at the front, and
+ * `{'#', 1, 2}` deletes the first two fields.
  */
 
 const sharedDefinitions = `

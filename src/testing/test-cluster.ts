@@ -27,9 +27,8 @@ interface ScriptCall {
 }
 
 /**
- * Resets the data of the local Tarantool nodes of a test, and causes failovers. Each shard is a replica set with one elected
- * leader. A view is what the gateway currently knows about a replica set, and a bucket is a group of rows that moves between
- * shards as a unit. Call one method at a time. All methods reject with OperatorError.
+ * Resets the data of the local Tarantool nodes of a test, and causes failovers. A view is what the gateway currently knows about a
+ * replica set. Call one method at a time. All methods reject with OperatorError.
  */
 export class TestCluster {
   constructor(

@@ -37,7 +37,7 @@ const removedOptions = [
   'sharding.rebalancer_disbalance_threshold',
 ];
 
-/** Few buckets (units of sharded data) make the start fast: all buckets begin on one shard, and the start waits until they are spread. */
+/** Few buckets make the start fast: all buckets begin on one shard, and the start waits until they are spread. */
 const bucketsPerShard = 10;
 
 // The ports of the nodes are below the ephemeral range, where an outgoing connection could take the port of a killed node.

@@ -125,8 +125,8 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
 /** Creates a function that returns the token for a test user, or an empty string if the user needs no token. */
 function createTokenSigner({ settings, cluster }: Configuration) {
   const tokens = new DevelopmentTokens({ settings, project: () => cluster, clock: systemClock });
-  // A visitor is an anonymous client, and normally sends no token. But if the gateway gives anonymous requests full access, the visitor
-  // needs a token that restricts it.
+  // A visitor normally sends no token. But if the gateway gives anonymous requests full access, the visitor needs a token that restricts
+  // it.
   const restrictsAnonymousRequests =
     servesVisitors(settings, cluster) || decideAccessMode(settings) === 'token-required';
 

@@ -1,7 +1,7 @@
 /*
- * Proposes a declaration (the section `spaces` of config.yaml) for the spaces that the command `adopt` has found in
- * a running cluster. Names are chosen by trial: each candidate is given to the real parser of declarations.
- * A `BucketPlacement` has the positions of the sharding key and of the bucket number in a row; null means not sharded.
+ * Proposes a declaration for the spaces that the command `adopt` has found in a running cluster. Names are chosen by trial: each
+ * candidate is given to the real parser of declarations. A `BucketPlacement` has the positions of the sharding key and of the bucket
+ * number in a row; null means not sharded.
  */
 import { bucketSpaceName, type BucketPlacement } from '../../select-only/buckets.js';
 import type { StoredIndex } from '../../select-only/catalog.js';

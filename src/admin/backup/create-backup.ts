@@ -18,9 +18,9 @@ import {
 import { assertSameMajorVersion, type OpenBackupOptions, openShard } from './scratch-copy.js';
 
 /*
- * A backup is a folder with a snapshot of each shard (replica set), and a manifest that describes them. A snapshot is verified by
- * opening a copy of it with the Tarantool of this machine. The declaration of a snapshot is the section `spaces` of the
- * config.yaml that its node had; the manifest records its hash.
+ * A backup is a folder with a snapshot of each shard, and a manifest that describes them. A snapshot is verified by opening a copy of it
+ * with the Tarantool of this machine. The declaration of a snapshot is the section `spaces` of the config.yaml that its node had; the
+ * manifest records its hash.
  */
 
 export interface BackupWorkspace extends OpenBackupOptions {

@@ -9,7 +9,7 @@ const statusDelayMs = 2_000;
 
 /**
  * Makes the nodes read a new config.yaml from their hosts, and tells which nodes and gateways still have another file. A file is
- * identified by the hash of its declaration: the spaces that it declares.
+ * identified by the hash of its declaration.
  */
 export class ConfigRollout {
   readonly #nodes: NodeSteps;

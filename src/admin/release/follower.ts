@@ -13,9 +13,9 @@ interface ReleaseFollowerOptions {
 }
 
 /**
- * Reloads a running gateway when `employee-gateway release` announces a release in the status of the leader. An announcement has a
- * unique id, and the hash of a declaration: the spaces of a config.yaml. If the file on this host has another hash, the gateway
- * reloads only when the announced file has arrived.
+ * Reloads a running gateway when `employee-gateway release` announces a release in the status of the leader. An announcement has a unique
+ * id, and the hash of a declaration. If the file on this host has another hash, the gateway reloads only when the announced file has
+ * arrived.
  */
 export class ReleaseFollower {
   readonly #options: ReleaseFollowerOptions;
@@ -81,8 +81,7 @@ export class ReleaseFollower {
     const { watcher, reload, log } = this.#options;
     await watcher.checkNow();
     const { cluster } = watcher;
-    // In select-only mode (nodes without our Lua role), each connection to a node was given the spaces when it was created. So only a
-    // restart can change the spaces.
+    // In select-only mode, each connection to a node was given the spaces when it was created. So only a restart can change the spaces.
     if (cluster.isSelectOnly) return;
 
     await reload(cluster);

@@ -38,7 +38,7 @@ interface ValuePageRequest {
 }
 
 interface ErasureRequest {
-  /** Identifies the declaration (the spaces of a config.yaml) from which the name in `space` is taken. A rename changes that name. */
+  /** Identifies the declaration from which the name in `space` is taken. A rename changes that name. */
   readonly hash: string | undefined;
   readonly space: string;
   readonly ids: readonly Id[];

@@ -88,8 +88,8 @@ async function printDeclaration(workspace: BackupWorkspace): Promise<number> {
 }
 
 /**
- * Describes the backup, and returns the exit code. If buckets (partitions of the sharded rows) are missing or duplicated, the command
- * fails, but the backup is kept: the repair of such a cluster begins with a backup.
+ * Describes the backup, and returns the exit code. If buckets are missing or duplicated, the command fails, but the backup is kept: the
+ * repair of such a cluster begins with a backup.
  */
 function printVerdict(manifest: BackupManifest, { folder, terminal }: BackupWorkspace): number {
   terminal.say(describeBackup(manifest));

@@ -26,7 +26,7 @@ const selectionOptions: OptionDefinitions = {
   },
 };
 
-/** The commands that work with the change log, in which the nodes record each write. */
+/** The commands that work with the change log. */
 export const historyCommands: CommandDefinitions = {
   history: {
     summary: 'Show the last changes of a space or row, and their authors',

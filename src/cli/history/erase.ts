@@ -63,8 +63,8 @@ async function eraseCopies(ids: readonly Id[], { space }: FileJob, { nodes, term
     return replies.map(({ result }) => result);
   }
 
-  // A bucket is the unit in which data moves between shards. A move during the erasure could carry a copy to a shard that has already
-  // finished, so the buckets of all shards are compared before and after.
+  // A bucket that moves during the erasure could carry a copy to a shard that has already finished, so the buckets of all shards are
+  // compared before and after.
   const bucketsBefore = await readBuckets();
   const erasures = nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'erasure.erase', request));
   const replies = await terminal.showProgress('Erasing', Promise.all(erasures));

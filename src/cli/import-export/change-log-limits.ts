@@ -4,7 +4,7 @@ import { getRecordsRoleSettings } from '../../config/records-role.js';
 import { findReplicaSets } from '../../config/instances.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 
-/** The capacity of the change log, in which a replica set records its writes. Beyond it, the oldest entries are dropped. */
+/** The capacity of the change log. Beyond it, the oldest entries are dropped. */
 export interface ChangeLogLimits {
   readonly maxRows: number;
   readonly maxBytes: number;

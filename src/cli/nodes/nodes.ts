@@ -10,7 +10,7 @@ import { exitCodes } from '../exit-codes.js';
 import type { Shutdown } from '../run-command.js';
 import { parseTimeoutMs } from './timeout.js';
 
-/* The commands for the maintenance of nodes. A shard is one replica set; a cluster without sharding is a single shard. */
+/* The commands for the maintenance of nodes. A cluster without sharding is a single shard. */
 
 /** `employee-gateway transfer`: moves the leadership of a replica set to a node, or away from a node. */
 export function runTransferCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {

@@ -21,12 +21,11 @@ export interface QueuedWork {
 }
 
 /**
- * Provides the `db` object for one call of a custom operation, a function that a project has written. Reads run at once,
- * up to the cost that the operation declares. Writes are only queued, as steps that each change one row. The resolver takes
- * the steps from `finish`, and applies them in one transaction.
+ * Provides the `db` object for one call of a custom operation. Reads run at once, up to the cost that the operation declares. Writes are
+ * only queued, as steps that each change one row. The resolver takes the steps from `finish`, and applies them in one transaction.
  */
 export class UnitOfWork {
-  /** The methods of each space (table) by its name. Projects know this object as `Database` of api.ts. */
+  /** The methods of each space by its name. Projects know this object as `Database` of api.ts. */
   readonly db: object;
   readonly #operation: DatabaseUser;
   readonly #inputPaths: InputPaths;

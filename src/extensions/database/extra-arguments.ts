@@ -6,8 +6,8 @@ type Method = (...args: never[]) => unknown;
 const parameterCounts: Readonly<Record<string, number>> = { newId: 0, update: 3, upsert: 2, remove: 2 };
 
 /**
- * Wraps the database methods of a space (table), such as `db.users.get`, so that they throw for a surplus argument. A
- * project's code can call them without a type check, and a misplaced option would otherwise be silently ignored.
+ * Wraps the database methods of a space, such as `db.users.get`, so that they throw for a surplus argument. A project's code can call
+ * them without a type check, and a misplaced option would otherwise be silently ignored.
  */
 export function refuseExtraArguments(space: Space, methods: Readonly<Record<string, Method>>): object {
   const guardedMethods: Record<string, Method> = {};

@@ -3,7 +3,7 @@ import type { Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
 import type { ShapesByName, TypeShape } from '../declaration.js';
 
-/** The values that a custom operation has passed to a database method, such as `db.users.add`, and their space (table). */
+/** The values that a custom operation has passed to a database method, such as `db.users.add`, and their space. */
 export interface PassedRow {
   readonly space: Space;
   readonly values: Input;

@@ -14,9 +14,9 @@ import { isAcceptedBy } from '../../records/values/scalars.js';
 import { toPlainValue } from '../values.js';
 
 /*
- * Checks the rows, ids and filters that a project's custom operation passes to the database methods of a space (table).
- * GraphQL validates the inputs of clients, but not these values, and an ignored typo in a filter would match every row.
- * A TypeError reports a mistake in the project's code. A BadInputError reports an invalid value to the client.
+ * Checks the rows, ids and filters that a project's custom operation passes to the database methods of a space. GraphQL validates the
+ * inputs of clients, but not these values, and an ignored typo in a filter would match every row. A TypeError reports a mistake in the
+ * project's code. A BadInputError reports an invalid value to the client.
  */
 
 /** Throws unless `given` is an object with only known keys. `noun` says in messages what a key is, such as "option of find". */

@@ -8,9 +8,9 @@ import { fromPlainRow, toPlainRow } from '../values.js';
 import { createLostFieldGuard } from './lost-fields.js';
 
 /*
- * A project's custom operations work with rows as plain objects. The gateway works with masked rows, which hide the fields
- * that access rules forbid the caller to read. This module converts in both directions. If a field of a space (table) was
- * renamed, a plain row has the value under both the former and the present name.
+ * A project's custom operations work with rows as plain objects. The gateway works with masked rows, which hide the fields that access
+ * rules forbid the caller to read. This module converts in both directions. If a field of a space was renamed, a plain row has the value
+ * under both the former and the present name.
  */
 
 /**

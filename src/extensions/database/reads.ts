@@ -29,8 +29,8 @@ import { createLostFieldGuard } from './lost-fields.js';
 import { addFormerProperties, withPresentProperties } from './plain-rows.js';
 
 /*
- * The methods with which a project's custom operation reads a space (table), such as `db.users.find`. All of them read from
- * the leader, and return rows as plain objects. A renamed field can be used under its former or its present name.
+ * The methods with which a project's custom operation reads a space, such as `db.users.find`. All of them read from the leader, and
+ * return rows as plain objects. A renamed field can be used under its former or its present name.
  */
 
 export type DatabaseContext = Pick<CustomCallContext, 'spaces' | 'store' | 'plainRows'>;

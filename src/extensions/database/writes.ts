@@ -22,9 +22,9 @@ import { assertKnownKeys, checkNewRow, checkValuesForRow, parsePassedId } from '
 import { withPresentProperties } from './plain-rows.js';
 
 /*
- * The methods with which a project's custom mutation writes a space (table), such as `db.users.add`. They only validate
- * their input and queue a step: the change of one row, which is applied later. An input can include children, the rows that
- * refer to its row by a foreign key. `withPresentProperties` translates the former names of renamed fields.
+ * The methods with which a project's custom mutation writes a space, such as `db.users.add`. They only validate their input and queue a
+ * step: the change of one row, which is applied later. An input can include children, the rows that refer to its row by a foreign key.
+ * `withPresentProperties` translates the former names of renamed fields.
  */
 
 /** The queued step of the row that a child refers to. */

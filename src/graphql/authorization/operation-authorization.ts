@@ -67,7 +67,6 @@ function createForbiddenError(
 ): GraphQLError {
   const { message, extensions } = describeMissingPermission(coordinate, permission, permissions);
   const path = [(node.alias ?? node.name).value];
-  // A visitor is a client without a token.
   const canTokenHelp = isVisitorSubject(subject) && permissions.unattainable?.has(permission) !== true;
   const advice = canTokenHelp ? ': sign in, and send the token' : '';
   return new GraphQLError(message + advice, {

@@ -117,7 +117,7 @@ function describeUnknownOutcome({ originalError: error, path, extensions }: Grap
   const callError = error.cause;
   if (!(callError instanceof OutcomeUnknownError)) return null;
 
-  // Tarantool quotes rows (tuples) in its messages. They are cut out, because they can contain personal data.
+  // Tarantool quotes rows in its messages. They are cut out, because they can contain personal data.
   return {
     path,
     idempotencyKey: extensions[idempotencyKeyExtension] ?? error.details.idempotencyKey,

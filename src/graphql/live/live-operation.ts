@@ -20,10 +20,7 @@ import { metaFields } from '../execution/plan.js';
 import { walkSelectedFields, type SelectedField } from '../execution/selected-fields.js';
 import { createLimitError } from '../limits/limits.js';
 
-/**
- * What the document of a live query tells about it. A live query sends its result again whenever the result changes.
- * It is written as `query @live { … }` or as `subscription { live { … } }`.
- */
+/** What the document of a live query tells about it. A live query is written as `query @live { … }` or as `subscription { live { … } }`. */
 export interface LiveOperation {
   /** The Tarantool spaces whose rows or lists the query selects. */
   readonly spaces: readonly Space[];

@@ -16,8 +16,7 @@ interface LiveOptions {
 }
 
 /**
- * Creates the function that opens a live query: a query that runs again when its rows change, and streams each new
- * result as JSON. Equal queries of callers with equal access share their runs.
+ * Creates the function that opens a live query as a stream of JSON results. Equal queries of callers with equal access share their runs.
  */
 export function createLiveQueryOpener(
   options: LiveOptions,
@@ -93,8 +92,8 @@ class SharedQuery {
       spaces,
       subject: identity.subject,
       timeoutMs: options.requestTimeoutMs,
-      // Just after a release, the database nodes may not know the new schema yet. A query that has moved over from the
-      // earlier schema waits for them until its deadline. A new query does not wait.
+      // Just after a release, the nodes may not know the new schema yet. A query that has moved over from the earlier schema waits for
+      // them until its deadline. A new query does not wait.
       waitsForNodesUntil: contextValue.isResumed ? contextValue.deadlineAt : -Infinity,
       onResult,
       onError: (error: unknown) => this.#fail(error),

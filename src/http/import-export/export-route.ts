@@ -27,7 +27,7 @@ const mediaTypes: Readonly<Record<FileFormat, string>> = {
   xlsx: workbookMediaType,
 };
 
-/** Adds the route that streams the rows of a space (table) as a file, such as `GET /export/employees.csv`. */
+/** Adds the route that streams the rows of a space as a file, such as `GET /export/employees.csv`. */
 export function addExportRoute(app: FastifyInstance, options: ExportRouteOptions): void {
   app.get(exportPath, { exposeHeadRoute: false }, (request: FileRouteRequest, reply) =>
     serveExport(request, reply, options),

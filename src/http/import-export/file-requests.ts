@@ -26,8 +26,8 @@ import {
 import type { HttpSettings } from '../settings.js';
 
 /*
- * The checks and responses that the export and import routes share. A job is one export or import: it moves the
- * rows of a space (table) in batches, and can take minutes.
+ * The checks and responses that the export and import routes share. A job is one export or import: it moves the rows of a space in
+ * batches, and can take minutes.
  */
 
 // `:file` is the name of a space, followed by `.csv`, `.jsonl` or `.xlsx`.
@@ -133,8 +133,8 @@ async function admitNextBatch(
 
   if (isStopping()) throw createInterruptionError('This gateway is stopping');
 
-  // A new declaration of the spaces (in config.yaml) can have other access rules, so the job must not go on with the old rules.
-  // Every space carries the hash of the whole declaration, so it is enough to compare the first space.
+  // A new declaration of the spaces can have other access rules, so the job must not go on with the old rules. Every space carries the
+  // hash of the whole declaration, so it is enough to compare the first space.
   const hasDeclarationChanged = api.current.spaces[0]?.declarationHash !== spacesAtStart[0]?.declarationHash;
   if (hasDeclarationChanged) throw createInterruptionError('The declaration of the spaces has changed');
 

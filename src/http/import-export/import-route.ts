@@ -56,8 +56,8 @@ interface ServeImportOptions extends FileRouteOptions {
 }
 
 /**
- * Adds the route that imports a file into a space (table), such as `POST /import/employees.csv`. A client that accepts
- * JSON Lines gets a stream of events about progress and problems. Other clients get one JSON summary at the end.
+ * Adds the route that imports a file into a space, such as `POST /import/employees.csv`. A client that accepts JSON Lines gets a stream
+ * of events about progress and problems. Other clients get one JSON summary at the end.
  */
 export function addImportRoute(app: FastifyInstance, options: FileRouteOptions): void {
   const running = new Set<FileRouteRequest>();

@@ -60,7 +60,7 @@ const knownPages: readonly Page[] = [
 ];
 
 export const schemaPath = '/schema.graphql';
-/** The path that describes the spaces (tables) that a client may use. Pages need it even if introspection is off. */
+/** The path that describes the spaces that a client may use. Pages need it even if introspection is off. */
 export const spaceDescriptionsPath = '/spaces.json';
 
 const knownEndpoints = [

@@ -27,8 +27,8 @@ interface BatchResult {
 type RowDecision = RowStep | { readonly problem: FileProblem } | 'nothingToChange';
 
 /**
- * Writes one batch of an imported file, normally as one transaction. If the database nodes refuse the transaction, the batch is sent
- * again in smaller transactions ("parts"), and without the refused rows.
+ * Writes one batch of an imported file, normally as one transaction. If the nodes refuse the transaction, the batch is sent again in
+ * smaller transactions ("parts"), and without the refused rows.
  *
  * The nodes store their reply to each part under its idempotency key, even if the reply is a refusal. So an import that is resumed
  * after an interruption gets the same replies, sends the same parts under the same keys, and writes only the parts that are missing.

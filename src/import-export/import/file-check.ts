@@ -7,7 +7,7 @@ import type { ImportPlan } from './plan.js';
 
 /* The checks of an import that need only the file, and no stored row. In JSON Lines, which has no header, `file.headerLine` is null. */
 
-/** True if the field has neither a default nor a preset, which is a value from the caller's token. */
+/** True if the field has neither a default nor a preset. */
 const lacksFallback = (field: SpaceField): boolean => field.preset === null && !hasDefault(field);
 
 /**

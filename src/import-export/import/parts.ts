@@ -10,8 +10,8 @@ import { maxSteps, createSequenceWrite, type WriteStep, type Write } from '../..
 import type { FileRow } from '../read/row-file.js';
 
 /*
- * Sends a batch of imported rows to the database nodes, which apply a transaction completely or not at all. A refused batch is split
- * into smaller parts, or sent again without the refused rows, until each row is either accepted or refused.
+ * Sends a batch of imported rows to the nodes, which apply a transaction completely or not at all. A refused batch is split into smaller
+ * parts, or sent again without the refused rows, until each row is either accepted or refused.
  */
 
 /** A row of the file, with the step that writes it: an add, an update or an upsert. */

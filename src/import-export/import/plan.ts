@@ -31,7 +31,7 @@ interface PlanOptions {
  * stored rows, so a resumed import has the same batches.
  *
  * In `row.values`, null is an empty cell, and undefined is a value that the file does not give. A new row then gets the field's
- * "fallback": its preset, which is a value from the caller's token, or else its default.
+ * "fallback": its preset, or else its default.
  */
 export class ImportPlan {
   readonly space: Space;

@@ -78,9 +78,9 @@ export interface ImportRun {
 }
 
 /**
- * Resolves to the run of an import over HTTP. Only the database nodes remember it, so that any gateway can continue it: an empty
- * write with an idempotency key marks that the run has begun.
- * Rejects like `Store.write`. Also rejects if the id was used with another digest, or by a caller whose token gives new rows other values.
+ * Resolves to the run of an import over HTTP. Only the nodes remember it, so that any gateway can continue it: an empty write with an
+ * idempotency key marks that the run has begun. Rejects like `Store.write`. Also rejects if the id was used with another digest, or by a
+ * caller whose token gives new rows other values.
  */
 export async function findRun(job: FileJob, id: string, digest: string): Promise<ImportRun> {
   // The marker is written as if a custom operation had succeeded without changing rows. For such a write, the nodes refuse a second use
@@ -121,7 +121,7 @@ export async function findRun(job: FileJob, id: string, digest: string): Promise
   }
 }
 
-/** Returns the "presets": the values that new rows get from the caller's token, such as a tenant, by the names of their claims. */
+/** Returns the values of the presets, by the names of their claims. */
 function collectCallerPresets({ space, context }: FileJob): ReadonlyMap<string, StoredValue> {
   const presets = new Map<string, StoredValue>();
   for (const field of space.fields) {

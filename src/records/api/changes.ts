@@ -12,9 +12,7 @@ interface ChangesArgs {
   readonly filter?: object | null;
 }
 
-/**
- * Adds a subscription such as `employeeChanged`, which streams the committed changes of a space (a Tarantool table).
- */
+/** Adds a subscription such as `employeeChanged`, which streams the committed changes of a space. */
 export const changesFeature: SpaceFeature = (space, { spaces, names }) => {
   const { type, changed, changedRow } = space.names;
   const coordinate = `Subscription.${changed}`;

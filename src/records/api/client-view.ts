@@ -5,7 +5,7 @@ import { findMember } from './feature.js';
 
 /* Tells which parts of the generated GraphQL schema one client may use, so that the web UIs offer only those parts. */
 
-/** The spaces (Tarantool tables), and the schema that was generated for them. */
+/** The spaces, and the schema that was generated for them. */
 export interface DescribedApi {
   readonly spaces: readonly Space[];
   readonly schema: GraphQLSchema;

@@ -31,8 +31,8 @@ import { describeFormerNames, type FormerNamesDescription } from './former-name-
 import { describeGroups, type GroupsDescription } from './group-description.js';
 
 /*
- * Builds the response of /spaces.json: the spaces (Tarantool tables) that one client may read, their GraphQL names,
- * and what the client may do with them. The web UIs build their tables and forms from this response.
+ * Builds the response of /spaces.json: the spaces that one client may read, their GraphQL names, and what the client may do with them.
+ * The web UIs build their tables and forms from this response.
  */
 
 export interface SpaceDescription extends Omit<SpaceNames, 'code'>, RowLabelDescription {
@@ -245,7 +245,7 @@ function describeField(
   const order = field === space.key[0] ? 'ID' : findSortName(space, field);
   const isReadable = view.allows(`${space.names.type}.${graphqlName}`);
   const isIndexed = leadsIndex(space, field);
-  // The API is read-only exactly in select-only mode, in which the nodes do not run our Lua code and can only sort by an index.
+  // The API is read-only exactly in select-only mode, in which the nodes can only sort by an index.
   const canSortWithoutIndex = !view.isReadOnly;
   const isSortable = order !== null && (isIndexed || canSortWithoutIndex);
   const canOrder = isSortable && view.allows(`${space.names.type}OrderField.${order}`);

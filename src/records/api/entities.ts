@@ -6,8 +6,7 @@ import type { SchemaAddition } from './feature.js';
 import { createAnyRowReader } from './nodes.js';
 
 /*
- * Makes the gateway a subgraph of Apollo Federation 2, in which the rows of each space (a Tarantool table) are
- * entities:
+ * Makes the gateway a subgraph of Apollo Federation 2, in which the rows of each space are entities:
  * https://www.apollographql.com/docs/graphos/schema-design/federated-schemas/reference/subgraph-spec
  */
 

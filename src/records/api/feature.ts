@@ -18,9 +18,9 @@ import type { WriteStep } from '../query/write.js';
 import type { MaskedWritten } from '../store/masks.js';
 
 /*
- * The GraphQL API of the spaces (the Tarantool tables in config.yaml) is assembled from features. A feature is a
- * function that returns type definitions, and the resolvers and metadata of their members. A member is a field, an
- * input field or an enum value, and is addressed by its coordinate, such as `Employee.salary`.
+ * The GraphQL API of the spaces is assembled from features. A feature is a function that returns type definitions, and the resolvers and
+ * metadata of their members. A member is a field, an input field or an enum value, and is addressed by its coordinate, such as
+ * `Employee.salary`.
  */
 
 /** How to estimate the size of a list, for the cost limit of an operation. */

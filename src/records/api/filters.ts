@@ -15,8 +15,8 @@ import { printLines, printDescription } from './sdl.js';
 const allMustMatch = 'All conditions must match. Null is ignored.';
 
 /**
- * Adds the filter input of a space (a Tarantool table), such as `EmployeeFilter`. Its keys are the id, the fields, the
- * relations, `search`, `and`, `or` and `not`. Fields of one type share an input with the operators, such as `IntFilter`.
+ * Adds the filter input of a space, such as `EmployeeFilter`. Its keys are the id, the fields, the relations, `search`, `and`, `or` and
+ * `not`. Fields of one type share an input with the operators, such as `IntFilter`.
  */
 export const filtersFeature: SpaceFeature = (space, { spaces }) => {
   const filterType = `${space.names.type}Filter`;

@@ -23,8 +23,8 @@ export interface GroupsDescription {
 }
 
 /**
- * Describes the aggregations of a space (a Tarantool table) for one client, who may aggregate the fields that it may
- * filter by. `allows` tells whether the client may use a schema coordinate, such as `EmployeeFilter.salary`.
+ * Describes the aggregations of a space for one client, who may aggregate the fields that it may filter by. `allows` tells whether the
+ * client may use a schema coordinate, such as `EmployeeFilter.salary`.
  */
 export function describeGroups(space: Space, allows: (coordinate: string) => boolean): GroupsDescription {
   const canFilterBy = ({ graphqlName }: SpaceField) => allows(`${space.names.type}Filter.${graphqlName}`);

@@ -26,7 +26,7 @@ const maxPageSize = 200;
 
 const nameHistoryQuery = ({ names }: Space): string => `${names.one}History`;
 
-/** Adds a query such as `employeeHistory`, which pages through the change log of a space (a Tarantool table). */
+/** Adds a query such as `employeeHistory`, which pages through the change log of a space. */
 export const historyFeature: SpaceFeature = (space, { names }) => {
   const wantedName = nameHistoryQuery(space);
   const queryName = names.allocate(wantedName, { needs: (name) => [`Query.${name}`] });

@@ -30,10 +30,7 @@ const pageInfo = /* GraphQL */ `
   }
 `;
 
-/**
- * Adds the paginated query of a space (a Tarantool table), such as `employees(first, after, filter, orderBy)`, and its
- * Relay connection types.
- */
+/** Adds the paginated query of a space, such as `employees(first, after, filter, orderBy)`, and its Relay connection types. */
 export const listsFeature: SpaceFeature = (space, { spaces }) => {
   const { many, type } = space.names;
   const parseListField = createListFieldParser(space, spaces);

@@ -15,8 +15,8 @@ import { printLines } from './sdl.js';
 const globalIdPattern = /^(\w+):(.*)$/s;
 
 /**
- * Adds the interface `Node`, the field `nodeId` and the query `node`, with which Relay can fetch a row of any space
- * (a Tarantool table): https://graphql.org/learn/global-object-identification/
+ * Adds the interface `Node`, the field `nodeId` and the query `node`, with which Relay can fetch a row of any space:
+ * https://graphql.org/learn/global-object-identification/
  */
 export const relayNodeFeature: SchemaFeature = ({ spaces, names }) => {
   const rowTypes = spaces.map((space) => space.names.type);

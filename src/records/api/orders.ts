@@ -19,9 +19,8 @@ const direction = /* GraphQL */ `
 `;
 
 /**
- * Adds the input for sorting the rows of a space (a Tarantool table), such as `EmployeeOrder`, and the enum of its
- * sortable fields. The "variants" of an enum value are the ways to sort by its field: one for each index that can serve the
- * order, and possibly one without an index.
+ * Adds the input for sorting the rows of a space, such as `EmployeeOrder`, and the enum of its sortable fields. The "variants" of an enum
+ * value are the ways to sort by its field: one for each index that can serve the order, and possibly one without an index.
  */
 export const ordersFeature: SpaceFeature = (space) => {
   const { type } = space.names;

@@ -14,7 +14,7 @@ import { parseFilter } from '../query/parse-filter.js';
 import type { ListParent } from '../query/read.js';
 import type { Store } from '../store/store.js';
 
-/* Parses the arguments of Relay-style pagination for the rows of a space (a Tarantool table). */
+/* Parses the arguments of Relay-style pagination for the rows of a space. */
 
 export const defaultPageSize = 20;
 // 200 rows are about 20 kB of JSON, and take a node less than a millisecond.
@@ -113,7 +113,7 @@ export function createPageRequest(list: ListArguments, { store, refersTo }: Page
 }
 
 /**
- * Refuses an order without an index. For select-only mode, in which the nodes do not run our Lua code, and so cannot sort rows.
+ * Refuses an order without an index. For select-only mode, in which the nodes cannot sort rows.
  * @throws BadInputError
  */
 function assertIndexed(order: Order, variants: readonly Order[]): void {

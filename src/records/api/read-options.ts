@@ -3,8 +3,8 @@ import type { RecordContext } from '../context.js';
 import { leaderMode, parseReadMode, type ReadMode, type ReadModeArgument } from '../query/read-mode.js';
 
 /*
- * The argument `read` of a root query field selects the database node and the consistency of a read. The parsed value,
- * the read mode, also applies to the relations below that field.
+ * The argument `read` of a root query field selects the node and the consistency of a read. The parsed value, the read mode, also applies
+ * to the relations below that field.
  */
 
 export interface ReadArgs {

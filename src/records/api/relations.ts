@@ -20,8 +20,8 @@ import { guardWithReadRule } from './rows.js';
 import { printLines } from './sdl.js';
 
 /**
- * Adds the fields that follow a reference between spaces (Tarantool tables) in both directions: to the target row, as in
- * `Employee.department`, and back to the list of referring rows, as in `Department.employees`. The store batches the reads.
+ * Adds the fields that follow a reference between spaces in both directions: to the target row, as in `Employee.department`, and back to
+ * the list of referring rows, as in `Department.employees`. The store batches the reads.
  */
 export const relationsFeature: SpaceFeature = (space, { spaces }) => {
   const { type } = space.names;

@@ -25,8 +25,8 @@ export const semanticNonNull = /* GraphQL */ `
 `;
 
 /**
- * Adds the fields of a row type such as `Employee`, and the query `employee(id)`, for a space (a Tarantool table). The
- * type itself already exists, without fields: see model/row.ts.
+ * Adds the fields of a row type such as `Employee`, and the query `employee(id)`, for a space. The type itself already exists, without
+ * fields: see model/row.ts.
  */
 export const rowsFeature: SpaceFeature = (space) => {
   const { one, type } = space.names;

@@ -2,8 +2,8 @@ import { listPermissionsToReveal, toReadPermission } from './permissions.js';
 import type { Constraint, Space, SpaceField } from './space.js';
 
 /*
- * A constraint says which rows and changes of a space (table) are valid, for every caller: docs/constraints.md. The leader tests
- * constraints inside the transaction of a write (records/constraints/ in Lua). The gateway only validates and describes them.
+ * A constraint says which rows and changes of a space are valid, for every caller: docs/constraints.md. The leader tests constraints
+ * inside the transaction of a write (records/constraints/ in Lua). The gateway only validates and describes them.
  */
 
 /** Returns the constraints that read a field. */

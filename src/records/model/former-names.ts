@@ -3,9 +3,8 @@ import { avoidTakenNames, camelCase, capitalize } from './names.js';
 import { listDeclaredSpaces, isId, getRelationName, type Space, type SpaceField } from './space.js';
 
 /*
- * A renamed field or space (table) stays usable under its former name. This module translates between former and
- * present names for GraphQL, exports, imports, the history and custom code. If a former name equals a present name, the
- * present name wins.
+ * A renamed field or space stays usable under its former name. This module translates between former and present names for GraphQL,
+ * exports, imports, the history and custom code. If a former name equals a present name, the present name wins.
  */
 
 /**

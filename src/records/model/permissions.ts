@@ -2,9 +2,9 @@ import { decideRule, flattenRule, type Permissions, type Rule } from './rule.js'
 import type { Space, SpaceField } from './space.js';
 
 /*
- * The permissions that a caller needs for spaces (tables) and their fields. Before an operation runs, row-level rules
- * are checked like permissions, through two pseudo-permissions: `all of <rule path>` and `some of <rule path>`. These
- * cannot conflict with real permissions, which contain no blanks.
+ * The permissions that a caller needs for spaces and their fields. Before an operation runs, row-level rules are checked like
+ * permissions, through two pseudo-permissions: `all of <rule path>` and `some of <rule path>`. These cannot conflict with real
+ * permissions, which contain no blanks.
  */
 
 export type { Permissions };

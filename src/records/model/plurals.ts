@@ -1,7 +1,6 @@
 /*
- * English singulars and plurals, by which the name of a space (table) such as `employees` gives the GraphQL type
- * `Employee`. Clients depend on the derived names, so some imperfect results are kept for compatibility with version
- * 0.3.0.
+ * English singulars and plurals, by which the name of a space such as `employees` gives the GraphQL type `Employee`. Clients depend on
+ * the derived names, so some imperfect results are kept for compatibility with version 0.3.0.
  */
 
 /**

@@ -12,9 +12,9 @@ import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
 import { hasType } from './values.js';
 
 /**
- * A row of a space (table). Each space has a subclass with a getter for each field, under its GraphQL name. The methods
- * are static, because a field could have the name of a method. Values stay in the array from the Tarantool node until a
- * client selects them, so an invalid value fails one field, not the whole page.
+ * A row of a space. Each space has a subclass with a getter for each field, under its GraphQL name. The methods are static, because a
+ * field could have the name of a method. Values stay in the array from the Tarantool node until a client selects them, so an invalid
+ * value fails one field, not the whole page.
  */
 export class Row {
   readonly #values: readonly unknown[];

@@ -27,7 +27,7 @@ export type Rule =
     }
   | RelationRule;
 
-/** Matches if a related row in the table `space` matches `rule`. */
+/** Matches if a related row in `space` matches `rule`. */
 interface RelationRule {
   readonly kind: 'relation';
   readonly space: string;

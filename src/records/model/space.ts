@@ -3,11 +3,7 @@ import type { FieldLimits, StoredValue } from '../values/stored-value.js';
 import { avoidTakenNames, snakeCase, type SpaceNames } from './names.js';
 import type { Rule } from './rule.js';
 
-/*
- * The model of the spaces (Tarantool's tables) that config.yaml declares. A "reference" is a foreign key. A "rule" is a
- * row-level access rule, identified by its path in config.yaml. A "bucket" is the unit in which rows are distributed
- * over shards.
- */
+/* The model of the spaces that config.yaml declares. A row-level rule is identified by its path in config.yaml. */
 
 /** A declared field. An option that is not declared is null. */
 export interface SpaceField extends Required<FieldLimits> {

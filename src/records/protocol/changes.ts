@@ -35,8 +35,8 @@ export interface ChangeLogEntry extends ChangeLogPosition {
   /** The row after the change. Null for a removed row. */
   readonly row: Row | null;
   /**
-   * Set if a bucket (a group of rows) has moved between shards. To keep the order of changes, a reader must first read the
-   * log of `shard` up to entry `number`, and only then the entries that follow this entry.
+   * Set if a bucket has moved between shards. To keep the order of changes, a reader must first read the log of `shard` up to entry
+   * `number`, and only then the entries that follow this entry.
    */
   readonly link?: { readonly shard: string; readonly number: number };
   /** The estimated memory of the entry. */

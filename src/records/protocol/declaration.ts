@@ -3,9 +3,8 @@ import { snakeCase } from '../model/names.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
 
 /*
- * Tells the nodes which declaration (the `spaces` of config.yaml) this gateway uses, so that they can serve
- * gateways with different declarations during a release: releases/gateways.lua. Nodes before version 0.5 ignore
- * these arguments.
+ * Tells the nodes which declaration this gateway uses, so that they can serve gateways with different declarations during a release:
+ * releases/gateways.lua. Nodes before version 0.5 ignore these arguments.
  */
 
 /**

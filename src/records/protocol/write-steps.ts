@@ -22,9 +22,8 @@ export interface EncodedWrite extends EncodedOperation {
   /** Tells the node to leave the written rows out of the reply that it stores for retries. */
   readonly omits_rows?: true;
   /**
-   * The operation as the client has given it, before presets (values from the caller's token) were filled in. The node computes
-   * the fingerprint from this operation, so that a retry matches a first attempt through version 0.5. The node compares the
-   * presets separately.
+   * The operation as the client has given it, before presets were filled in. The node computes the fingerprint from this operation, so
+   * that a retry matches a first attempt through version 0.5. The node compares the presets separately.
    */
   given?: EncodedOperation;
 }

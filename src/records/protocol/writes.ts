@@ -50,7 +50,7 @@ export interface WriteRequest extends EncodedWrite {
   /** The idempotency key. */
   readonly request_id: string;
   /**
-   * The deadline in wall-clock time. It is only a fallback: the node prefers the deadline on its own monotonic clock, which
+   * The deadline in epoch milliseconds. It is only a fallback: the node prefers the deadline on its own monotonic clock, which
    * `ReplicaSet` adds to the call.
    */
   readonly deadline: number;
@@ -124,8 +124,8 @@ export function buildWriteArguments(
 const presetHashLength = 16;
 
 /**
- * Hashes a preset: a value that a claim of the caller's token fills into a row. The stored outcome must not
- * contain the value itself, because an erasure of personal data would miss it there.
+ * Hashes the value of a preset. The stored outcome must not contain the value itself, because an erasure of personal data would miss it
+ * there.
  */
 const hashPreset = (value: StoredValue): string =>
   createHash('sha256')

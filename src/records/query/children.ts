@@ -23,7 +23,7 @@ export interface UnparsedRow {
 export interface ChildRelation {
   /** The GraphQL name of the parent's list of children, such as `employees`. */
   readonly name: string;
-  /** The space (table) of the children. */
+  /** The space of the children. */
   readonly space: Space;
   /** The foreign key by which a child refers to its parent. */
   readonly field: SpaceField;

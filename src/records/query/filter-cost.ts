@@ -4,7 +4,7 @@ import { findSpace, type Space } from '../model/space.js';
 import { listFilterKeys, type FilterKey } from './filter-keys.js';
 import { filterLimits } from './parse-filter.js';
 
-/** Twice the cost of a list, because a filter by related rows also reads a second space (table). */
+/** Twice the cost of a list, because a filter by related rows also reads a second space. */
 const relationCost = 20;
 /** A full-text search also reads the full-text index. */
 const searchCost = 10;

@@ -4,10 +4,7 @@ import { toFormerField } from '../model/former-names.js';
 import { isId, getRelationName, type Space, type SpaceField } from '../model/space.js';
 import { getFieldType } from '../values/field-types.js';
 
-/*
- * The keys that a filter object can have for a space (table): its fields, its relations, `id`, `and`, `or`, `not` and
- * `search`.
- */
+/* The keys that a filter object can have for a space: its fields, its relations, `id`, `and`, `or`, `not` and `search`. */
 
 /** A key that filters by related rows, such as `department` in a filter of employees. */
 export interface RelationKey {

@@ -9,8 +9,8 @@ import { toSearchableText, createWordSearch } from '../values/words.js';
 import { hasIdType } from './filter-keys.js';
 
 /*
- * Filters on the rows of a space (table), in the form that is sent to the Tarantool nodes, such as `{ salary: { gt: 100
- * }, $or: […] }`. This module combines and inspects filters, and evaluates them in the gateway.
+ * Filters on the rows of a space, in the form that is sent to the Tarantool nodes, such as `{ salary: { gt: 100 }, $or: […] }`. This
+ * module combines and inspects filters, and evaluates them in the gateway.
  */
 
 /** The conditions on one field: operands by the name of their operator, such as `{ gt: 1, lt: 5 }`. */

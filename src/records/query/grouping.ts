@@ -12,8 +12,8 @@ import { getFieldType, fieldTypes } from '../values/field-types.js';
 import type { TimeZoneOffsets, Period } from '../values/periods.js';
 
 /*
- * Describes an aggregation, like GROUP BY in SQL. The rows of a space (table) are grouped by keys. Each group has a
- * count and "totals": the sums, averages, minimums and maximums of fields.
+ * Describes an aggregation, like GROUP BY in SQL. The rows of a space are grouped by keys. Each group has a count and "totals": the sums,
+ * averages, minimums and maximums of fields.
  */
 
 /** What the rows of a group have in common: the value of a field, or its period. */

@@ -1,6 +1,6 @@
 import type { Id } from '../model/ids.js';
 
-/* Types for reading the history of a space (table), newest first. Each shard keeps a change log of numbered entries. */
+/* Types for reading the history of a space, newest first. Each shard keeps a change log of numbered entries. */
 
 /** The user and the operation behind a write through a gateway, as the change log records them. */
 export interface Author {

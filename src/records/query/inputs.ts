@@ -22,9 +22,9 @@ import type { StoredValue } from '../values/stored-value.js';
 import { maxSteps, type FieldValues, type WriteStep } from './write.js';
 
 /*
- * Parses the inputs of mutations into steps, each of which adds, updates or removes one row of a space (table). `path`
- * names an input in errors, such as `input.employees[3]`. `parseEach` and `parseBoth` continue after an invalid part,
- * so the functions here throw one BadInputError that lists all problems.
+ * Parses the inputs of mutations into steps, each of which adds, updates or removes one row of a space. `path` names an input in errors,
+ * such as `input.employees[3]`. `parseEach` and `parseBoth` continue after an invalid part, so the functions here throw one BadInputError
+ * that lists all problems.
  */
 
 /** A GraphQL input object. Fields have their GraphQL names. */

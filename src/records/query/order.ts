@@ -11,8 +11,8 @@ import { everyRow, noRow, type RowFilter } from './filter.js';
 import { canHaveMisfits, getMisfitSortValue, hasMisfitValue } from './misfits.js';
 
 /*
- * The sort orders of a space (table), and the sort keys that cursors store. A client names a field in `orderBy`, and can
- * chain further fields with `thenBy` to break ties.
+ * The sort orders of a space, and the sort keys that cursors store. A client names a field in `orderBy`, and can chain further fields
+ * with `thenBy` to break ties.
  *
  * One name can stand for several orders, its "variants": one for each index on the field. A composite index on (status, date)
  * serves the order by date only if the filter fixes the status, so the filter decides which variant is used. Where no index

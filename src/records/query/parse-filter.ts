@@ -22,9 +22,8 @@ import {
 import type { Input } from './inputs.js';
 
 /*
- * Validates the GraphQL argument `filter` of a space (table), and converts it into the `RowFilter` that is sent to the
- * Tarantool nodes. Null inputs are ignored. A function here returns null if its whole part of the filter is to be
- * ignored.
+ * Validates the GraphQL argument `filter` of a space, and converts it into the `RowFilter` that is sent to the Tarantool nodes. Null
+ * inputs are ignored. A function here returns null if its whole part of the filter is to be ignored.
  */
 
 /**

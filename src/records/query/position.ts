@@ -5,8 +5,8 @@ import type { Space } from '../model/space.js';
 import { decodeList, encodeList } from './cursor.js';
 
 /*
- * Each space (table) has a change log on each of its shards. This module has the positions in those logs, and the
- * cursors that encode them, by which a client resumes a subscription.
+ * Each space has a change log on each of its shards. This module has the positions in those logs, and the cursors that encode them, by
+ * which a client resumes a subscription.
  */
 
 /**

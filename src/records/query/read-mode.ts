@@ -21,8 +21,8 @@ export interface ReadMode {
   /** True if the node also returns a hash of each row, by which a later write can verify that the row is unchanged. */
   readonly hasDigests?: true;
   /**
-   * Asks for a "stamp" in each reply, which tells where the change logs of the spaces (tables) in `names` ended. `key`
-   * is the precomputed batching key of this mode.
+   * Asks for a "stamp" in each reply, which tells where the change logs of the spaces in `names` ended. `key` is the precomputed batching
+   * key of this mode.
    */
   readonly logs?: { readonly names: readonly string[]; readonly key: string };
 }

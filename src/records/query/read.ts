@@ -9,8 +9,8 @@ import type { ChangeLogPosition, ChangeLogPositions } from './position.js';
 import type { ReadMode } from './read-mode.js';
 
 /*
- * A `Read` describes a query on one space (table) as plain data: for a row, a page, a count or groups. The `Store` adds
- * the caller's access rule to a read, and the `Reader` sends it to the Tarantool nodes.
+ * A `Read` describes a query on one space as plain data: for a row, a page, a count or groups. The `Store` adds the caller's access rule
+ * to a read, and the `Reader` sends it to the Tarantool nodes.
  */
 
 /** The rows that a read is about, and the node that serves it. */

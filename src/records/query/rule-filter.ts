@@ -18,8 +18,8 @@ import {
 } from './filter.js';
 
 /*
- * Turns a row-level access rule of a space (table) into an ordinary filter for one caller, by filling in the
- * permissions and the claims of the caller's token.
+ * Turns a row-level access rule of a space into an ordinary filter for one caller, by filling in the permissions and the claims of the
+ * caller's token.
  */
 
 /**
@@ -36,7 +36,7 @@ export interface CallerCredentials {
 
 interface RuleScope extends CallerCredentials {
   readonly spaces: readonly Space[];
-  /** True in select-only mode: the nodes do not run our Lua code, so the gateway evaluates all filters. */
+  /** True in select-only mode, in which the gateway evaluates all filters. */
   readonly isSelectOnly: boolean;
 }
 

@@ -7,9 +7,8 @@ import type { SeenRead } from './read.js';
 import type { NewTask, TaskCompletion } from './tasks.js';
 
 /*
- * A `Write` describes one transaction as plain data: a list of steps, each of which changes one row of a space (table).
- * The Tarantool nodes store its "outcome", the written rows or the rejection, under an idempotency key, and return that
- * outcome for a retry. A "preset" is a value that a new row gets from a claim of the caller's token.
+ * A `Write` describes one transaction as plain data: a list of steps, each of which changes one row of a space. The Tarantool nodes store
+ * its "outcome", the written rows or the rejection, under an idempotency key, and return that outcome for a retry.
  */
 
 /** The maximum number of steps in a write. A larger transaction would delay other requests. */

@@ -56,14 +56,12 @@ interface ReadRestriction {
 
 interface AccessOptions {
   readonly spaces: readonly Space[];
-  /** True in select-only mode: the nodes do not run our Lua role. */
   readonly isSelectOnly?: boolean | undefined;
 }
 
 /**
- * Row-level security for one caller. Turns the rules of config.yaml into filters by filling in the claims of the
- * caller, and adds these filters to reads and writes. Also applies presets: values that a new row takes from a
- * claim. Methods throw NotAvailableError for a space whose rules are invalid.
+ * Row-level security for one caller. Turns the rules of config.yaml into filters by filling in the claims of the caller, and adds these
+ * filters to reads and writes. Also applies presets. Methods throw NotAvailableError for a space whose rules are invalid.
  */
 export class Access {
   readonly #spaces: readonly Space[];

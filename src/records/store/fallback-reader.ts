@@ -42,7 +42,7 @@ const singlePageErrors = [NotAvailableError, NodeOutdatedError, BytesExceededErr
 /**
  * Reads from one shard with separate calls for rows by id, pages and counts. It takes the reads that `BatchReader`, which
  * puts all kinds into one call, cannot send:
- * - reads from older nodes, and from nodes that do not run our Lua role (select-only mode);
+ * - reads from older nodes, and all reads in select-only mode;
  * - LINEARIZABLE reads, and reads that ask for a hash of each row (digests);
  * - requests that a node sort the keys of several shards (`merge`).
  *

@@ -38,12 +38,11 @@ import { createTextJudge, type TextJudge } from './text-judge.js';
 /** The declared spaces, and the replica sets that store them. */
 export interface StoreCluster {
   readonly spaces: readonly Space[];
-  /** The home shard, which stores the spaces without a sharding key. A cluster without sharding is this one shard. */
+  /** The home shard. A cluster without sharding is this one shard. */
   readonly home: BucketRouter['home'];
   /** Null without sharding. */
   readonly router: BucketRouter | null;
   readonly clock: Clock;
-  /** True in select-only mode: the nodes do not run our Lua role. */
   readonly isSelectOnly?: boolean | undefined;
 }
 

@@ -12,10 +12,7 @@ import { ShardedWrites } from './sharded/sharded-writes.js';
 import type { TextJudge } from './text-judge.js';
 import { createWriter, type Writer } from './writer.js';
 
-/**
- * The long-lived objects that all stores share, for one declaration of the spaces in config.yaml. A `Store` itself
- * serves only one caller for one operation.
- */
+/** The long-lived objects that all stores share, for one declaration. A `Store` itself serves only one caller for one operation. */
 export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly reader: Pick<Reader, 'read'>;
   /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
@@ -24,7 +21,7 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly writer: Writer;
   /** Null without sharding. */
   readonly shardedWrites: ShardedWrites | null;
-  /** The changes of the home shard, which stores the spaces without a sharding key. */
+  /** The changes of the home shard. */
   readonly feed: ChangeFeed;
   /** The changes of sharded spaces. Null without sharding. */
   readonly shardedFeed: ShardedFeed | null;

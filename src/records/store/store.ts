@@ -51,7 +51,7 @@ export function createStores(
   };
 }
 
-/** True if a space has row-level rules, even invalid ones, or a preset: a value that a new row takes from the caller's token. */
+/** True if a space has row-level rules, even invalid ones, or a preset. */
 const declaresRulesOrPresets = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
   hasRules || ruleMistakes.length > 0 || fields.some(({ preset }) => preset !== null);
 
@@ -93,7 +93,6 @@ export class Store {
     return this.#operation.bytes !== undefined;
   }
 
-  /** True in select-only mode: the nodes do not run our Lua role. */
   get isSelectOnly(): boolean {
     return this.#services.cluster.isSelectOnly === true;
   }

@@ -16,7 +16,6 @@ interface TextJudgeOptions {
   /** The replica set to ask; with sharding, the home shard. */
   readonly home: Pick<ReplicaSet, 'read'>;
   readonly clock: Clock;
-  /** True in select-only mode: the nodes do not run our Lua role. */
   readonly isSelectOnly?: boolean | undefined;
 }
 

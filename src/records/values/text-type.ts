@@ -96,7 +96,7 @@ const variants = {
 
 /** The properties of a declared string field that determine its variant. */
 export interface TextField {
-  /** The space (table) that the field is a foreign key to, or null. */
+  /** The space that the field is a foreign key to, or null. */
   readonly references: string | null;
   /** True if the field is part of the primary key. */
   readonly isKey: boolean;

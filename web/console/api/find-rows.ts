@@ -1,6 +1,6 @@
 /*
- * Finds the rows that a user may mean by the text typed into a reference field (a foreign key). The text can be an id, search words, or
- * a label: the value that the console shows as the name of a row.
+ * Finds the rows that a user may mean by the text typed into a reference field. The text can be an id, search words, or a label: the
+ * value that the console shows as the name of a row.
  */
 
 import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../spaces.js';
@@ -23,7 +23,7 @@ import { queryGateway } from './query.js';
 export interface ReferenceLookup {
   /** The reference field that is being edited. */
   readonly field: FieldDescription;
-  /** The space (table) that the field refers to. */
+  /** The space that the field refers to. */
   readonly space: SpaceDescription;
   /** The text in the input. */
   readonly text: string;

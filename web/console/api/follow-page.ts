@@ -1,6 +1,6 @@
 /*
- * Keeps the result of a query up to date. The query first runs over HTTP, and then as a live query: a subscription in which the gateway
- * sends a new result whenever the rows change. Where a live query fails or is not possible, the HTTP query is polled.
+ * Keeps the result of a query up to date. The query first runs over HTTP, and then as a live query. Where a live query fails or is not
+ * possible, the HTTP query is polled.
  */
 
 import { computeSocketBackoffMs } from '../../socket-client.js';

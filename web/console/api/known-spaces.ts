@@ -1,8 +1,8 @@
 import type { SpaceDescription } from '../../spaces.js';
 
 /**
- * The spaces (tables) that the user may read. They are module state, because the input of a reference field can appear anywhere in the
- * page, and must look up the space that it refers to.
+ * The spaces that the user may read. They are module state, because the input of a reference field can appear anywhere in the page, and
+ * must look up the space that it refers to.
  */
 let readableSpaces: readonly SpaceDescription[] = [];
 

@@ -1,7 +1,4 @@
-/*
- * The GraphQL operations about the database cluster, and the types of their results. A cluster is one replica set, or several (shards),
- * and each elects a leader. The operations on rows are in records.ts.
- */
+/* The GraphQL operations about the database cluster, and the types of their results. The operations on rows are in records.ts. */
 
 /** A GraphQL operation with the types of its result and variables. */
 export interface TypedOperation<Result, Variables> {
@@ -55,7 +52,7 @@ export interface NodeState {
   readonly replication: readonly LinkState[];
 }
 
-/** The bucket counts of one shard. A bucket is a set of rows that moves between shards as a unit. */
+/** The bucket counts of one shard. */
 export interface BucketsState {
   /** The number of buckets in the whole cluster. */
   readonly total: number;

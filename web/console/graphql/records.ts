@@ -1,6 +1,6 @@
 /*
- * Builds the GraphQL operations that read and write the rows of a space (a table), and reads values from their results. The description
- * of a space supplies its names: `one` (employee), `many` (employees), `type` (Employee) and `types` (Employees).
+ * Builds the GraphQL operations that read and write the rows of a space, and reads values from their results. The description of a space
+ * supplies its names: `one` (employee), `many` (employees), `type` (Employee) and `types` (Employees).
  */
 
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';

@@ -4,7 +4,7 @@ import { type ListPage, type ApiRow, buildRowSelection } from './records.js';
 
 /*
  * Builds the GraphQL queries for the suggestions of a reference input, and for the detail page of a row. The children of a row are the
- * rows that refer to it. `space.one` and `space.many` are the query fields of a space (a table), such as `employee` and `employees`.
+ * rows that refer to it. `space.one` and `space.many` are the query fields of a space, such as `employee` and `employees`.
  */
 
 export const maxSuggestions = 10;

@@ -1,6 +1,6 @@
 /*
- * An address is the navigation state of the console: the space (table), filter, order, page and open dialog that the user has chosen.
- * It is stored only in the fragment of the URL: `#space=employees&name-contains=Ada&order=SALARY&edit=7`.
+ * An address is the navigation state of the console: the space, filter, order, page and open dialog that the user has chosen. It is
+ * stored only in the fragment of the URL: `#space=employees&name-contains=Ada&order=SALARY&edit=7`.
  */
 
 /** One condition of the filter. In the URL it is `path-operator=text`, such as `department.title-eq=Sales`. */

@@ -27,8 +27,8 @@ export type ChildEdits = Readonly<Record<string, readonly Edits[]>>;
 export const maxWrittenChildren = 100;
 
 /**
- * Returns the lists of children that a row of `parentSpace` has in the spaces (tables) that the user may read. With `mutationKind`,
- * returns only the lists whose children that mutation of the parent can write.
+ * Returns the lists of children that a row of `parentSpace` has in the spaces that the user may read. With `mutationKind`, returns only
+ * the lists whose children that mutation of the parent can write.
  */
 export function findChildLists(
   parentSpace: SpaceDescription,

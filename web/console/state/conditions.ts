@@ -9,8 +9,8 @@ import { getInputKind } from './inputs.js';
 import { formatFieldTitle, parseInputText, explainInvalidText } from './values.js';
 
 /*
- * Lists the fields and operators by which a user can filter the rows of a space (a table), and converts conditions to GraphQL filters.
- * A condition is a field path, an operator and a typed text, as stored in the URL.
+ * Lists the fields and operators by which a user can filter the rows of a space, and converts conditions to GraphQL filters. A condition
+ * is a field path, an operator and a typed text, as stored in the URL.
  */
 
 interface Operator {

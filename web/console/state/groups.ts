@@ -7,8 +7,8 @@ import { findPeriodRange } from './periods.js';
 import { formatFieldTitle, formatValue, formatInputText, hasNumberInput } from './values.js';
 
 /*
- * The logic of the Groups view, which aggregates the rows of a space (a table) like GROUP BY, and draws a bar for each group.
- * An address is the navigation state in the URL, which includes the filter and the choices of this view.
+ * The logic of the Groups view, which aggregates the rows of a space like GROUP BY, and draws a bar for each group. An address is the
+ * navigation state in the URL, which includes the filter and the choices of this view.
  */
 
 export const groupsPerPage = 100;

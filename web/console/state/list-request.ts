@@ -8,7 +8,7 @@ import { buildPagingArguments } from './pages.js';
 import { buildSearchTextFilter } from './search.js';
 
 export interface ConsoleListRequest {
-  /** All spaces (tables) that the user may read. */
+  /** All spaces that the user may read. */
   readonly spaces: readonly SpaceDescription[];
   /** The space whose rows are listed. */
   readonly space: SpaceDescription;

@@ -69,8 +69,8 @@ export function describeLeaderless(snapshot: Snapshot | null): string | null {
 }
 
 /**
- * True if the shards that have a leader hold all buckets (partitions of the rows). A shard without a leader is then empty, and delays no
- * request. False without sharding.
+ * True if the shards that have a leader hold all buckets. A shard without a leader is then empty, and delays no request. False without
+ * sharding.
  */
 function hasLeaderForAllBuckets(topologies: readonly TopologyState[]): boolean {
   const shardsWithLeader = topologies.filter(({ leader }) => leader !== null);

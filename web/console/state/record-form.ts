@@ -1,6 +1,6 @@
 /*
- * The state of the form that adds or edits a row of a space (a table), and its conversion to the input of a mutation. Updates use
- * optimistic locking: their `expected` has the values that the user saw, and the gateway refuses the write if these have changed.
+ * The state of the form that adds or edits a row of a space, and its conversion to the input of a mutation. Updates use optimistic
+ * locking: their `expected` has the values that the user saw, and the gateway refuses the write if these have changed.
  */
 
 import { isSerialId, type FieldDescription, type SpaceDescription } from '../../spaces.js';

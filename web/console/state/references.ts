@@ -3,8 +3,8 @@ import { getCellValue, type ApiRow } from '../graphql/records.js';
 import { formatValue, formatRowLabel, formatRowName, formatReferenceText } from './values.js';
 
 /*
- * Interprets the text in the input of a reference field (a foreign key), where a user types or picks a suggested row. `space` is always
- * the table that the field refers to. The label of a row is the text that the console shows as its name.
+ * Interprets the text in the input of a reference field, where a user types or picks a suggested row. `space` is always the space that
+ * the field refers to. The label of a row is the text that the console shows as its name.
  */
 
 const maxDetailValues = 3;

@@ -1,9 +1,9 @@
 import type { FieldDescription, RelationDescription, SpaceDescription } from '../../spaces.js';
 
 /*
- * Lays out the diagram of relations: a box for each space (table), and an arrow for each reference field (foreign key). Boxes stand in
- * columns, each to the left of the boxes that it refers to, unless there is no room for so many columns. An arrow reserves a lane in each column that it passes, so that it crosses no
- * box. A space is identified by `many`, its plural name. Lengths are in pixels.
+ * Lays out the diagram of relations: a box for each space, and an arrow for each reference field. Boxes stand in columns, each to the
+ * left of the boxes that it refers to, unless there is no room for so many columns. An arrow reserves a lane in each column that it
+ * passes, so that it crosses no box. A space is identified by `many`, its plural name. Lengths are in pixels.
  */
 
 const minBoxWidth = 188;

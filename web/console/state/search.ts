@@ -3,8 +3,8 @@ import type { SearchStrategy } from '../graphql/records.js';
 import type { FilterVariable } from './conditions.js';
 
 /*
- * Converts the text of a search box to a GraphQL filter for a space (a table). `space.search` describes the filter key for word search,
- * and is missing if the user cannot use full-text search. That search scans the rows, unless the space has a full-text index
+ * Converts the text of a search box to a GraphQL filter for a space. `space.search` describes the filter key for word search, and is
+ * missing if the user cannot use full-text search. That search scans the rows, unless the space has a full-text index
  * (`space.search.isDeclared`).
  */
 

@@ -24,7 +24,7 @@ export interface SharedValue {
   readonly isTyped: boolean;
 }
 
-/** The form of a row, with the space (table) of that row. */
+/** The form of a row, with the space of that row. */
 interface SpaceForm {
   readonly space: SpaceDescription;
   readonly form: RowFormState;

@@ -1,7 +1,7 @@
 import type { FieldDescription } from '../../spaces.js';
 import { getCellValue, hasInvalidStoredValue, type ApiRow, type CellValue } from '../graphql/records.js';
 
-/* What Ctrl-Z takes back in the table of a space (a Tarantool table). */
+/* What Ctrl-Z takes back in the table of a space. */
 
 /** A cell that the gateway has saved. */
 export interface SavedStep {

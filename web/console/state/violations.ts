@@ -17,7 +17,7 @@ interface ExplainedViolation {
   readonly sentence: string;
 }
 
-/** Explains a violation in a row of one of the spaces (tables). Null for any other error. */
+/** Explains a violation in a row of one of the spaces. Null for any other error. */
 export function explainViolation(
   { field: path, constraint: constraintName, reason }: Violation,
   spaces: readonly SpaceDescription[],

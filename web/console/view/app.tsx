@@ -109,7 +109,7 @@ interface ReadableDataProps {
   readonly live: LiveState;
 }
 
-/** Shows the spaces (Tarantool's tables) that the user may read, or says that no space is readable. */
+/** Shows the spaces that the user may read, or says that no space is readable. */
 function ReadableData({ abilities, address, live }: ReadableDataProps) {
   if (abilities === null) return null;
 

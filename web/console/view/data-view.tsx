@@ -20,8 +20,8 @@ interface Props {
 }
 
 /**
- * The Data view: a sidebar of spaces (Tarantool's tables), and either the rows of one space or a diagram of all relations.
- * Shows the first space if the URL names no known space.
+ * The Data view: a sidebar of spaces, and either the rows of one space or a diagram of all relations. Shows the first space if the URL
+ * names no known space.
  */
 export function DataView({ spaces, address: requestedAddress, live }: Props) {
   const requestedName = requestedAddress.space;

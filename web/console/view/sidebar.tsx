@@ -21,8 +21,8 @@ const relationsItem: SidebarItem = { id: '', title: 'Relations' };
 export const focusDataHeading = (): void => document.getElementById('records-title')?.focus();
 
 /**
- * Links to each space (a Tarantool table) and to the diagram of their relations.
- * A narrow screen gets a drop-down, because a list of links would push the rows out of view.
+ * Links to each space and to the diagram of their relations. A narrow screen gets a drop-down, because a list of links would push the
+ * rows out of view.
  */
 export function Sidebar({ spaces, address }: Props) {
   const isNarrowScreen = useMediaQuery('(max-width: 800px)');

@@ -1,5 +1,5 @@
--- Compares a backup with the declaration (`spaces` of config.yaml) that the restored nodes will have. Changes no data.
--- src/admin/backup/comparison.ts has the type of the result, and decides whether the restore may go on.
+-- Compares a backup with the declaration that the restored nodes will have. Changes no data. src/admin/backup/comparison.ts has the type
+-- of the result, and decides whether the restore may go on.
 --
 -- `shown` has the spaces and fields that clients could see when the backup was made. `bound` has the newly declared spaces, matched
 -- with the stored data (records/catalog/binding.lua). Both are keyed by the name in Tarantool. In a bound space, `listed` has the

@@ -1,6 +1,6 @@
--- Reads the declarations in an opened backup, and finds the spaces and fields that they showed to clients. A declaration is the
--- key `spaces` of a config.yaml; the nodes store it under its hash (records/releases/stored.lua). The stored name of a space is its
--- name in Tarantool, which differs from the declared name after a rename.
+-- Reads the declarations in an opened backup, and finds the spaces and fields that they showed to clients. The nodes store each
+-- declaration under its hash (records/releases/stored.lua). The stored name of a space is its name in Tarantool, which differs from the
+-- declared name after a rename.
 local catalog = require('records.catalog.catalog')
 local declaration = require('records.declaration.declaration')
 local layout = require('records.catalog.layout')

@@ -166,7 +166,7 @@ function id_gap.leave(bound, gap, backup_time)
     end
 
     advance_buckets(gap, backup_time)
-    -- Only unsharded spaces have sequences, and only one shard, the home shard, stores these spaces.
+    -- Only unsharded spaces have sequences, and only the home shard stores these spaces.
     if not buckets.is_home() then
         return next_ids
     end

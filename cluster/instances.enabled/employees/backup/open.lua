@@ -1,7 +1,6 @@
 -- Opens a scratch copy of one shard's backup in the working directory, for src/admin/backup/scratch-copy.ts. It neither listens nor
--- replicates, and runs no role. Reads a request as JSON, and prints {rows, buckets, files, declaration, access}.
--- If the request has a `target`, the script also converts the data for that replica set, and adds {comparison, layouts, nextIds}.
--- A declaration is the key `spaces` of a config.yaml, which the nodes store with their data.
+-- replicates, and runs no role. Reads a request as JSON, and prints {rows, buckets, files, declaration, access}. If the request has a
+-- `target`, the script also converts the data for that replica set, and adds {comparison, layouts, nextIds}.
 local fio = require('fio')
 
 package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path

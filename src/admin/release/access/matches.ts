@@ -2,8 +2,8 @@ import { listDeclaredSpaces, type Space, type SpaceField } from '../../../record
 import type { StoredSpaceLayout } from '../../steps/step-results.js';
 
 /*
- * Pairs the spaces and fields of a new declaration (the spaces of a config.yaml) with those of the running declaration, across renames.
- * A rename changes only the declared name: Tarantool keeps the first name, the stored name.
+ * Pairs the spaces and fields of a new declaration with those of the running declaration, across renames. A rename changes only the
+ * declared name: Tarantool keeps the first name, the stored name.
  */
 
 export interface FieldMatch {

@@ -3,8 +3,8 @@ import type { Space, SpaceField } from '../../../records/model/space.js';
 import type { DeclarationMatches } from './matches.js';
 
 /*
- * Compares the row-level rules of two declarations: the spaces of the running config.yaml, and those of a new file. Each rule is first
- * converted to a formula, in which a renamed field or space has the same identity on both sides.
+ * Compares the row-level rules of the running declaration and of a new one. Each rule is first converted to a formula, in which a renamed
+ * field or space has the same identity on both sides.
  */
 
 export type RuleFormula =

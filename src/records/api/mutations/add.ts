@@ -12,7 +12,7 @@ import type { SpaceFeature } from '../feature.js';
 import { defineMutation, describeInputLimits, withFixedNames, type MutationSpec } from './mutation.js';
 import { printLines, printDescription, printNameAndType } from '../sdl.js';
 
-/** Adds the mutations that insert rows into a space (a Tarantool table), such as `addEmployee` and `addEmployees`. */
+/** Adds the mutations that insert rows into a space, such as `addEmployee` and `addEmployees`. */
 export const addRowFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
   const { one, many, type, types, code } = space.names;

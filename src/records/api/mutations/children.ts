@@ -18,9 +18,8 @@ import { printLines } from '../sdl.js';
 import { hasUpdateMutation, buildUpdateSpec } from './update.js';
 
 /**
- * Lets the mutations of a space (a Tarantool table) also write children, such as `orderItems` in `addOrder` and
- * `updateOrder`. The children of a row are the rows that refer to it. A child list has a name, the space of the
- * children, and the field by which they refer to their parent.
+ * Lets the mutations of a space also write children, such as `orderItems` in `addOrder` and `updateOrder`. The children of a row are the
+ * rows that refer to it. A child list has a name, the space of the children, and the field by which they refer to their parent.
  */
 export const childrenFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];

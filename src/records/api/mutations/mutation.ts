@@ -40,9 +40,9 @@ import { addMissingReferenceErrors } from './missing-references.js';
 import { printDescription } from '../sdl.js';
 
 /*
- * Turns the specification of a generated mutation into its GraphQL types, permissions and resolver. A mutation writes
- * to a space (a Tarantool table), and takes either one row or, as a bulk mutation, a list. A step is the write of one
- * row. Children are rows that refer to a row and are nested in its input.
+ * Turns the specification of a generated mutation into its GraphQL types, permissions and resolver. A mutation writes to a space, and
+ * takes either one row or, as a bulk mutation, a list. A step is the write of one row. Children are rows that refer to a row and are
+ * nested in its input.
  */
 
 const idempotencyKeyField = `

@@ -5,7 +5,7 @@ import type { SpaceFeature } from '../feature.js';
 import { defineMutation, buildBulkSpec, withFixedNames, type MutationSpec } from './mutation.js';
 import { hasUpdateMutation, printExpectedField } from './update.js';
 
-/** Adds the mutation that deletes one row of a space (a Tarantool table), such as `removeEmployee`. */
+/** Adds the mutation that deletes one row of a space, such as `removeEmployee`. */
 export const removeRowFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
   return defineMutation(space, buildRemoveSpec(space), withFixedNames(api));

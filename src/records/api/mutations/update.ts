@@ -25,10 +25,7 @@ import {
 } from './mutation.js';
 import { printLines, printDescription, printNameAndType } from '../sdl.js';
 
-/**
- * True if a space (a Tarantool table) has update mutations. A space whose fields are all in its key has nothing to
- * update.
- */
+/** True if a space has update mutations. A space whose fields are all in its key has nothing to update. */
 export const hasUpdateMutation = (space: Space): boolean =>
   space.hasMutations && listChangeableFields(space).length > 0;
 

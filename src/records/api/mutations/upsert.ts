@@ -24,8 +24,8 @@ function collectKeysByName(space: Space): ReadonlyMap<string, NonEmptyFields> {
 }
 
 /**
- * Adds the mutations that insert or update rows of a space (a Tarantool table), such as `upsertEmployee` and
- * `upsertEmployees`. Their input field `by` selects the unique key that identifies a stored row.
+ * Adds the mutations that insert or update rows of a space, such as `upsertEmployee` and `upsertEmployees`. Their input field `by`
+ * selects the unique key that identifies a stored row.
  */
 export const upsertFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];

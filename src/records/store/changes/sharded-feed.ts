@@ -112,8 +112,8 @@ export class ShardedFeed {
     const ends = await reading;
     if (after === null) return ends;
 
-    // A cursor with a single position was made before the space was sharded. All rows were then on the home shard, which stores the
-    // unsharded spaces. So all changes on other shards are newer than the cursor.
+    // A cursor with a single position was made before the space was sharded. All rows were then on the home shard. So all changes on
+    // other shards are newer than the cursor.
     const homeShard = this.#router.map.findOwner(homeBucket)?.name;
     const positions = new Map<string, ChangeLogPosition>();
     for (const shard of ends.keys()) positions.set(shard, shard === homeShard ? after : logBeginning);

@@ -4,9 +4,9 @@ import { listNodeNames, type Shard } from '../../../shards/shards.js';
 import { leaderMode, type ReadMode } from '../../query/read-mode.js';
 
 /**
- * Adapts a read mode, which says which node may reply, to one shard. A mode can name a node, or have a bookmark: the
- * token of an earlier write that the result must include. Both apply to only one shard, and all other shards are read
- * from their leader. For a bookmark, that is necessary because the written row can have moved to another shard.
+ * Adapts a read mode, which says which node may reply, to one shard. A mode can name a node, or have a bookmark. Both apply to only one
+ * shard, and all other shards are read from their leader. For a bookmark, that is necessary because the written row can have moved to
+ * another shard.
  * @throws UnknownNodeError if no shard has the named node
  */
 export function adaptModeToShard(
@@ -26,7 +26,7 @@ export function adaptModeToShard(
   if (needsLeader) return leaderMode;
   if (bookmark === null) return mode;
 
-  // A bookmark that names no shard belongs to the home shard, which stores the unsharded spaces.
+  // A bookmark that names no shard belongs to the home shard.
   const bookmarkShard = bookmark.shard ?? map.findOwner(homeBucket)?.name;
   return bookmarkShard === shard.name ? mode : leaderMode;
 }

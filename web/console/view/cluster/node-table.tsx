@@ -17,7 +17,7 @@ export interface NodeActions {
 interface DeviatingNodes {
   /** The nodes that run another version of the gateway's package. */
   readonly package: readonly string[];
-  /** The nodes that have another declaration of the spaces (the schema in config.yaml). */
+  /** The nodes that have another declaration of the spaces. */
   readonly declaration: readonly string[];
 }
 

@@ -32,7 +32,7 @@ export function FileActions(props: Props) {
   const isSingleRowPage = props.address.row !== '';
   if (isSingleRowPage) return null;
 
-  // The key closes an open dialog when the user goes to another space (a Tarantool table).
+  // The key closes an open dialog when the user goes to another space.
   return <ButtonsAndDialogs key={props.space.many} {...props} />;
 }
 

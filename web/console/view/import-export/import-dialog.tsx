@@ -28,8 +28,8 @@ interface Props extends ConsoleListRequest {
 }
 
 /**
- * Imports a file or pasted text into a space (a Tarantool table). Each change of the source or of an option starts a dry run,
- * whose questions, problems and preview are shown before the user confirms.
+ * Imports a file or pasted text into a space. Each change of the source or of an option starts a dry run, whose questions, problems and
+ * preview are shown before the user confirms.
  */
 export function ImportDialog(props: Props) {
   const { space, address, pastedText, textFromConsole, targetCell, onClose } = props;

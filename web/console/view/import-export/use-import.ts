@@ -65,8 +65,8 @@ const tooLateMessage =
   'Continuing now could duplicate rows. Check which rows were imported, and import only the missing rows.';
 
 /**
- * Runs the import of `source` into a space (a Tarantool table). Starts a dry run whenever the source or a parameter changes,
- * and writes only on request. Does nothing while `source` is null.
+ * Runs the import of `source` into a space. Starts a dry run whenever the source or a parameter changes, and writes only on request. Does
+ * nothing while `source` is null.
  */
 export function useImport(
   spaceName: string,

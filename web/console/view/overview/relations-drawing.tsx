@@ -22,8 +22,8 @@ const removalEffects = {
 };
 
 /**
- * An entity-relationship diagram: a box with the fields of each space (a Tarantool table), and an arrow for each field that refers to a
- * space. A box links to the rows of its space. Pointing at a box, or focusing it, highlights its arrows.
+ * An entity-relationship diagram: a box with the fields of each space, and an arrow for each field that refers to a space. A box links to
+ * the rows of its space. Pointing at a box, or focusing it, highlights its arrows.
  */
 export function RelationsDrawing(props: Props) {
   const isNarrowScreen = useMediaQuery('(max-width: 640px)');

@@ -12,8 +12,8 @@ import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 
 /*
- * Messages that explain why the list of a space (a Tarantool table) has fewer rows than the user may expect.
- * `address` is the parsed URL fragment, with the search text, the filter and the page number.
+ * Messages that explain why the list of a space has fewer rows than the user may expect. `address` is the parsed URL fragment, with the
+ * search text, the filter and the page number.
  */
 
 interface ErrorNoticeProps extends ConsoleListRequest {

@@ -10,7 +10,7 @@ import { Select } from '../select.js';
 import { ConditionRow } from './condition-row.js';
 
 interface ListProps {
-  /** The space (a Tarantool table) whose rows are listed. */
+  /** The space whose rows are listed. */
   readonly space: SpaceDescription;
   /** The parsed URL fragment. It holds the whole state of this form, so each change is a navigation. */
   readonly address: ConsoleAddress;

@@ -27,8 +27,8 @@ interface Props extends ConsoleListRequest {
 }
 
 /**
- * One page of the rows of a space (a Tarantool table), with the filter above and the pagination below.
- * `address`, the parsed URL fragment, says which rows are listed.
+ * One page of the rows of a space, with the filter above and the pagination below. `address`, the parsed URL fragment, says which rows
+ * are listed.
  */
 export function RecordList(props: Props) {
   const { spaces, space, address, records, selection, live, onReload } = props;

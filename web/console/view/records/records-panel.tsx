@@ -42,7 +42,7 @@ interface Props {
   readonly setStatus: (message: ComponentChildren) => void;
 }
 
-/** Shows the data of one space (a Tarantool table) as a list, as groups or as a single row, and the dialogs that change rows. */
+/** Shows the data of one space as a list, as groups or as a single row, and the dialogs that change rows. */
 export function RecordsPanel(props: Props) {
   const { spaces, space, live, setStatus } = props;
   const updated = updateAddress(props);

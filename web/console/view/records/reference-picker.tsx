@@ -15,13 +15,13 @@ import { type RowLookupResult, useRowLookup } from './use-row-lookup.js';
 import type { ChoiceLimits, ValueInputProps } from './value-input-props.js';
 
 interface Props extends ValueInputProps, Pick<ChoiceLimits, 'sharedValues'> {
-  /** The space (a Tarantool table) that `field` refers to. */
+  /** The space that `field` refers to. */
   readonly space: SpaceDescription;
 }
 
 /**
- * A combobox for a reference (a foreign key). It suggests the rows whose id or words match the text, and shows which
- * row the text stands for. Choosing a row sets the text to its id; a generated id also gets a label: `12 · Research`.
+ * A combobox for a reference. It suggests the rows whose id or words match the text, and shows which row the text stands for. Choosing a
+ * row sets the text to its id; a generated id also gets a label: `12 · Research`.
  */
 export function ReferencePicker({ field, space, sharedValues, value, onInput, ...attributes }: Props) {
   const listId = useId();

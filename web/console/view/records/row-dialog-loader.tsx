@@ -76,7 +76,7 @@ function useDialogRow({ space, address, records }: Props) {
 
   const initialSpace = useRef(space);
   useEffect(() => {
-    // `space`, the description of the table, is a new object after a schema change. The loaded row may then lack new fields.
+    // `space` is a new object after a schema change. The loaded row may then lack new fields.
     const mayLackFields = row !== null && space !== initialSpace.current;
     if (!isReady || mayLackFields) void loadRow();
   }, [space]);

@@ -9,9 +9,8 @@ import { expireMarks, type MarkedRow, markRows } from '../../state/marked-rows.j
 import { typingPauseMs } from './use-row-lookup.js';
 
 /*
- * Loads one page of a space (a Tarantool table) and keeps it up to date. The address, which is the parsed URL fragment,
- * has the filter, the order and the page number. A row that a live update affects gets a mark for a few seconds:
- * `new`, `changed` or `gone`.
+ * Loads one page of a space and keeps it up to date. The address, which is the parsed URL fragment, has the filter, the order and the
+ * page number. A row that a live update affects gets a mark for a few seconds: `new`, `changed` or `gone`.
  */
 
 export interface RecordsState {

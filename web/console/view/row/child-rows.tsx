@@ -11,7 +11,7 @@ import { buildRelatedRowLink, RowValue } from './row-value.js';
 
 interface Props extends ConsoleListRequest {
   readonly parent: ApiRow;
-  /** The relation: the space (Tarantool table) of the children, and their field that refers to the parent. */
+  /** The relation: the space of the children, and their field that refers to the parent. */
   readonly list: ChildList;
   /** The first children. Null if the cluster has refused to read them together with their parent. */
   readonly preview: ChildRowsPage | null;

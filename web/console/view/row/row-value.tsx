@@ -34,7 +34,7 @@ export function RowValue({ row, field, address, length }: Props) {
   return <>{length === 'whole' && isTruncated ? formatInputText(row, field) : shortText}</>;
 }
 
-/** Returns the link to the page of a row in the named space (a Tarantool table). */
+/** Returns the link to the page of a row in the named space. */
 export function buildRelatedRowLink(address: ConsoleAddress, spaceName: string, rowId: string): string {
   return formatConsoleAddress({ ...buildSpaceAddress(address, spaceName), row: escapeRowId(rowId) });
 }

@@ -4,8 +4,8 @@ import { followRenames, readDraft, writeDraft } from '../drafts.js';
 import type { GridCell } from './grid.js';
 
 /*
- * Stores the unsaved edits of table cells. Each space (a Tarantool table) has one draft in the storage of the browser
- * tab, so an edit survives navigation and a reload.
+ * Stores the unsaved edits of table cells. Each space has one draft in the storage of the browser tab, so an edit survives navigation and
+ * a reload.
  */
 
 const changeListeners = new Set<() => void>();

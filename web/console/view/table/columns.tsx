@@ -7,8 +7,8 @@ import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 
 /*
- * Lets the user choose which fields of a space (a Tarantool table) are shown as columns. The choice is a
- * comma-separated list of field names. It is kept in the address (the URL fragment) and in local storage.
+ * Lets the user choose which fields of a space are shown as columns. The choice is a comma-separated list of field names. It is kept in
+ * the address (the URL fragment) and in local storage.
  */
 
 const getStorageKey = (space: SpaceDescription): string => `employee-gateway.columns.${space.many}`;

@@ -4,7 +4,7 @@ import type { ConsoleAddress } from '../../state/address.js';
 import { formatFieldTitle, formatRowName } from '../../state/values.js';
 import type { RowSelection } from '../records/use-selection.js';
 
-/** One field of one row of a space (a Tarantool table). */
+/** One field of one row of a space. */
 export interface GridCell {
   readonly space: SpaceDescription;
   readonly row: ApiRow;

@@ -11,7 +11,7 @@ import { findNextUndoStep } from './undo-steps.js';
 /** Matches the places where Ctrl-Z is left to the browser, which undoes the typing there. */
 const ownUndoSelector = 'dialog[open], :is(textarea, input:not([type=checkbox]), .editor select):focus';
 
-/** Lets Ctrl-Z or a button take back the last saved cell of a space (a Tarantool table), and reports the outcome. */
+/** Lets Ctrl-Z or a button take back the last saved cell of a space, and reports the outcome. */
 export function UndoControl({ space, live }: { readonly space: SpaceDescription; readonly live: LiveState }) {
   const { undo, outcome, isPending } = useUndo(space);
 

@@ -14,9 +14,9 @@ import { formatCellName, type Grid } from './grid.js';
 import { listRetryableEdits, listStalledEdits, listUnsavedEdits, type UnsavedEdit } from './unsaved-edits.js';
 
 /*
- * Notices about table cells whose edits are not saved. Cells are saved in the background, so when a write fails, the
- * user may already be further down, on another page, or in another space (a Tarantool table).
- * An edit is stalled if it waits for the user: its write has failed, or was never sent.
+ * Notices about table cells whose edits are not saved. Cells are saved in the background, so when a write fails, the user may already be
+ * further down, on another page, or in another space. An edit is stalled if it waits for the user: its write has failed, or was never
+ * sent.
  */
 
 interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {

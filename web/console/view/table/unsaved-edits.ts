@@ -7,8 +7,8 @@ import type { GridCell } from './grid.js';
 import { storesText } from './write-cell.js';
 
 /*
- * Lists the unsaved cell edits of a space (a Tarantool table), on all of its pages. An `Edit` is the typed `text`,
- * and the value that the user had `seen` in the cell before.
+ * Lists the unsaved cell edits of a space, on all of its pages. An `Edit` is the typed `text`, and the value that the user had `seen` in
+ * the cell before.
  */
 
 export interface UnsavedEdit {

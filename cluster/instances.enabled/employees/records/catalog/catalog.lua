@@ -1,5 +1,5 @@
--- A catalog is one declaration (`spaces` of a config.yaml), compared with the database. During a release, gateways can have other
--- declarations than this node, so the node keeps a catalog for each declaration.
+-- A catalog is one declaration, compared with the database. During a release, gateways can have other declarations than this node, so the
+-- node keeps a catalog for each declaration.
 --
 -- A bound space is a declared space with its stored names and positions (catalog/binding.lua). A served space is a bound space that
 -- matches the database, so that requests can use it (catalog/served_space.lua). A hidden field is stored, but not declared.

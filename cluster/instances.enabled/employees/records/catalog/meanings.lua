@@ -6,8 +6,8 @@
 --    The key `inverse` of a field sets the name of its list explicitly.
 -- 2. The position of a field in an "existing" space, which belongs to another program. The nth declared field reads the nth value.
 --
--- In the functions below, `space` and `earlier` are the same PlacedSpace in the new declaration (`spaces` of config.yaml) and in the
--- declaration that was released before. `released` is a list or a position in `earlier`.
+-- In the functions below, `space` and `earlier` are the same PlacedSpace in the new declaration and in the declaration that was released
+-- before. `released` is a list or a position in `earlier`.
 local binding = require('records.catalog.binding')
 local names = require('records.declaration.names')
 local ownership = require('records.catalog.ownership')

@@ -1,5 +1,5 @@
--- Computes the hash of a declaration (`spaces` and `access` of config.yaml), by which nodes and gateways tell whether their declarations
--- are equal. The result must be the same as that of src/records/declaration/hash.ts.
+-- Computes the hash of a declaration, by which nodes and gateways tell whether their declarations are equal. The result must be the same
+-- as that of src/records/declaration/hash.ts.
 local digest = require('digest')
 local entries = require('records.declaration.entries')
 local pickle = require('pickle')

@@ -1,6 +1,6 @@
--- Compares a declaration, the `spaces` of a config.yaml, with what this leader stores, for `employee-gateway plan`. Changes nothing.
--- The declared spaces are first bound to the stored spaces (catalog/binding.lua): `name` is then the name in Tarantool, and
--- `declared_name` the name in the file. src/admin/steps/step-results.ts describes the resulting plan.
+-- Compares a declaration with what this leader stores, for `employee-gateway plan`. Changes nothing. The declared spaces are first bound
+-- to the stored spaces (catalog/binding.lua): `name` is then the name in Tarantool, and `declared_name` the name in the file.
+-- src/admin/steps/step-results.ts describes the resulting plan.
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
 local constraint_plan = require('records.operator.constraint_plan')
@@ -48,7 +48,7 @@ local function add_foreign_conflicts(plan, space)
 end
 
 local function add_space(plan, space, catalogs_in_use)
-    -- Only one shard, the home shard, stores the spaces without a sharding key.
+    -- Only the home shard stores the spaces without a sharding key.
     if space.sharding_key == nil and not buckets.is_home() then
         return
     end

@@ -1,6 +1,6 @@
--- Tracks which declarations (`spaces` of config.yaml) the gateways that call this node have. Each call has the hash of the gateway's
--- declaration. If the node knows that hash neither from its own file nor from the database, it asks for an outline in the next status
--- poll. An outline has the names of the spaces and of their fields, in order: a list of `NamedSpace` (catalog/meanings.lua).
+-- Tracks which declarations the gateways that call this node have. Each call has the hash of the gateway's declaration. If the node knows
+-- that hash neither from its own file nor from the database, it asks for an outline in the next status poll. An outline has the names of
+-- the spaces and of their fields, in order: a list of `NamedSpace` (catalog/meanings.lua).
 local fiber = require('fiber')
 local own_file = require('records.releases.own_file')
 local stored = require('records.releases.stored')

@@ -1,5 +1,4 @@
--- Holds the declaration (`spaces` and `access`) from the config.yaml of this node. Other nodes and gateways can have other files during
--- a release.
+-- Holds the declaration from the config.yaml of this node. Other nodes and gateways can have other files during a release.
 local fiber = require('fiber')
 local hash = require('records.declaration.hash')
 

@@ -1,6 +1,6 @@
--- Keeps the declarations (`spaces` of config.yaml) that gateways can have during a release. Each leader stores its declaration in the
--- replicated key-value space `_schema`, so that every node can serve it, whatever its own file says. Earlier declarations are removed
--- when no node and no gateway has them any more (schema/agreement.lua).
+-- Keeps the declarations that gateways can have during a release. Each leader stores its declaration in the replicated key-value space
+-- `_schema`, so that every node can serve it, whatever its own file says. Earlier declarations are removed when no node and no gateway
+-- has them any more (schema/agreement.lua).
 local hash = require('records.declaration.hash')
 local leadership = require('replicaset.leadership')
 local own_file = require('records.releases.own_file')

@@ -1,6 +1,6 @@
--- Tells the leader the stage of a release: how far the new declaration (`spaces` of config.yaml) has spread, and so which schema
--- changes may run. Changes that only allow more run at once. Other changes wait, because a leader with another config.yaml would undo
--- them, or because they cannot be undone.
+-- Tells the leader the stage of a release: how far the new declaration has spread, and so which schema changes may run. Changes that only
+-- allow more run at once. Other changes wait, because a leader with another config.yaml would undo them, or because they cannot be
+-- undone.
 --
 -- Each node publishes the hash of its declaration in a temporary space, which the other nodes can read with the privileges of replication.
 -- This module is also a background job: storage/sweeper.lua calls sweep() regularly.

@@ -16,7 +16,7 @@ local DISK_INTERVAL = 1
 
 local capacity = {}
 
--- Returns the memory use of memtx, the in-memory storage engine.
+-- Returns the memory use of memtx.
 function capacity.memory()
     local slab = box.slab.info()
     return {
