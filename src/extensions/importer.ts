@@ -12,6 +12,9 @@ import type { SourcePaths } from './sources.js';
  * Imports the code of a user's project so that it can be reloaded. Node cannot reload a module, so it loads only the
  * installed packages. The library jiti compiles and runs the "project files": all files outside node_modules, including
  * those of linked packages.
+ *
+ * Decorators work as with `experimentalDecorators`. If a TypeScript file has a compiled copy beside it, an import that ends in `.js`
+ * loads the copy, as in Node. A reload does not close the timers and sockets of the earlier version.
  */
 
 interface CachedModule {

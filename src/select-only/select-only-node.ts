@@ -16,7 +16,6 @@ import { describeMissingIndexes } from './table.js';
  */
 
 interface NodeOpenerOptions {
-  /** True for select-only mode. */
   readonly isSelectOnly: boolean;
   readonly spaces: readonly Space[];
   /** The number of buckets into which vshard divides the rows. Null if the cluster is not sharded. */

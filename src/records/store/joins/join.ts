@@ -24,8 +24,8 @@ import { reconcileFiltersWithCursors, splitIntoChunks } from './substitution.js'
 import { TwoSidedScan, type PushdownPlan, type TwoSidedScanScope } from './two-sided-scan.js';
 
 /**
- * The most rows of each space that one join may read: docs/filters.md#relations-that-the-gateway-tests. The limit is for each
- * space, so that a long chain of relations works on the same amounts of rows as a single relation.
+ * The most rows of each space that one join may read: docs/limits.md#filters. The limit is for each space, so that a long chain of
+ * relations works on the same amounts of rows as a single relation.
  */
 const maxRowsRead = 250_000;
 
