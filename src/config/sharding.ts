@@ -1,7 +1,6 @@
 /*
- * Reads and validates the `sharding` options of a Tarantool config.yaml. Rows are hashed into buckets, which are
- * spread over the shards: the replica sets with the sharding role `storage`. Each shard also needs the application
- * role `roles.records`, our Lua code. The `check…` functions return problems as messages.
+ * Reads and validates the `sharding` options of a Tarantool config.yaml. The shards are the replica sets with the sharding role
+ * `storage`. Each shard also needs the application role `roles.records`. The `check…` functions return problems as messages.
  */
 import { asObject, isObject } from '../base/json.js';
 import type { CustomOperation } from '../extensions/declaration.js';

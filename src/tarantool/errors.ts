@@ -33,8 +33,8 @@ const nodeErrorCodes = [
   /** The read must see an earlier write (named by its bookmark), which the node has not replicated yet. */
   'BEHIND',
   /**
-   * The node does not know a part of the request: it has older code or an older config.yaml, or a stored space (table) differs from
-   * what config.yaml declares.
+   * The node does not know a part of the request: it has older code or an older config.yaml, or a stored space differs from what
+   * config.yaml declares.
    */
   'UNSUPPORTED',
   /** Any other error: a defect of the gateway or of the node. */

@@ -35,7 +35,7 @@ export const optionChecks: Readonly<Record<string, DeploymentCheck<OptionFacts>>
  * `versions` are the Tarantool versions that the nodes report; empty if they are unknown.
  */
 export function checkOptions(cluster: Cluster, versions: readonly string[]): readonly CheckVerdict[] {
-  // In select-only mode, the nodes do not run our Lua role, and need not load this config.yaml. Their versions then do not matter.
+  // In select-only mode, the nodes need not load this config.yaml. Their versions then do not matter.
   const relevantVersions = cluster.isSelectOnly ? [] : versions;
   const releases = new Set(relevantVersions.flatMap((version) => findKnownRelease(version) ?? []));
 

@@ -8,10 +8,7 @@ const maxReleaseSeconds = 300;
 
 const releaseAdvice = 'put the same config.yaml on the hosts, and run employee-gateway release';
 
-/**
- * Checks that the nodes of all shards run the same code and the same declaration. The declaration is the description
- * of the spaces in config.yaml, identified by its hash. A release rolls a new declaration out to nodes and gateways.
- */
+/** Checks that the nodes of all shards run the same code and the same declaration. A declaration is identified by its hash. */
 export const releaseChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   release: {
     rule: 'All nodes run one version of the package. Nodes, gateways and this `config.yaml` declare the same spaces.',

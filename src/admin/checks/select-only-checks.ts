@@ -5,8 +5,7 @@ import { type DeploymentCheck, error, ok, warning } from './findings.js';
 import { nodesCheck } from './nodes-check.js';
 
 /**
- * The checks of the command `check` in select-only mode, in which the nodes do not run our Lua role `roles.records`.
- * Such nodes tell only whether they are writable, and which spaces they have.
+ * The checks of the command `check` in select-only mode. The nodes then tell only whether they are writable, and which spaces they have.
  */
 export const selectOnlyChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   nodes: nodesCheck,

@@ -92,8 +92,7 @@ const isLocalOnly = (settings: Settings): boolean => decideAccessMode(settings) 
  * The checks of the command `check` about settings that are risky, but not so bad that the gateway refuses to start
  * (access-mode.ts and settings.ts refuse those). A setting that an unauthenticated client can exploit is an error.
  *
- * A visitor is a client without a token. A subject is the user of a token, or
- * the address of a client without a token.
+ * A subject is the user of a token, or the address of a client without a token.
  */
 export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFacts>>> = {
   authentication: {

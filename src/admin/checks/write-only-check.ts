@@ -18,8 +18,8 @@ import { type DeploymentCheck, type CheckVerdict, ok, warning } from './findings
 import { listVisitorPermissions, mapRolesToPermissions } from './permission-checks.js';
 
 /**
- * Warns of roles, and of visitors (clients without a token), that may write a space but not read it. An update or a
- * removal returns the stored row, so such a caller can read rows by writing them.
+ * Warns of roles, and of visitors, that may write a space but not read it. An update or a removal returns the stored row, so such a
+ * caller can read rows by writing them.
  */
 export const writeOnlyCheck: DeploymentCheck<Configuration> = {
   rule: 'Roles and visitors that can update or remove the rows of a space can also read it.',

@@ -14,9 +14,8 @@ import { checkLowercaseClaims } from './lowercase-claims.js';
 import { addReferrers } from './referrers.js';
 
 /*
- * Parses the declaration: the section of config.yaml that describes the spaces (Tarantool tables). The database nodes
- * read the same section (declaration/declaration.lua) and report the same problems; a test compares the two. Only the
- * gateway validates row-level rules and constraints.
+ * Parses the declaration. The nodes parse it too (declaration/declaration.lua) and report the same problems; a test compares the two.
+ * Only the gateway validates row-level rules and constraints.
  */
 
 export interface ParsedDeclaration {

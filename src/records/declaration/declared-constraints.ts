@@ -12,8 +12,8 @@ import {
 } from './declared-entries.js';
 
 /*
- * Parses the constraints of a space (a Tarantool table) in config.yaml: `immutable`, `transitions` and `same` of its fields, and its
- * `checks`. The nodes build the same constraints in constraints/compilation.lua, and rely on the validation here.
+ * Parses the constraints of a space in config.yaml: `immutable`, `transitions` and `same` of its fields, and its `checks`. The nodes
+ * build the same constraints in constraints/compilation.lua, and rely on the validation here.
  */
 
 const maxChecks = 100;

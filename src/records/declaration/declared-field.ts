@@ -25,9 +25,9 @@ import {
 import type { SpaceOutline } from './space-outline.js';
 
 /*
- * Parses one field of a space (a Tarantool table) in config.yaml. A field is "serial" if it is a primary key that the
- * database generates, or a reference to such a key. An "existing" space belongs to another program. Each `find…Problem`
- * function returns a message or null, and `report` ignores null.
+ * Parses one field of a space in config.yaml. A field is "serial" if it is a primary key that the database generates, or a reference to
+ * such a key. An "existing" space belongs to another program. Each `find…Problem` function returns a message or null, and `report`
+ * ignores null.
  */
 
 interface FieldContext extends DeclaredFieldLocation {
@@ -144,8 +144,8 @@ function parseDeprecationReason({ deprecated }: DeclaredFieldKeys): string | nul
 const isTimeType = (type: SpaceField['type']): boolean => fieldTypes[type].periods !== undefined;
 
 /**
- * Returns the permission of a field, the paths of its row-level rules, and its preset: the token claim that supplies
- * the default value. declared-rules.ts validates the rules and the preset.
+ * Returns the permission of a field, the paths of its row-level rules, and its preset. declared-rules.ts validates the rules and the
+ * preset.
  */
 function parseAccess(
   keys: DeclaredFieldKeys,

@@ -24,9 +24,8 @@ import {
 } from './inherited-rules.js';
 
 /*
- * Parses the row-level security rules of a space (a Tarantool table) in config.yaml. A rule is true, false, or a filter
- * that can refer to the permissions and token claims of the caller. Only the gateway reads rules: the database nodes get
- * the resulting filter for each caller.
+ * Parses the row-level security rules of a space in config.yaml. A rule is true, false, or a filter that can refer to the permissions and
+ * token claims of the caller. Only the gateway reads rules: the nodes get the resulting filter for each caller.
  *
  * A GraphQL filter ignores empty and null parts. In a rule, such parts are mistakes, because ignoring them would expose
  * more rows than intended.

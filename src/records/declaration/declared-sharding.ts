@@ -3,9 +3,8 @@ import { fieldTypes, typeNames } from '../values/field-types.js';
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * Checks the `sharding_key` of a space (a Tarantool table) in config.yaml. The values of this key decide the bucket of
- * a row, and each bucket is stored on one shard. An existing space belongs to another program, which shards it with
- * the module vshard.
+ * Checks the `sharding_key` of a space in config.yaml. The values of this key decide the bucket of a row, and each bucket is stored on
+ * one shard. An existing space belongs to another program, which shards it with the module vshard.
  */
 
 /** The name of the field that stores the bucket of a row. vshard gives its bucket index the same name. */

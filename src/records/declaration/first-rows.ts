@@ -4,8 +4,8 @@ import type { StoredValue } from '../values/stored-value.js';
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * The first rows of a space (a Tarantool table) are its seed data: `rows` in config.yaml. This file checks them for
- * duplicates. The database nodes make the same check in declaration/first_rows.lua.
+ * The first rows of a space are its seed data: `rows` in config.yaml. This file checks them for duplicates. The nodes make the same check
+ * in declaration/first_rows.lua.
  */
 
 type RowValues = readonly StoredValue[];

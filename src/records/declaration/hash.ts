@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 import { asObject } from '../../base/json.js';
 
 /*
- * Hashes a declaration, which is `spaces` and `access` of config.yaml. The gateway and the database nodes identify a
- * declaration by this hash, so declaration/hash.lua must compute exactly the same value.
+ * Hashes `spaces` and `access` of a declaration. The gateway and the nodes identify a declaration by this hash, so declaration/hash.lua
+ * must compute exactly the same value.
  */
 
 /** The number of hexadecimal digits in the hash. */

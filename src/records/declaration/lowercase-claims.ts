@@ -3,8 +3,8 @@ import { listDeclaredSpaces, lookUpSpace, type Space, type SpaceField } from '..
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * The claim `sub` of a token is case-sensitive: `aB3` and `ab3` are two users. In a field with `lowercase: true`, these
- * users would own each other's rows. Only the gateway makes this check, because the database nodes read no rules.
+ * The claim `sub` of a token is case-sensitive: `aB3` and `ab3` are two users. In a field with `lowercase: true`, these users would own
+ * each other's rows. Only the gateway makes this check, because the nodes read no rules.
  */
 
 const subjectClaim = 'sub';

@@ -12,9 +12,9 @@ import { getRelationName, type Referrer, type Space, type SpaceField } from '../
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * Links the declared spaces (Tarantool tables) by their references, and checks that all GraphQL names are unique.
- * A referrer of a space is a field that refers to the space. The referrer `employees.department_id` creates two GraphQL
- * fields: the relation `Employee.department`, and the inverse list `Department.employees`.
+ * Links the declared spaces by their references, and checks that all GraphQL names are unique. A referrer of a space is a field that
+ * refers to the space. The referrer `employees.department_id` creates two GraphQL fields: the relation `Employee.department`, and the
+ * inverse list `Department.employees`.
  */
 
 /** Field names that are used by the primary key, by the inputs of mutations, or by every JavaScript object. */

@@ -2,8 +2,8 @@ import { asObject } from '../../base/json.js';
 import { asDeclaredList, type DeclaredMap } from './declared-entries.js';
 
 /**
- * The basic facts about a space (a Tarantool table), read from its entry in config.yaml before that is validated.
- * Parsing a field needs these facts about its own space, and about the space that the field refers to.
+ * The basic facts about a space, read from its entry in config.yaml before that is validated. Parsing a field needs these facts about its
+ * own space, and about the space that the field refers to.
  */
 export interface SpaceOutline {
   /** True if another program owns the space. */
