@@ -1,5 +1,6 @@
+import { isObject } from '../base/json.js';
 import { changeLogKeys } from './role-keys.js';
-import { type ConfigMap, isMap } from './scopes.js';
+import type { ConfigMap } from './scopes.js';
 
 const unitsByLimit = new Map(Object.entries(changeLogKeys).map(([name, { unit }]) => [name, unit]));
 
@@ -17,7 +18,7 @@ export function checkRetention(roleSettings: ConfigMap): readonly string[] {
 function checkChangeLogLimits(changes: unknown): readonly string[] {
   if (changes == null || typeof changes === 'boolean') return [];
   const names = [...unitsByLimit.keys()].join(', ');
-  if (!isMap(changes)) return [`changes: must be false, or a map with ${names}`];
+  if (!isObject(changes)) return [`changes: must be false, or a map with ${names}`];
   return Object.entries(changes).flatMap(([name, value]) => {
     const unit = unitsByLimit.get(name);
     if (unit === undefined) return [`changes.${name}: is unknown; use ${names}`];

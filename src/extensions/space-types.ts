@@ -5,6 +5,7 @@ import { listCustomPermissions } from '../auth/permission-names.js';
 import { getErrorMessage, OperatorError } from '../base/errors.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
 import { getFormerNameMap, listSpaceNames } from '../records/model/former-names.js';
+import { listGraphqlNames } from '../records/model/names.js';
 import { listSpacePermissions } from '../records/model/permissions.js';
 import { findSpace, isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
 import { listChildRelations } from '../records/query/children.js';
@@ -15,8 +16,8 @@ import { getFieldType } from '../records/values/field-types.js';
 import { getOperationsFolder, type ProjectConfig } from './load.js';
 
 /*
- * Generates operations/spaces.d.ts: the TypeScript types of the spaces (tables) in a project's config.yaml. Editors and tsc
- * check the project's custom operations against these types. A renamed field or space also keeps its former name.
+ * Generates operations/spaces.d.ts: the TypeScript types of the spaces in a project's config.yaml. Editors and tsc check the project's
+ * custom operations against these types. A renamed field or space also keeps its former name.
  */
 
 /** The options of the generated tsconfig.json. Without a tsconfig.json, an editor does not find spaces.d.ts. */
@@ -134,9 +135,6 @@ function printFieldType(field: SpaceField): string {
   const type = printNonNullType(field);
   return field.isNullable ? `${type} | null` : type;
 }
-
-const listGraphqlNames = (fields: readonly SpaceField[]): string[] =>
-  fields.map(({ graphqlName }) => graphqlName);
 
 /** Returns the former names of a field or a relation. Empty if it was not renamed. */
 function listFormerNames(space: Space, name: string): string[] {

@@ -15,10 +15,10 @@
  * If a write gets no reply, it may have been applied. Unless a node replies to a retry, the caller gets an error that says so, even if
  * later attempts fail in other ways. MongoDB's retryable writes have the same rule.
  *
- * A read can carry a bookmark, which names an earlier write that the read must see. A follower that lacks this write fails the call
- * with `BEHIND`, and the next attempt goes to the leader.
+ * A read can carry a bookmark. A follower that lacks this write fails the call with `BEHIND`, and the next attempt goes to the leader.
  */
 import type { Clock } from '../base/clock.js';
+import { replaceBigInt } from '../base/json.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
@@ -353,11 +353,9 @@ export class Router implements ReplicaSet {
 const isStandInForNamedNode = (node: string, { target }: RoutedRequest): boolean =>
   target.kind === 'node' && target.name !== node;
 
-/** Estimates the memory of arguments by their JSON. A key from a node's reply can be a bigint, which plain JSON.stringify refuses. */
+/** Estimates the memory of arguments by their JSON. A key from a node's reply can be a bigint. */
 function estimateBytes(args: readonly unknown[]): number {
-  const json = JSON.stringify(args, (_key, value: unknown) =>
-    typeof value === 'bigint' ? String(value) : value,
-  );
+  const json = JSON.stringify(args, replaceBigInt);
   return Buffer.byteLength(json);
 }
 

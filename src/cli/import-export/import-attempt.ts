@@ -1,5 +1,6 @@
 import type { ClusterConnection } from '../../admin/cluster-connection.js';
 import { OperatorError } from '../../base/errors.js';
+import { formatQuantity } from '../../base/quantities.js';
 import type { Terminal } from '../../base/terminal.js';
 import { findInternalCause } from '../../graphql/errors/format-error.js';
 import { formatFailure } from '../../import-export/failure.js';
@@ -10,7 +11,7 @@ import { readLastId } from '../../import-export/import/lost-writes.js';
 import { RepeatedRowGuard } from '../../import-export/import/repeats/repeats.js';
 import type { ByteSource } from '../../import-export/read/row-file.js';
 import { assertStillStored, type ImportInvocation, readImportState } from './import-state.js';
-import { renderChangedColumns, formatQuantity } from './import-text.js';
+import { renderChangedColumns } from './import-text.js';
 import { warnBeforeWriting } from './import-warnings.js';
 
 /* What the command `import` does for each file, whether it imports one file or a folder. */
@@ -64,7 +65,7 @@ export async function readAttempt(
   const { isDryRun, repeated } = importer.options;
   const { journal, contentDigest, previous } = await readImportState(source, invocation);
 
-  // The same file was imported with the same options. Only rows that were skipped because of a problem can be left to import.
+  // Only rows that were skipped because of a problem can be left to import.
   if (previous?.relation === 'sameCommand') {
     await assertStillStored(previous, job);
     if (previous.skipped.length === 0) {
@@ -78,7 +79,7 @@ export async function readAttempt(
   if (isDryRun && journal.hasBegun)
     terminal.say(`${path}: warning: A dry run ignores the unfinished import that ${journal.path} records`);
 
-  // A foreign journal belongs to a run with other contents, options or nodes, and says nothing about these rows.
+  // A foreign journal says nothing about these rows.
   if (journal.isForeign) return { journal, repeats: undefined };
 
   const repeats = new RepeatedRowGuard(journal, {

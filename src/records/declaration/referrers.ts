@@ -1,3 +1,4 @@
+import { isFormerSpace } from '../model/former-names.js';
 import {
   avoidTakenNames,
   listBuiltInNamesForFields,
@@ -11,9 +12,9 @@ import { getRelationName, type Referrer, type Space, type SpaceField } from '../
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * Links the declared spaces (Tarantool tables) by their references, and checks that all GraphQL names are unique.
- * A referrer of a space is a field that refers to the space. The referrer `employees.department_id` creates two GraphQL
- * fields: the relation `Employee.department`, and the inverse list `Department.employees`.
+ * Links the declared spaces by their references, and checks that all GraphQL names are unique. A referrer of a space is a field that
+ * refers to the space. The referrer `employees.department_id` creates two GraphQL fields: the relation `Employee.department`, and the
+ * inverse list `Department.employees`.
  */
 
 /** Field names that are used by the primary key, by the inputs of mutations, or by every JavaScript object. */
@@ -66,9 +67,6 @@ export function addReferrers(
     return { ...space, referrers };
   });
 }
-
-/** True for the generated copy that keeps the former API of a renamed space. Such copies come last, so they lose name conflicts. */
-const isFormerSpace = (space: Space): boolean => space.renamedTo !== null;
 
 /** Wraps `report` so that it drops the problems of former spaces, which the user has not declared. */
 function ignoreFormerSpaces(spaces: readonly Space[], report: ReportProblem): ReportProblem {

@@ -1,15 +1,12 @@
+import { isReplicating } from '../../../tarantool/node-status.js';
 import type { ArchiveMark } from '../../steps/step-results.js';
 import type { ReplicaStatus } from './replica.js';
 
 export type WrittenMark = Pick<ArchiveMark, 'at' | 'nodeId' | 'lsn'>;
 
+/** A healthy replica keeps following. shard-archiver.ts explains the states. */
 export type ReplicaHealth =
-  /** The replica receives the log, or will when the nodes are reachable. */
-  | { readonly kind: 'healthy' }
-  /** The replica must be restarted, and can then continue its log. */
-  | { readonly kind: 'stopped'; readonly reason: string }
-  /** The replica can never continue its log, so the archive needs a new generation. */
-  | { readonly kind: 'broken'; readonly reason: string };
+  { readonly kind: 'healthy' } | { readonly kind: 'stopped' | 'broken'; readonly reason: string };
 
 const diskErrorPattern = /Failed to write to disk|No space left/;
 const missingLogPattern = /Missing \.xlog file/;
@@ -24,9 +21,7 @@ export function decideReplicaHealth(status: ReplicaStatus, mark: WrittenMark | u
   if (diskError !== undefined) return { kind: 'stopped', reason: diskError.message };
 
   // Each node relays the log of the leader, so one of them is enough.
-  const isReceiving = upstreams.some(
-    (upstream) => upstream.status === 'follow' || upstream.status === 'sync',
-  );
+  const isReceiving = upstreams.some(isReplicating);
   if (isReceiving) return { kind: 'healthy' };
 
   if (upstreams.some(({ message }) => missingLogPattern.test(message)))
