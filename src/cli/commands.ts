@@ -70,7 +70,7 @@ const developmentCommands: CommandDefinitions = {
       '--permission': {
         placeholder: 'permission',
         description:
-          'A permission. Repeatable. In a project without access, a token without permissions gets default, which reads and writes all spaces',
+          'A permission. Repeatable. In a project without access, a token without permissions gets the set "default", which reads and writes all spaces',
       },
       '--claim': {
         placeholder: 'name=value',

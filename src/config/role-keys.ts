@@ -22,7 +22,7 @@ export const roleKeys = {
     shape: shapes.booleanOrMap,
     default: '`true`',
     description:
-      'The limits of the [change log](changes.md). `false` turns off the log, which subscriptions, live queries, history and tasks with `on` need.',
+      'The limits of the [change log](changes.md). `false` turns off the log, which subscriptions, live queries, history and change tasks need.',
   },
   idempotency_max_records: {
     type: 'number',

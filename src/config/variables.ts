@@ -186,7 +186,7 @@ const defineAuthenticationVariables = ({ cwd }: Directories) => ({
   ANONYMOUS_PERMISSIONS: nullByDefault(
     commaSeparatedList.transform((names) => (names.join() === 'none' ? [] : names)),
   ).describe(
-    'Serves [visitors](security.md#visitors), who send no token. `none`, or permissions to add to `access.visitors`, such as `tags:read`.',
+    'Serves [visitors](security.md#visitors), who send no token. With `none`, they get only `access.visitors`. A list such as `tags:read` adds permissions for visitors alone.',
   ),
   TRUSTED_PROXIES: commaSeparatedList
     .refine((networks) => networks.every(isNetwork), {

@@ -57,7 +57,7 @@ function addQueueGauges(registry: Registry, getQueues: () => readonly ObservedTa
     registry,
     {
       name: 'task_change_backlog',
-      help: 'Entries of the change log that a task with `on` has not read',
+      help: 'Entries of the change log that a change task has not read',
       labelNames,
     },
     readEachKind(({ backlog }) => (backlog === null ? [] : [{ value: backlog }])),

@@ -14,7 +14,7 @@ const stepMemorySeconds = 3_600;
 const fix = 'synchronize all machines by NTP (chrony, systemd-timesyncd)';
 
 export const clockCheck: DeploymentCheck<ClusterFacts> = {
-  rule: `The clocks of the nodes and of this machine differ by at most ${skewWarningMs / 1000} s, and do not step.`,
+  rule: `The clocks of the nodes and of this machine differ by at most ${skewWarningMs / 1000} s, and do not jump.`,
   run: (facts) => {
     const nodes = listDiagnosedNodes(facts);
     const problems = nodes.flatMap((node) => [...checkSkew(node), ...checkTrust(node)]);

@@ -55,7 +55,7 @@ export const clusterChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
     run: checkNodeVersions,
   },
   fibers: {
-    rule: 'No background fiber of a node has failed since its start.',
+    rule: 'No background job (fiber) of a node has failed since its start.',
     run: checkFibers,
   },
   'public-rights': {

@@ -113,7 +113,7 @@ function judgeTasks(facts: TaskFacts): readonly CheckVerdict[] {
 export const taskChecks = {
   tasks: {
     rule: `Tasks can run: no pause, failure, full queue, unknown name, unrecorded space, or delay above ${maxDueSeconds / 60} min.`,
-    severity: 'The only error is a task with `on` whose space is not in the change log.',
+    severity: 'The only error is a change task whose space is not in the change log.',
     run: judgeTasks,
   },
 } satisfies Record<string, DeploymentCheck<TaskFacts>>;

@@ -3,14 +3,14 @@ import { defaultListLimit } from '../history/limit.js';
 
 /** For the commands that change many rows. */
 export const skipTasksOption: OptionDefinitions = {
-  '--skip-tasks': { description: 'Cause no tasks with on for these changes' },
+  '--skip-tasks': { description: 'Run no change tasks for these writes' },
 };
 
 export const taskCommands: CommandDefinitions = {
   tasks: {
     summary: 'Count, list, retry, cancel and resume tasks',
     details:
-      'Without an action, counts the tasks of each kind. retry and cancel need ids, --kind or --state. skip drops the backlog of a --kind with on. pause and resume also concern schedules and expiry. Exit code 1: some tasks were left as they are.',
+      'Without an action, counts the tasks of each kind. retry and cancel need ids, --kind or --state. skip drops the backlog of the change task that --kind names. pause and resume also concern schedules and expiry. Exit code 1: some tasks were left as they are.',
     operands: {
       '[action]': 'list, retry, cancel, skip, pause or resume',
       '[id...]': 'The tasks to retry or cancel',

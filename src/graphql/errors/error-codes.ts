@@ -70,7 +70,7 @@ export const errorCodeGroups = {
     },
     FORBIDDEN: {
       cause:
-        'The user lacks a `permission`, a [row-level `rule`](row-rules.md) excludes the user, or the web origin or host name is not allowed.',
+        'The user lacks a `permission`, a [row-level `rule`](row-rules.md#what-a-denied-caller-gets) forbids this use of a field or mutation, or the web origin or host name is not allowed.',
       remedy: 'Check the [permissions](security.md#permissions).',
       retryable: false,
     },
@@ -203,7 +203,7 @@ export const errorCodeGroups = {
     },
     NODE_OUTDATED: {
       cause:
-        'The `node` has an older version or `config.yaml` than the gateway, or a space [differs from its declaration](releases.md).',
+        'The `node` has an older version than the gateway or another `config.yaml`, or a space [differs from its declaration](releases.md).',
       remedy:
         'See the message. [Finish the upgrade](upgrading.md) or the [release](releases.md), or correct the declaration.',
       retryable: true,

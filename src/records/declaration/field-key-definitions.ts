@@ -11,7 +11,7 @@ export const fieldKeys = {
   default: {
     type: 'any',
     description:
-      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. A field that is nullable, unique or in the primary key can only have a claim. Rows that are older than the field show a constant default.',
+      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. If the field is nullable, unique or in the primary key, its default must be a claim. Rows that are older than the field show a constant default.',
   },
   deprecated: {
     type: 'any',
@@ -27,7 +27,7 @@ export const fieldKeys = {
     type: 'boolean',
     default: '`true` if the key is the first field',
     description:
-      'Whether the nodes generate the [ids](spaces.md#ids). Only for a primary key of one `unsigned` field. With `false`, clients must give the ids.',
+      'Whether the nodes generate the [ids](spaces.md#ids) of a primary key of one `unsigned` field. With `false`, clients must give the ids. A `uuid` id is generated without this key.',
   },
   immutable: {
     type: 'boolean',
@@ -115,7 +115,7 @@ export const fieldKeys = {
   renamed_from: {
     type: 'string',
     description:
-      'The former name of the field. A [release](releases.md#changes) renames the field, and keeps its values.',
+      'The former name of the field. A [release](releases.md#changes) renames the field in the API, and keeps its values.',
   },
   same: {
     type: 'list',

@@ -95,7 +95,7 @@ export const spaceKeys = {
   renamed_from: {
     type: 'string',
     description:
-      'The former name of the space. A [release](releases.md#changes) renames the space, and keeps its rows.',
+      'The former name of the space. A [release](releases.md#changes) renames the space in the API, and keeps its rows.',
   },
   rows: {
     type: 'list',
