@@ -29,7 +29,7 @@ export interface Identity {
    * cached identity outlives a release. AccessPolicy adds those of config.yaml.
    */
   readonly permissions: Permissions;
-  /** True for a command whose writes cause no tasks with `on`. */
+  /** True for a command whose writes cause no change tasks. */
   readonly skipsTasks?: boolean;
   /** Absent if `access` of config.yaml does not apply to the client. */
   readonly grantee?: Grantee;

@@ -8,7 +8,7 @@ import { listAllNodes } from '../../shards/observed-shards.js';
 import type { Shards } from '../../shards/shards.js';
 import { listFollowers } from '../../tasks/admin/followers.js';
 
-/* Tells the operator which tasks with `on` the writes of `undo` or `import` cause. */
+/* Tells the operator which change tasks the writes of `undo` or `import` cause. */
 
 export interface PlannedChanges {
   readonly space: Space;
@@ -28,7 +28,7 @@ export async function describeCausedTasks(
   if (followers === null) {
     if (skipsTasks)
       throw new OperatorError('--skip-tasks needs nodes of version 0.7.0', ['upgrade the nodes first']);
-    return ['These changes can cause tasks with on. A leader before version 0.7.0 cannot name them'];
+    return ['These changes can cause change tasks. A leader before version 0.7.0 cannot name them'];
   }
 
   return followers.flatMap((follower) => {

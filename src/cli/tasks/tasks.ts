@@ -106,7 +106,7 @@ async function skip(kind: string, { queue, terminal }: TasksSession): Promise<vo
     throw new OperatorError('skip needs nodes of version 0.7.0', [`upgrade ${cause.node}`], { cause });
   });
   if (count === null)
-    throw new OperatorError(`No task with on has had the name ${quoteUnlessPlain(kind)}`, [
+    throw new OperatorError(`No change task has had the name ${quoteUnlessPlain(kind)}`, [
       'employee-gateway plan names the tasks that return with a backlog',
     ]);
   terminal.say(

@@ -58,7 +58,7 @@ export interface Task<Args> extends Operation {
 
 type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 
-/** The change of one row, which a task with `on` gets. */
+/** The change of one row, which a change task gets. */
 export type Change<Name extends SpaceName, Kind extends ChangeKind = ChangeKind> = Kind extends ChangeKind
   ? {
       /** Whether the row was added, updated or removed. */

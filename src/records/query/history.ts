@@ -8,7 +8,7 @@ export interface Author {
   readonly subject: string;
   /** The name of the mutation, `@transaction`, `import` or `undo`. */
   readonly operation: string;
-  /** True for a write that causes no tasks with `on`. Not read back from the log. */
+  /** True for a write that causes no change tasks. Not read back from the log. */
   readonly skipsTasks?: boolean | undefined;
 }
 

@@ -44,7 +44,7 @@ export interface StoreCaller {
   readonly permissions: Permissions;
   /** The claims of the caller's token. Null if no rules apply to the caller. */
   readonly claims: Claims | null;
-  /** True if the caller's writes cause no tasks with `on`. */
+  /** True if the caller's writes cause no change tasks. */
   readonly skipsTasks?: boolean;
 }
 
