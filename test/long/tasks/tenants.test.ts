@@ -194,8 +194,8 @@ test('failed runs do not stop a schedule, and have a limit of their own', async 
     (await readFailures('tick')).includes('Invalid key\nError Invalid key'),
   );
   await lua(addTasks, { kind: 'tick', count: 1200, is_failed: true });
-  await waitFor('the loss is reported', async () =>
-    (await readFailures('tick')).includes('FAILED_TASKS_DROPPED'),
+  await waitFor('the oldest failures are removed', () =>
+    lua(`return box.space['records.task_kinds']:get('tick').failed <= 1000`),
   );
-  expect(await lua(`return box.space['records.task_kinds']:get('tick').failed`)).toBeLessThanOrEqual(1001);
+  expect(await readFailures('tick')).toContain('FAILED_TASKS_DROPPED');
 });
