@@ -70,7 +70,7 @@ const developmentCommands: CommandDefinitions = {
       '--permission': {
         placeholder: 'permission',
         description:
-          'A permission. Repeatable. In a project without access, a token without permissions gets the set "default", which reads and writes all spaces',
+          'A permission. Repeatable. If config.yaml has no key "access", a token without permissions gets the set "default", which reads and writes all spaces',
       },
       '--claim': {
         placeholder: 'name=value',
@@ -102,7 +102,7 @@ const deploymentCommands: CommandDefinitions = {
   setup: {
     summary: 'Write the files for production into deploy/',
     details:
-      'A repetition remembers the hosts and options, keeps the passwords, and overwrites no edit. Exit code 1: an edited file lacks a change.',
+      'A repetition remembers the hosts and options, keeps the passwords, and overwrites no edit. Exit code 1: a file that you have edited needs a change. Merge <file>.new into it.',
     operands: { '[host...]': 'For systemd: the host of each node, in the order of config.yaml' },
     options: {
       '--gateway': {

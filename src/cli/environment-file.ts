@@ -11,7 +11,7 @@ import {
 import { cleanVariableValue, type Environment } from '../config/environment.js';
 
 /** The variables that say on what a command works. They apply beside a file that lacks them. */
-const targetVariables = ['CLUSTER_CONFIG', 'DATA_DIR'];
+export const targetVariables = ['CLUSTER_CONFIG', 'DATA_DIR'];
 
 /**
  * Returns the variables in the file of `--environment-file`. Of the variables of this process, which a systemd service would not

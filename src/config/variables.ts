@@ -144,7 +144,8 @@ const defineClusterVariables = ({ cwd, packageRoot, projectConfig }: Directories
   TARANTOOL: nullByDefault(
     z.string().transform((value) => (value.includes('/') ? resolve(cwd, value) : value)),
   ).meta({
-    description: 'The path or name of the Tarantool binary that `start` runs.',
+    description:
+      'The path or name of the Tarantool binary for `start`, and for the commands that open backups and archives.',
     defaultText: '`tarantool` on the `PATH`',
   }),
 });

@@ -22,6 +22,9 @@ import { code, listAsCode, type Parts, renderGroups, renderTable } from './markd
 import { renderMetrics } from './metrics.js';
 import { renderSettings } from './settings.js';
 
+/** In a primary key, `lowercase` is accepted only with its default. */
+const usefulPrimaryKeyKeys = Object.keys(primaryKeyKeys).filter((key) => key !== 'lowercase');
+
 export const renderersByPage: Readonly<Record<string, () => Parts>> = {
   'docs/checks.md': renderChecks,
   'docs/commands.md': renderCommands,
@@ -74,7 +77,7 @@ function renderDeclaration(): Parts {
     field: renderKeyTable(fieldKeys),
     'primary key': [
       `- A generated id: ${listAsCode(Object.keys(generatedIdKeys))}.`,
-      `- Any other field of a primary key: ${listAsCode(Object.keys(primaryKeyKeys))}.`,
+      `- Any other field of a primary key: ${listAsCode(usefulPrimaryKeyKeys)}.`,
     ].join('\n'),
   };
 }

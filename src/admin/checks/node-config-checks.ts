@@ -30,7 +30,7 @@ export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFa
     run: checkSynchronousSpaces,
   },
   schema: {
-    rule: 'The schema has the version of the application on the nodes.',
+    rule: 'All migrations have run.',
     run: checkSchema,
   },
 };

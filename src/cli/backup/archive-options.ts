@@ -6,7 +6,7 @@ export const defaultKeepDays = 7;
 export const archiveOptions: OptionDefinitions = {
   '--keep': {
     placeholder: 'duration',
-    description: 'Keep what restores any moment of this time, such as 12h or 30d',
+    description: 'How far back you can restore, such as 12h or 30d',
     default: `${defaultKeepDays}d`,
   },
   '--retire': {

@@ -6,7 +6,7 @@ import { readSettings } from '../../config/configuration.js';
 import type { Settings } from '../../config/settings.js';
 import { findTarantool } from '../../node-setup/tarantool-binary.js';
 import type { CommandArguments } from '../command-arguments.js';
-import { readEnvironment, warnOfUnreadTargets } from '../environment-file.js';
+import { readEnvironment, warnOfUnreadTargets, targetVariables } from '../environment-file.js';
 import { exitCodes } from '../exit-codes.js';
 import { readOrReport } from '../run-command.js';
 
@@ -43,7 +43,7 @@ export async function runOnLocalBackup(
  * alone. Here it can be the file of a node, which has only passwords, so the other settings must come from the process.
  */
 async function readMergedSettings(environmentFile: string | undefined): Promise<Settings> {
-  await warnOfUnreadTargets(environmentFile);
+  await warnOfUnreadTargets(environmentFile, [...targetVariables, 'TARANTOOL']);
   Object.assign(process.env, await readEnvironment(environmentFile));
   const { settings } = await readSettings(process.env);
   return settings;
