@@ -50,6 +50,8 @@ export interface ClusterContent {
   readonly declaration: { readonly given: unknown; readonly givenAccess: unknown; readonly hash: string };
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
+  /** The default for tasks and routes. */
+  readonly readOwnWrites?: boolean | undefined;
   /** True if config.yaml has `changes: false` for any node. */
   readonly isChangeLogOff?: boolean | undefined;
   /** True if the nodes lack the role: the gateway only reads, with SELECT requests. */
@@ -140,7 +142,14 @@ function interpretRoleSettings(
   report: ReportProblem,
 ): Pick<
   ClusterContent,
-  'spaces' | 'access' | 'declaration' | 'warnings' | 'isSelectOnly' | 'isolation' | 'isChangeLogOff'
+  | 'spaces'
+  | 'access'
+  | 'declaration'
+  | 'warnings'
+  | 'isSelectOnly'
+  | 'isolation'
+  | 'readOwnWrites'
+  | 'isChangeLogOff'
 > {
   // The declaration of the first instance is used for all instances. An instance with another declaration is reported below.
   const [declaration] = instances.map((instance) => getSetting(instance, 'spaces'));
@@ -187,6 +196,7 @@ function interpretRoleSettings(
     warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings, ...wildcardWarnings],
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),
+    readOwnWrites: instances.some((instance) => getSetting(instance, 'read_own_writes') === true),
     isChangeLogOff: instances.some((instance) => getSetting(instance, 'changes') === false),
   };
 }

@@ -75,6 +75,11 @@ export function getConfiguredIsolation(options: ConfigMap): Isolation | undefine
   return isolationLevels.find((level) => level === isolation);
 }
 
+function checkReadOwnWrites(options: ConfigMap): readonly string[] {
+  const value = getRecordsRoleSettings(options)['read_own_writes'] ?? false;
+  return typeof value === 'boolean' ? [] : ['read_own_writes: must be true or false'];
+}
+
 function checkIsolation(options: ConfigMap): readonly string[] {
   const isAbsent = getRecordsRoleSettings(options)['isolation'] === undefined;
   if (isAbsent || getConfiguredIsolation(options) !== undefined) return [];
@@ -100,6 +105,7 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
     ...unknownNames.map((name) => `${name}: is unknown; ${fix}`),
     ...checkRetention(getRecordsRoleSettings(options)),
     ...checkIsolation(options),
+    ...checkReadOwnWrites(options),
   ];
   return problems.map((problem) => `roles_cfg["${role}"].${problem}`);
 }

@@ -45,6 +45,12 @@ export const roleKeys = {
     description:
       'The [isolation](own-operations.md#isolation) of custom mutations, routes and tasks that do not declare their own. `init` writes `serializable`.',
   },
+  read_own_writes: {
+    type: 'boolean',
+    default: '`false`',
+    description:
+      'With `true`, tasks and routes [see their own writes](own-operations.md#reading-and-writing), unless they declare `readOwnWrites: false`. `init` writes `true`.',
+  },
   spaces: {
     type: 'any',
     shape: shapes.map,

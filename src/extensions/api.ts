@@ -4,7 +4,14 @@
  * The functions only build descriptions, which the gateway checks when it loads the project. The files in api/ import only each other,
  * so that their types need no other package.
  */
-export type { CustomPermissions, Database, Row, Spaces } from './api/database.js';
+export type {
+  CustomPermissions,
+  Database,
+  ProjectDefaults,
+  Row,
+  Spaces,
+  Transaction,
+} from './api/database.js';
 export type { Caller, Operation, PluginContext } from './api/operations.js';
 export { field, mutation, OperationError, query } from './api/operations.js';
 export { route } from './api/routes.js';

@@ -1,6 +1,6 @@
 import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../records/model/errors.js';
 import type { Input } from '../records/query/inputs.js';
-import type { ReadLog } from '../records/query/read.js';
+import { createReadLog, ReadsChangedError, type ReadLog } from '../records/query/read.js';
 import type { Write } from '../records/query/write.js';
 import {
   CancelledError,
@@ -11,7 +11,7 @@ import {
 } from '../replicaset/errors.js';
 import { OperationDeadlineError, type CustomCallContext } from './call.js';
 import { type QueuedWork, UnitOfWork } from './database/database.js';
-import type { DatabaseUser, Isolation } from './declaration.js';
+import type { DatabaseUser } from './declaration.js';
 import { runSerializable } from './serializable.js';
 import type { TurnQueue } from './turns.js';
 
@@ -27,6 +27,7 @@ const transientErrors = [
   ConflictError,
   NodeOutdatedError,
   OverloadedError,
+  ReadsChangedError,
   ScanUnfinishedError,
   StoppingError,
   UnconfirmedWriteError,
@@ -35,7 +36,8 @@ const transientErrors = [
 
 /** A call of a function that can write. */
 export interface WritingCall<Value> {
-  readonly operation: DatabaseUser & { readonly isolation?: Isolation | undefined };
+  readonly operation: DatabaseUser;
+  readonly idempotencyKey: string;
   /** What the client has sent. The leader refuses a retry that has other `args`. */
   readonly args: Input;
   readonly context: CustomCallContext;
@@ -45,7 +47,7 @@ export interface WritingCall<Value> {
   readonly isFailure?: (value: Value) => boolean;
 }
 
-/** One run of the function, and the transaction that it asks for. After a failure, the write has no steps. */
+/** One run of the function, and the transaction that it asks for. */
 export interface Attempt<Value> {
   readonly result: { readonly value: Value } | { readonly error: unknown };
   readonly write: Write;
@@ -64,25 +66,25 @@ export function commitCall<Value, Outcome>(
   turns: TurnQueue,
   apply: (attempt: Attempt<Value>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const attemptCommit = async (readLog?: ReadLog) => apply(await runAttempt(call, readLog));
-  const { name, isolation } = call.operation;
-  if (isolation !== 'serializable') return attemptCommit();
+  const attemptCommit = async (log: ReadLog) => apply(await runAttempt(call, log));
+  const { name, isolation, readOwnWrites } = call.operation;
+  const canConflict = isolation === 'serializable' || readOwnWrites === true;
+  if (!canConflict) return attemptCommit(createReadLog());
 
   const { clock, deadlineAt, tracker } = call.context;
   const onRepetition = () => tracker.reportRepetition(name);
   return runSerializable(attemptCommit, { name, turns, clock, deadlineAt, onRepetition });
 }
 
-/** With a `readLog`, the write asks the leader to check that the reads are unchanged. Rejects only with a transient error. */
-async function runAttempt<Value>(call: WritingCall<Value>, readLog?: ReadLog): Promise<Attempt<Value>> {
-  const { operation, args, context } = call;
-  const store = readLog ? context.store.withLog(readLog) : context.store;
-  const work = new UnitOfWork(operation, args, { ...context, store });
+/** The write asks the leader to check that the reads in `log` are unchanged. Rejects only with a transient error. */
+async function runAttempt<Value>(call: WritingCall<Value>, log: ReadLog): Promise<Attempt<Value>> {
+  const { operation, args, context, idempotencyKey } = call;
+  const work = new UnitOfWork(operation, args, { ...context, commit: { log, start: { idempotencyKey } } });
 
   let result: Attempt<Value>['result'];
   let queued: QueuedWork | null = null;
   try {
-    const value = await call.run(work.db);
+    const value = await work.run(call.run);
     const finished = work.finish();
     if (call.isFailure?.(value) !== true) queued = finished;
     result = { value };
@@ -93,11 +95,7 @@ async function runAttempt<Value>(call: WritingCall<Value>, readLog?: ReadLog): P
 
   const write: Write = {
     origin: { kind: 'operation', name: operation.name, args, hasFailed: queued === null },
-    spaces: operation.writes,
-    ...(queued ?? { steps: [] }),
-    // The list is copied, because a failed function can still have reads in flight, which would append to it.
-    reads: readLog?.reads.slice(),
-    inputAt: work.findInputPath,
+    ...(queued ?? work.discard()),
   };
   return { result, write };
 }

@@ -1,4 +1,5 @@
 import type { GraphQLFieldResolver } from 'graphql';
+import { waitForMicrotasks } from '../base/microtasks.js';
 import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
@@ -55,7 +56,8 @@ export function createComputedFieldResolver(
     if (openBatch !== undefined && openBatch.indexByRow.size < maxRowsPerCall) return openBatch;
 
     const indexByRow = new Map<MaskedRow, number>();
-    const result = waitForOtherRows().then(() => {
+    // Meanwhile, GraphQL calls the resolver for the other rows of a page.
+    const result = waitForMicrotasks().then(() => {
       // If this batch became full, a newer batch has replaced it, and must stay open.
       if (batches.get(argsKey) === batch) batches.delete(argsKey);
       return computeValues([...indexByRow.keys()], { operation, space, args, requestContext });
@@ -76,10 +78,6 @@ export function createComputedFieldResolver(
     return parseOperationResult(operation.returns, values[index], { path, plainRows });
   };
 }
-
-/** Resolves after all pending promise callbacks, in which GraphQL calls the resolver for the other rows of a page. */
-const waitForOtherRows = (): Promise<void> =>
-  new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)));
 
 /** Calls the project's function for a batch of rows. */
 async function computeValues(

@@ -45,10 +45,12 @@ export interface CustomOperation {
   readonly cost: number;
   /** The isolation that a mutation declares, or else the project's default. Undefined if neither is declared. */
   readonly isolation?: Isolation | undefined;
+  /** True if the reads of `run` see its earlier writes. */
+  readonly readOwnWrites?: boolean | undefined;
   /** The spaces that a mutation can change. Empty for other operations. */
   readonly writes: readonly Space[];
   readonly run: ProjectFunction;
-  /** Builds the result of a mutation after the commit. Undefined for other operations. */
+  /** Builds the result of a mutation after the commit. Undefined if `run` returns the result. */
   readonly result?: ProjectFunction | undefined;
 }
 
@@ -56,7 +58,10 @@ export interface CustomOperation {
 export type NamedCode = Pick<CustomOperation, 'name' | 'place'>;
 
 /** A function of the project that gets a `db`. Queries, computed fields and a route that serves a GET or HEAD can only read. */
-export interface DatabaseUser extends NamedCode, Pick<CustomOperation, 'args' | 'rows' | 'cost' | 'writes'> {
+export interface DatabaseUser
+  extends
+    NamedCode,
+    Pick<CustomOperation, 'args' | 'rows' | 'cost' | 'writes' | 'isolation' | 'readOwnWrites' | 'run'> {
   readonly root: CustomOperation['root'] | 'Task' | 'Route' | 'GetRoute';
 }
 
@@ -183,7 +188,7 @@ function buildOperationSchema(root: CustomOperation['root'], spaces: readonly Sp
     space: root === 'Field' ? buildSpaceSchema(spaces) : z.undefined().optional(),
     declaration: buildDeclarationSchema(root, spaces),
     run: buildFunctionSchema('must be a function'),
-    result: root === 'Mutation' ? result : result.optional(),
+    result: result.optional(),
   });
 }
 
@@ -213,6 +218,7 @@ export function parseCustomOperation(
     ...operation,
     ...options,
     isolation: options.isolation ?? project.isolation,
+    readOwnWrites: root === 'Mutation' && operation.result === undefined,
     root,
     origin,
     place,

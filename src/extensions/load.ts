@@ -31,6 +31,8 @@ export interface ProjectConfig extends AccessSource {
   readonly path: string;
   /** The default for mutations that declare no isolation. */
   readonly isolation?: Isolation | undefined;
+  /** The default for tasks and routes. */
+  readonly readOwnWrites?: boolean | undefined;
   readonly isSelectOnly?: boolean | undefined;
   readonly isChangeLogOff?: boolean | undefined;
 }

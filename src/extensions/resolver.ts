@@ -1,7 +1,7 @@
 import type { GraphQLFieldResolver } from 'graphql';
 import { parseBoth } from '../base/errors.js';
 import { beginMutation, type MutationCall } from '../records/api/mutations/mutation.js';
-import { IdempotencyKeyReusedError } from '../records/model/errors.js';
+import { IdempotencyKeyReusedError, ResultErasedError } from '../records/model/errors.js';
 import { listSpaceNames } from '../records/model/former-names.js';
 import { getRowClass } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
@@ -17,12 +17,13 @@ import {
 import { commitCall, type Attempt } from './commit.js';
 import { UnitOfWork } from './database/database.js';
 import type { CustomOperation } from './declaration.js';
+import { encodeStoredResult, parseStoredResult } from './stored-results.js';
 import type { TurnQueue } from './turns.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
 
 /*
- * Resolves the custom queries and mutations of a project. A query is one function, `run`. For a mutation, `run` queues
- * writes, commit.ts has them applied in one transaction, and a second function, `result`, builds the response.
+ * Resolves the custom queries and mutations of a project. commit.ts has the writes of a mutation applied in one transaction.
+ * A mutation with one function stores its result in that transaction. With two, the second builds the result from the stored rows.
  */
 
 interface OperationCall {
@@ -32,6 +33,7 @@ interface OperationCall {
 }
 
 interface Commit {
+  readonly result?: string | undefined;
   readonly rows: readonly MaskedRow[];
   /** A token by which a later read can demand to include this commit. */
   readonly bookmark: string;
@@ -63,7 +65,9 @@ export function createOperationResolver(
       return parseOperationResult(returns, value, resultOptions);
     }
 
-    const value = await executeMutation(call, mutation, turns);
+    if (operation.result === undefined)
+      return executeWithStoredResult(call, mutation, { turns, path, requestContext });
+    const value = await executeWithResultFunction(call, mutation, turns);
     // In the schema, the result of every mutation is nullable.
     return parseOperationResult({ kind: 'nullable', of: returns }, value, resultOptions);
   };
@@ -77,16 +81,58 @@ function callRunFunction({ operation, args, context }: OperationCall, db: object
   return callWithDeadline(run, operation, context);
 }
 
+interface ExecutionScope {
+  readonly turns: TurnQueue;
+  /** Names the result in errors. */
+  readonly path: string;
+  /** Its store has the rules of the caller, even with `rows: 'all'`. */
+  readonly requestContext: CustomOperationContext;
+}
+
+/** Commits a mutation together with its checked result, and resolves to the result of the first call with the idempotency key. */
+function executeWithStoredResult(
+  call: OperationCall,
+  mutation: MutationCall,
+  { turns, path, requestContext }: ExecutionScope,
+): Promise<unknown> {
+  const { returns } = call.operation;
+  const { plainRows } = call.context;
+
+  async function run(db: object) {
+    const checked = parseOperationResult(returns, await callRunFunction(call, db), { path, plainRows });
+    return { checked, json: encodeStoredResult(returns, checked) };
+  }
+
+  return commitCall(
+    { ...call, idempotencyKey: mutation.idempotencyKey, run },
+    turns,
+    async ({ result, write }) => {
+      const own = 'value' in result ? result.value : undefined;
+      const commit = await applyAttempt(
+        { result, write: { ...write, result: own?.json, isPersonal: true } },
+        mutation,
+      );
+      // The first call was made when the mutation still had two functions.
+      if (commit.result === undefined) throw new ResultErasedError();
+      if (commit.result === own?.json) return own.checked;
+      return parseStoredResult(returns, commit.result, { store: requestContext.store, path });
+    },
+  );
+}
+
 /** Commits a mutation, and resolves to what its `result` function returns. */
-async function executeMutation(
+async function executeWithResultFunction(
   call: OperationCall,
   mutation: MutationCall,
   turns: TurnQueue,
 ): Promise<unknown> {
-  const { operation, args, context } = call;
+  const { operation, context } = call;
+  const { idempotencyKey } = mutation;
   const run = (db: object) => callRunFunction(call, db);
   const apply = (attempt: Attempt<unknown>) => applyAttempt(attempt, mutation);
-  const { rows, bookmark } = await commitCall({ operation, args, context, run }, turns, apply);
+  const { rows, bookmark, result } = await commitCall({ ...call, idempotencyKey, run }, turns, apply);
+  // The first call was made when the mutation had one function, and has stored no rows.
+  if (result !== undefined) throw new ResultErasedError();
 
   const rowsBySpace: Record<string, readonly Input[]> = {};
   for (const space of operation.writes) {
@@ -108,8 +154,8 @@ async function applyAttempt(
   { result, write }: Attempt<unknown>,
   { idempotencyKey, apply }: MutationCall,
 ): Promise<Commit> {
-  const { rows, bookmark } = await apply(write);
-  if (rows !== null) return { rows, bookmark };
+  const { rows, ...outcome } = await apply(write);
+  if (rows !== null) return { ...outcome, rows };
 
   // Null rows mean that the stored outcome is a failure, of this call or of an earlier call with the same key.
   // If `run` has succeeded this time, that failure belongs to an earlier call, so the client needs a new key.

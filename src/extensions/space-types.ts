@@ -42,7 +42,7 @@ export async function writeSpaceTypes(project: ProjectConfig): Promise<void> {
   if (!existsSync(folder)) return;
 
   const typesPath = join(folder, 'spaces.d.ts');
-  const types = printSpaceTypes(project.spaces, listCustomPermissions(project));
+  const types = printSpaceTypes(project.spaces, listCustomPermissions(project), project);
   try {
     const savedTypes = await readFile(typesPath, 'utf8').catch(() => null);
     if (savedTypes !== types) await writeFile(typesPath, types);
@@ -61,7 +61,7 @@ export async function findStaleTypesWarnings(project: ProjectConfig): Promise<re
   const savedTypes = await readFile(path, 'utf8').catch(() => null);
   if (savedTypes === null) return [];
 
-  const currentTypes = printSpaceTypes(project.spaces, listCustomPermissions(project));
+  const currentTypes = printSpaceTypes(project.spaces, listCustomPermissions(project), project);
   if (stripFormatting(savedTypes) === stripFormatting(currentTypes)) return [];
   return [
     `${path} does not match config.yaml, so tsc checks the operations against other fields: run employee-gateway types`,
@@ -72,7 +72,11 @@ export async function findStaleTypesWarnings(project: ProjectConfig): Promise<re
 const stripFormatting = (types: string): string => types.replace(/^\W*Generated .*|[\s'"();|]/g, '');
 
 /** Returns the content of spaces.d.ts. */
-export function printSpaceTypes(spaces: readonly Space[], customPermissions: readonly string[] = []): string {
+export function printSpaceTypes(
+  spaces: readonly Space[],
+  customPermissions: readonly string[] = [],
+  { readOwnWrites = false }: Pick<ProjectConfig, 'readOwnWrites'> = {},
+): string {
   const rowInterfaces = spaces.flatMap((space) => ['', ...printRowInterface(space)]);
   const spaceEntries = spaces.flatMap((space) => printSpaceEntry(space, spaces));
   return [
@@ -86,6 +90,7 @@ export function printSpaceTypes(spaces: readonly Space[], customPermissions: rea
     ...printBlock("declare module 'employee-gateway'", [
       'interface Spaces extends _Spaces {}',
       ...printCustomPermissions(customPermissions),
+      ...(readOwnWrites ? printBlock('interface ProjectDefaults', ['readOwnWrites: true;']) : []),
     ]),
     '',
   ].join('\n');

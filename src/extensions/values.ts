@@ -71,7 +71,7 @@ export function fromPlainRow(space: Space, plain: Input): Row {
  * Replaces a stored value that does not fit its field, when a plain row is converted back. This object does not fit
  * either, so a client that selects the field gets an error, as it would for the original value.
  */
-const invalidStoredValue = Object.freeze({});
+export const invalidStoredValue = Object.freeze({});
 
 /** Returns a field of a plain row in the form that the database sends. */
 function readWireValue(plain: Input, field: SpaceField): unknown {

@@ -5,7 +5,7 @@ import { PlainRows } from '../extensions/database/plain-rows.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import type { Space } from '../records/model/space.js';
 import type { ClaimedTask, Forwarding, TaskFailure } from '../records/protocol/task-calls.js';
-import type { ReadLog } from '../records/query/read.js';
+import { createReadLog } from '../records/query/read.js';
 import { LeaseLostError, TaskForwardedError } from '../records/query/tasks.js';
 import type { Write } from '../records/query/write.js';
 import type { Store } from '../records/store/store.js';
@@ -83,30 +83,32 @@ export class Attempt {
   /** Resolves to the writes of the function. Rejects with its error, or with the reason why the attempt was aborted. */
   async #callFunction(): Promise<Write> {
     const kind = this.#kind;
-    const { name, timeoutMs, isolation, writes } = kind;
+    const { name, timeoutMs } = kind;
     const { spaces, openStore, clock } = this.#scope;
-    const { id, attempt } = this.#task;
+    const { id, attempt, bucket } = this.#task;
     const { signal } = this.#aborted;
     signal.throwIfAborted();
 
-    const log: ReadLog = { reads: [], before: () => undefined };
-    const plainStore = openStore(clock.now() + timeoutMs);
-    const store = isolation === 'serializable' ? plainStore.withLog(log) : plainStore;
+    const store = openStore(clock.now() + timeoutMs);
+    const commit = { log: createReadLog(), start: { bucket } };
     const input = buildTaskInput(this.#task, kind, { spaces, store });
-    const work = new UnitOfWork(kind, input, { spaces, store, plainRows: new PlainRows(store) });
+    const work = new UnitOfWork(kind, input, { spaces, store, plainRows: new PlainRows(store), commit });
 
     const timeOut = () =>
       this.abort(new AttemptAbortedError('TIMEOUT', `${name} did not finish within ${timeoutMs} ms`));
     const timer = setTimeout(timeOut, timeoutMs);
     try {
-      await Promise.race([once(signal, 'abort'), kind.run(input, work.db, { id, attempt, signal })]);
+      await Promise.race([
+        once(signal, 'abort'),
+        work.run((db) => kind.run(input, db, { id, attempt, signal })),
+      ]);
     } finally {
       clearTimeout(timer);
     }
     signal.throwIfAborted();
 
     const origin = { kind: 'operation', name, args: {}, hasFailed: false } as const;
-    return { origin, spaces: writes, ...work.finish(), reads: log.reads, inputAt: work.findInputPath };
+    return { origin, ...work.finish() };
   }
 
   async #commit(write: Write, target: { bucket: number; isForwarded: boolean }): Promise<void> {

@@ -6,6 +6,9 @@ export interface Spaces {}
 /** The custom permissions that `access` of config.yaml grants, as keys. The generated file operations/spaces.d.ts adds them. */
 export interface CustomPermissions {}
 
+/** The defaults that config.yaml sets for tasks and routes. The generated file operations/spaces.d.ts adds them. */
+export interface ProjectDefaults {}
+
 export type SpaceName = keyof Spaces;
 
 /** Looks up one of the types that spaces.d.ts has for a space, such as its `row`, `newRow` or `filter`. */
@@ -129,13 +132,10 @@ type ChildChanges<Name extends SpaceName> = {
     : never;
 };
 
-/**
- * The methods of `db` that write one space. Writes are applied in their order, in one transaction, after the mutation's
- * `run` has returned. Reads in `run` therefore do not see them.
- */
-interface Writes<Name extends SpaceName> {
-  /** Adds a row, with any nested child rows, at the commit. If other writes need its id, choose the id with `newId()`. */
-  add(row: SpaceType<Name, 'newRow'> & NewChildren<Name>): void;
+/** The methods of `db` that write one space. `add` and `upsert` return `WithId`, and the others return `Done`. */
+interface Writes<Name extends SpaceName, WithId, Done> {
+  /** Adds a row, with any nested child rows. In code that sees its own writes, resolves to the id of the row. */
+  add(row: SpaceType<Name, 'newRow'> & NewChildren<Name>): WithId;
   /** Adds the row, or updates the stored row with the same unique key. `by` names the fields of that key; the default is the id. */
   upsert(
     row: SpaceType<Name, 'newRow'>,
@@ -143,7 +143,7 @@ interface Writes<Name extends SpaceName> {
       /** The fields of the unique key that identifies the row. */
       readonly by: keyof Row<Name> | readonly (keyof Row<Name>)[];
     },
-  ): void;
+  ): WithId;
   /** Updates a row. The mutation changes nothing unless the row still has the `expected` values. `increment` adds to stored numbers. */
   update(
     id: Id<Name>,
@@ -154,9 +154,9 @@ interface Writes<Name extends SpaceName> {
       /** The amounts to add to stored numbers. A negative amount subtracts. */
       readonly increment?: Changes<Name>;
     },
-  ): void;
-  /** Removes a row at the commit. The mutation fails if the row does not exist. */
-  remove(id: Id<Name>): void;
+  ): Done;
+  /** Removes a row. The mutation fails if the row does not exist. */
+  remove(id: Id<Name>): Done;
   /** Removes a row. The mutation changes nothing unless the row still has the `expected` values. */
   remove(
     id: Id<Name>,
@@ -164,12 +164,31 @@ interface Writes<Name extends SpaceName> {
       /** The values that the stored row must still have: optimistic locking. */
       readonly expected: Changes<Name>;
     },
-  ): void;
+  ): Done;
   /** Returns a random id, for a new row that other rows of the same transaction refer to. Only for generated ids and UUIDs. */
   newId(): Id<Name>;
 }
 
 /** Reads all spaces from the leader, under the caller's row-level rules. The spaces in `Written` can also be changed. */
 export type Database<Written extends SpaceName = never> = { readonly [Name in SpaceName]: Reads<Name> } & {
-  readonly [Name in Written]: Writes<Name>;
+  readonly [Name in Written]: Writes<Name, void, void>;
 };
+
+/** A `Database` whose reads see its earlier writes. Await `add` or `upsert` for the id of the row; other writes need no `await`. */
+export type Transaction<Written extends SpaceName = never> = { readonly [Name in SpaceName]: Reads<Name> } & {
+  readonly [Name in Written]: Writes<Name, Promise<Id<Name>>, Promise<void>>;
+};
+
+export type ReadsOwnWritesByDefault = ProjectDefaults extends { readonly readOwnWrites: true } ? true : false;
+
+export interface OwnWritesOption<ReadsOwnWrites extends boolean> {
+  /** True if reads see the earlier writes of the same run. The default is `read_own_writes` of config.yaml. */
+  readonly readOwnWrites?: ReadsOwnWrites;
+}
+
+/** The `db` of a task or a route. */
+export type DatabaseOf<Written extends SpaceName, ReadsOwnWrites extends boolean> = [ReadsOwnWrites] extends [
+  true,
+]
+  ? Transaction<Written>
+  : Database<Written>;

@@ -1,4 +1,4 @@
-import type { CustomPermissions, Database, Row, SpaceName, SpaceType } from './database.js';
+import type { CustomPermissions, Database, Row, SpaceName, SpaceType, Transaction } from './database.js';
 import type { Type, Types, Values } from './types.js';
 
 export type Permission =
@@ -82,9 +82,30 @@ export function field<Name extends SpaceName, Result, const Returned extends Res
   return createOperation('Field', { space, declaration, run });
 }
 
+interface MutationOptions<Written extends SpaceName> {
+  /** The spaces that the mutation can change. */
+  readonly writes: readonly Written[];
+  /** With `serializable`, `run` is repeated if what it has read has changed. The default is in config.yaml. */
+  readonly isolation?: 'serializable' | 'none';
+}
+
 /**
- * Declares a mutation. `run` reads and writes. After the commit, `result` builds the result from the written rows of each
- * space, as the leader has stored them.
+ * Declares a mutation. `run` reads and writes in one transaction, sees its own writes, and returns the result.
+ *
+ * In a retry with the same idempotency key, `run` is called again, but its writes are not applied, and the client gets the first result.
+ */
+export function mutation<
+  Result,
+  const Returned extends Result,
+  Written extends SpaceName,
+  Args extends Types = {},
+>(
+  declaration: Declaration<Args, Result> & MutationOptions<Written>,
+  run: (args: Values<Args>, db: Transaction<Written>, caller: Caller) => Returned | Promise<Returned>,
+): Operation;
+/**
+ * Declares a mutation whose `run` does not see its own writes. After the commit, `result` builds the result from the written rows of
+ * each space, as the leader has stored them.
  *
  * In a retry with the same idempotency key, `run` is called again, but its writes are not applied. `result` then gets
  * the rows of the first attempt.
@@ -95,12 +116,7 @@ export function mutation<
   Written extends SpaceName,
   Args extends Types = {},
 >(
-  declaration: Declaration<Args, Result> & {
-    /** The spaces that the mutation can change. */
-    readonly writes: readonly Written[];
-    /** With `serializable`, `run` is repeated if what it has read has changed. The default is in config.yaml. */
-    readonly isolation?: 'serializable' | 'none';
-  },
+  declaration: Declaration<Args, Result> & MutationOptions<Written>,
   run: (args: Values<Args>, db: Database<Written>, caller: Caller) => void | Promise<void>,
   result: (
     written: { readonly [Name in Written]: Row<Name>[] },
@@ -115,7 +131,8 @@ export function mutation<
       readonly caller: Caller;
     },
   ) => Returned | Promise<Returned> | undefined,
-): Operation {
+): Operation;
+export function mutation(declaration: object, run: unknown, result?: unknown): Operation {
   return createOperation('Mutation', { declaration, run, result });
 }
 

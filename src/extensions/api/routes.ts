@@ -1,4 +1,4 @@
-import type { Database, SpaceName } from './database.js';
+import type { DatabaseOf, OwnWritesOption, ReadsOwnWritesByDefault, SpaceName } from './database.js';
 import { createOperation, type Caller, type Operation, type Permission } from './operations.js';
 
 declare global {
@@ -46,11 +46,15 @@ interface RouteDeclaration<Path extends string, Written extends SpaceName> {
  * Declares an HTTP route below `/routes`. The response is sent after the writes have committed. A status of 400 or more
  * discards the writes and tasks. The handler can run more than once for a request, so outside effects belong in a task.
  */
-export function route<Path extends string, Written extends SpaceName = never>(
-  declaration: RouteDeclaration<Path, Written>,
+export function route<
+  Path extends string,
+  Written extends SpaceName = never,
+  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+>(
+  declaration: RouteDeclaration<Path, Written> & OwnWritesOption<ReadsOwnWrites>,
   run: (
     request: Request,
-    db: Database<Written>,
+    db: DatabaseOf<Written, ReadsOwnWrites>,
     caller: Caller,
     params: { readonly [Name in ParameterName<Path>]: string },
   ) => Response | Promise<Response>,

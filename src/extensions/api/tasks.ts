@@ -1,4 +1,11 @@
-import type { Database, Row, SpaceName } from './database.js';
+import type {
+  Database,
+  DatabaseOf,
+  OwnWritesOption,
+  ReadsOwnWritesByDefault,
+  Row,
+  SpaceName,
+} from './database.js';
 import { createOperation, type Operation } from './operations.js';
 import type { Types, Values } from './types.js';
 
@@ -8,7 +15,10 @@ declare global {
 }
 
 /** The options that all tasks and schedules have. */
-interface TaskOptions<Written extends SpaceName> {
+interface TaskOptions<
+  Written extends SpaceName,
+  ReadsOwnWrites extends boolean,
+> extends OwnWritesOption<ReadsOwnWrites> {
   /** The spaces that the task can change. */
   readonly writes?: readonly Written[];
   /** With `serializable`, an attempt fails if what it has read has changed. The default is in config.yaml. */
@@ -74,9 +84,9 @@ export type Change<Name extends SpaceName, Kind extends ChangeKind = ChangeKind>
     }
   : never;
 
-type TaskFunction<Input, Written extends SpaceName> = (
+type TaskFunction<Input, Written extends SpaceName, ReadsOwnWrites extends boolean> = (
   input: Input,
-  db: Database<Written>,
+  db: DatabaseOf<Written, ReadsOwnWrites>,
   run: TaskRun,
 ) => unknown;
 
@@ -85,8 +95,9 @@ export function task<
   Name extends SpaceName,
   Kind extends ChangeKind = ChangeKind,
   Written extends SpaceName = never,
+  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
 >(
-  declaration: TaskOptions<Written> & {
+  declaration: TaskOptions<Written, ReadsOwnWrites> & {
     /** The changes that trigger the task. */
     readonly on: {
       /** The space whose changes trigger the task. */
@@ -95,15 +106,19 @@ export function task<
       readonly kinds?: readonly Kind[];
     };
   },
-  run: TaskFunction<Change<Name, Kind>, Written>,
+  run: TaskFunction<Change<Name, Kind>, Written, ReadsOwnWrites>,
 ): Operation;
 /** Declares a task that runs after the commit that has enqueued it, until it succeeds. Its writes are applied exactly once. */
-export function task<Args extends Types = {}, Written extends SpaceName = never>(
-  declaration: TaskOptions<Written> & {
+export function task<
+  Args extends Types = {},
+  Written extends SpaceName = never,
+  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+>(
+  declaration: TaskOptions<Written, ReadsOwnWrites> & {
     /** The types of the arguments by name, such as `{ id: t.id }`. */
     readonly args?: Args;
   },
-  run: TaskFunction<Values<Args>, Written>,
+  run: TaskFunction<Values<Args>, Written, ReadsOwnWrites>,
 ): Task<Values<Args>>;
 export function task(declaration: object, run: unknown): Task<unknown> {
   const operation = createOperation('Task', { declaration, run });
@@ -117,8 +132,11 @@ export function task(declaration: object, run: unknown): Task<unknown> {
 }
 
 /** Declares a task that runs once at each time of a cron expression. The default `timeZone` is UTC. */
-export function schedule<Written extends SpaceName = never>(
-  declaration: TaskOptions<Written> & {
+export function schedule<
+  Written extends SpaceName = never,
+  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+>(
+  declaration: TaskOptions<Written, ReadsOwnWrites> & {
     /** A cron expression, such as `0 3 * * *` for every day at 3:00. */
     readonly cron: string;
     /** The time zone of `cron`, such as `Europe/Berlin`; UTC by default. */
@@ -129,7 +147,8 @@ export function schedule<Written extends SpaceName = never>(
       /** The scheduled time of this run, in ISO 8601 format. */
       readonly at: string;
     },
-    Written
+    Written,
+    ReadsOwnWrites
   >,
 ): Operation {
   return createOperation('Schedule', { declaration, run });

@@ -1,53 +1,79 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { BadInputError } from '../../base/errors.js';
+import { LazyPromise } from '../../base/lazy-promise.js';
+import { waitForMicrotasks } from '../../base/microtasks.js';
 import { callCost } from '../../records/api/feature.js';
 import { countCost } from '../../records/api/lists.js';
 import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.js';
+import { formatId } from '../../records/model/ids.js';
 import { findSpace, hasSerialIds, type Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
+import { createReadLog } from '../../records/query/read.js';
 import type { NewTask } from '../../records/query/tasks.js';
-import { linkToParent, maxSteps, type InputPathResolver, type WriteStep } from '../../records/query/write.js';
-import type { DatabaseUser } from '../declaration.js';
+import {
+  linkToParent,
+  maxSequenceSteps,
+  type InputPathResolver,
+  type WriteStep,
+} from '../../records/query/write.js';
+import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
+import type { DatabaseUser, ProjectFunction } from '../declaration.js';
 import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
-import { refuseExtraArguments } from './extra-arguments.js';
+import { refuseExtraArguments, type Method } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
 import { createReadLimitError, createReadMethods, type DatabaseContext } from './reads.js';
+import { markAsReported } from './refused-writes.js';
 import { createWriteMethods, type ParentStep } from './writes.js';
 
 /** What a function has asked for, to be applied in one transaction. */
-export interface QueuedWork {
-  readonly steps: readonly WriteStep[];
-  readonly enqueued: readonly NewTask[];
+export type QueuedWork = ReturnType<StoreTransaction['toWrite']> & { readonly enqueued: readonly NewTask[] };
+
+interface WorkContext extends DatabaseContext {
+  /** Set if the work will be committed. */
+  readonly commit?: Pick<TransactionOptions, 'log' | 'start'>;
 }
 
 /**
- * Provides the `db` object for one call of a custom operation. Reads run at once, up to the cost that the operation declares. Writes are
- * only queued, as steps that each change one row. The resolver takes the steps from `finish`, and applies them in one transaction.
+ * Provides the `db` object for one run of custom code. Reads run at once, up to the cost that the operation declares. Writes are only
+ * queued, as steps that each change one row. The caller takes them from `finish`, and commits them in one transaction.
  */
 export class UnitOfWork {
-  /** The methods of each space by its name. Projects know this object as `Database` of api.ts. */
+  /** The methods of each space by its name. Projects know this object as `Database` or `Transaction` of api.ts. */
   readonly db: object;
   readonly #operation: DatabaseUser;
+  readonly #readsOwnWrites: boolean;
   readonly #inputPaths: InputPaths;
-  readonly #steps: WriteStep[] = [];
+  readonly #transaction: StoreTransaction;
   /** The values that the operation has passed to `db` for each step, at the index of that step. */
   readonly #passedRows: PassedRow[] = [];
   readonly #enqueuedTasks: EnqueuedTasks;
   #spentCost = 0;
-  #readsInFlight = 0;
+  #callsInFlight = 0;
 
-  constructor(operation: DatabaseUser, args: Input, context: DatabaseContext) {
+  constructor(operation: DatabaseUser, args: Input, context: WorkContext) {
+    const { commit } = context;
     this.#operation = operation;
+    this.#readsOwnWrites = commit !== undefined && operation.readOwnWrites === true;
     this.#inputPaths = new InputPaths(operation.args, args);
     this.#enqueuedTasks = new EnqueuedTasks(operation);
-    this.db = this.#createDatabase(context);
+
+    const { transaction, store } = context.store.begin({
+      ...(commit ?? { log: createReadLog(), start: { idempotencyKey: randomUUID() } }),
+      spaces: operation.writes,
+      isSerializable: operation.isolation === 'serializable',
+      readsOwnWrites: this.#readsOwnWrites,
+      inputAt: this.#findInputPath,
+      onStaleRead: (space) => warnOfStaleRead(operation, space),
+    });
+    this.#transaction = transaction;
+    this.db = this.#createDatabase(commit === undefined ? context : { ...context, store });
   }
 
   /**
    * Returns how an error names the input that has made a step fail. For an invalid field, that is the path of the client's
    * argument, such as `input.email`. For an error about a whole row (`field` is null), it is the name of the operation.
    */
-  readonly findInputPath: InputPathResolver = (stepIndex, field) => {
+  readonly #findInputPath: InputPathResolver = (stepIndex, field) => {
     const { name, writes: writableSpaces } = this.#operation;
     if (field === null) return name;
 
@@ -61,23 +87,41 @@ export class UnitOfWork {
     return this.#inputPaths.findPath({ space: firstSpace, values: {} }, field);
   };
 
+  /** Resolves to what `code` returns for `db`. Rejects with the error of a refused write, even a caught one, or else with that of `code`. */
+  async run<T>(code: (db: object) => T | Promise<T>): Promise<T> {
+    if (!this.#readsOwnWrites) return code(this.db);
+
+    const [result] = await Promise.allSettled([(async () => code(this.db))()]);
+    // A callback that nothing awaits can be between two writes.
+    await waitForMicrotasks();
+    const { failure } = this.#transaction;
+    if (failure !== null) throw failure.error;
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
+  }
+
   /**
    * Returns the queued steps and tasks.
-   * @throws TypeError if a read is in flight, as after `forEach(async …)`, because writes after that read would be lost
+   * @throws TypeError if a call is in flight, as after `forEach(async …)`, because writes after that call would be lost
    */
   finish(): QueuedWork {
     const { place, name } = this.#operation;
-    if (this.#readsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its reads`);
-    return { steps: this.#steps, enqueued: this.#enqueuedTasks.finish() };
+    const calls = this.#readsOwnWrites ? 'reads, and each callback that awaits a write' : 'reads';
+    if (this.#callsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its ${calls}`);
+    return { ...this.#transaction.toWrite(), enqueued: this.#enqueuedTasks.finish() };
+  }
+
+  /** Returns what the leader needs to check that a failure of the code holds. It applies the steps only for the reads that follow them. */
+  discard(): QueuedWork {
+    const write = this.#transaction.toWrite();
+    return { ...write, steps: this.#readsOwnWrites ? write.steps : [], enqueued: [] };
   }
 
   #createDatabase(context: DatabaseContext): object {
-    const { spaces, store } = context;
+    const { spaces } = context;
     const operation = this.#operation;
     const readScope = { operation, runRead: this.#runRead.bind(this), inputPaths: this.#inputPaths };
     const queue = { spaces, addStep: this.#addStep.bind(this) };
-    // With sharding, `drawId` chooses a random id that keeps the new row on the shard of the other steps.
-    const drawId = store.createIdDrawer({ spaces: operation.writes, steps: this.#steps });
 
     const spaceNames = new Set(spaces.flatMap(listSpaceNames));
     const entries = [...spaceNames].map((name) => {
@@ -86,16 +130,18 @@ export class UnitOfWork {
       const space = writableSpace ?? findSpace(name, spaces);
 
       const readMethods = createReadMethods(space, context, readScope);
-      const writeMethods = createWriteMethods(space, queue);
-      const newId = () => drawId(space, () => generateRandomId(space));
-      const methods = Object.assign(readMethods, writeMethods, { newId });
-      return [name, refuseExtraArguments(space, methods)];
+      const newId = () => this.#transaction.drawRandomId(space, () => generateRandomId(space));
+      const methods = refuseExtraArguments(space, Object.assign(readMethods, { newId }));
+      const writeMethods = refuseExtraArguments(space, createWriteMethods(space, queue));
+      for (const [verb, method] of Object.entries(writeMethods))
+        methods[verb] = this.#write.bind(this, method);
+      return [name, methods];
     });
     const enqueue = this.#enqueuedTasks.add.bind(this.#enqueuedTasks);
     return Object.fromEntries([...entries, [enqueueKey, enqueue]]);
   }
 
-  /** Charges the cost of a read, starts the read, and counts it as in flight until it settles. */
+  /** Charges the cost of a read, and starts the read. */
   #runRead<T>(cost: number, start: () => Promise<T>): Promise<T> {
     const { name, cost: maxCost } = this.#operation;
     this.#spentCost += cost;
@@ -108,13 +154,50 @@ export class UnitOfWork {
       );
     }
 
-    const result = start();
-    this.#readsInFlight += 1;
+    return this.#track(start());
+  }
+
+  /** Counts a call as in flight until it settles. */
+  #track<T>(result: Promise<T>): Promise<T> {
+    this.#callsInFlight += 1;
     const onSettled = () => {
-      this.#readsInFlight -= 1;
+      this.#callsInFlight -= 1;
+      const { failure } = this.#transaction;
+      if (failure !== null) markAsReported(failure.error);
     };
     result.then(onSettled, onSettled);
     return result;
+  }
+
+  /** Calls a method of writes.ts, and returns what the project's code gets. An id is only drawn if the code waits for it. */
+  #write(method: Method, ...args: never[]): Promise<unknown> | undefined {
+    if (!this.#readsOwnWrites) {
+      method(...args);
+      return undefined;
+    }
+    try {
+      const stepIndex = method(...args);
+      if (typeof stepIndex !== 'number') return Promise.resolve();
+      return new LazyPromise(() => this.#track(this.#resolveId(stepIndex)));
+    } catch (error) {
+      return this.#failRun(error);
+    }
+  }
+
+  #failRun(error: unknown): never {
+    this.#transaction.fail(error);
+    markAsReported(error);
+    throw error;
+  }
+
+  async #resolveId(stepIndex: number): Promise<number | string> {
+    const id = await this.#transaction.resolveId(stepIndex).catch((error: unknown) => this.#failRun(error));
+    const space = this.#transaction.steps[stepIndex]?.space;
+    if (id === null || space === undefined)
+      return this.#failRun(
+        new TypeError(`The leader completes the id of a row of ${space?.name}: do not await this write`),
+      );
+    return hasSerialIds(space) ? Number(id) : formatId(id);
   }
 
   /** Parses and queues a step, and returns its index. `parent` is the earlier step whose row this row refers to, if any. */
@@ -125,20 +208,36 @@ export class UnitOfWork {
     if (!isWritable) {
       const { root } = this.#operation;
       if (root === 'GetRoute') throw new TypeError(`${name} cannot write in a GET or HEAD request: use POST`);
-      if (root === 'Task' || root === 'Route')
+      if (root === 'Task' || root === 'Route' || this.#readsOwnWrites)
         throw new TypeError(`${name} must have ${step.space.name} in writes`);
       throw new TypeError(
         `${name} must be a mutation that has ${step.space.name} in writes, and must write in its run function, not in its result function`,
       );
     }
-    if (this.#steps.length === maxSteps)
-      throw new BadInputError(name, `would change more than ${maxSteps} rows`);
+    const { steps } = this.#transaction;
+    if (steps.length === maxSequenceSteps)
+      throw new BadInputError(name, `would change more than ${maxSequenceSteps} rows`);
 
-    const linkedStep = parent ? linkToParent(step, parent, this.#steps) : step;
-    this.#steps.push(linkedStep);
+    const linkedStep = parent ? linkToParent(step, parent, steps) : step;
+    this.#transaction.addStep(linkedStep);
     this.#passedRows.push(row);
-    return this.#steps.length - 1;
+    return steps.length - 1;
   }
+}
+
+/** The functions of the project that have had the warning. */
+const staleReaders = new WeakSet<ProjectFunction>();
+
+function warnOfStaleRead({ root, run, place, name }: DatabaseUser, space: Space): void {
+  if (staleReaders.has(run)) return;
+  staleReaders.add(run);
+  const fix =
+    root === 'Mutation'
+      ? 'Return the result from the first function, and remove the second'
+      : 'Declare readOwnWrites: true';
+  process.emitWarning(
+    `${place}: ${name} reads ${space.name} after a write, and does not see that write. ${fix}`,
+  );
 }
 
 function generateRandomId(space: Space): number | string {

@@ -1,6 +1,6 @@
 import type { Space } from '../../records/model/space.js';
 
-type Method = (...args: never[]) => unknown;
+export type Method = (...args: never[]) => unknown;
 
 /** The number of parameters of each database method. Methods that are not listed have one parameter. */
 const parameterCounts: Readonly<Record<string, number>> = { newId: 0, update: 3, upsert: 2, remove: 2 };
@@ -9,7 +9,10 @@ const parameterCounts: Readonly<Record<string, number>> = { newId: 0, update: 3,
  * Wraps the database methods of a space, such as `db.users.get`, so that they throw for a surplus argument. A project's code can call
  * them without a type check, and a misplaced option would otherwise be silently ignored.
  */
-export function refuseExtraArguments(space: Space, methods: Readonly<Record<string, Method>>): object {
+export function refuseExtraArguments(
+  space: Space,
+  methods: Readonly<Record<string, Method>>,
+): Record<string, Method> {
   const guardedMethods: Record<string, Method> = {};
   for (const [name, method] of Object.entries(methods)) {
     const parameterCount = parameterCounts[name] ?? 1;

@@ -55,7 +55,7 @@ interface WriteOptions {
   readonly increment?: Input;
 }
 
-/** Creates `add`, `update`, `upsert` and `remove` for one space. */
+/** Creates `add`, `update`, `upsert` and `remove` for one space. `add` and `upsert` return the index of their step. */
 export function createWriteMethods(space: Space, queue: StepQueue) {
   const scope = { space, queue };
   // Unlike an arrow function, `bind` adds no stack frame. An error records only ten frames, which should include the
@@ -68,7 +68,7 @@ export function createWriteMethods(space: Space, queue: StepQueue) {
   };
 }
 
-function queueAdd({ space, queue, parent }: WriteScope, givenRow: Input): void {
+function queueAdd({ space, queue, parent }: WriteScope, givenRow: Input): number {
   const input = withPresentProperties(space, givenRow);
   const { values, childRelations } = separateChildren(space, input, queue.spaces);
   const parseStep = () => {
@@ -80,6 +80,7 @@ function queueAdd({ space, queue, parent }: WriteScope, givenRow: Input): void {
   for (const relation of childRelations) {
     queueChildren(relation, { add: input[relation.name] }, { queue, parentIndex });
   }
+  return parentIndex;
 }
 
 function queueUpdate(
@@ -118,7 +119,7 @@ function queueUpsert(
   { space, queue, parent }: WriteScope,
   givenRow: Input,
   options: { readonly by?: unknown } = {},
-): void {
+): number {
   const input = withPresentProperties(space, givenRow);
   assertKnownKeys(options, ['by'], 'option of an upsert');
   const uniqueKey = findUniqueKey(space, options.by);
@@ -133,7 +134,7 @@ function queueUpsert(
     if (step === undefined) throw new TypeError('An upsert without a step');
     return step;
   };
-  queue.addStep({ space, values: { ...input } }, parseStep, parent);
+  return queue.addStep({ space, values: { ...input } }, parseStep, parent);
 }
 
 function queueRemove(

@@ -18,9 +18,8 @@ import type { RouteMatch } from './route-table.js';
 import { isSafeMethod } from './route.js';
 
 /*
- * Calls the handler of a route, and commits its writes as those of a custom mutation. A mutation builds its result from the stored
- * rows, but a handler builds its response before the commit. So the leader stores the response with the outcome, and a retry gets
- * that response, whatever the handler returns when it sees the writes of the first request.
+ * Calls the handler of a route, and commits its writes as those of a custom mutation. The leader stores the response with the outcome,
+ * and a retry gets that response, whatever the handler returns when it sees the writes of the first request.
  */
 
 /** A complete HTTP request. */
@@ -79,7 +78,7 @@ export async function callRoute(
   const run = (db: object) => runHandler(call, db);
   const apply = (attempt: Attempt<RouteResponse>) => applyAttempt(attempt, call, idempotencyKey);
   return commitCall(
-    { operation, args: describeRequest(call), context, run, isFailure },
+    { operation, args: describeRequest(call), context, idempotencyKey, run, isFailure },
     options.turns,
     apply,
   );

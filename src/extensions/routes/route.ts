@@ -26,7 +26,12 @@ export const isSafeMethod = (method: string): boolean => method === 'GET' || met
 
 /** A validated HTTP route of the project. */
 export interface Route
-  extends NamedCode, Pick<CustomOperation, 'permissions' | 'rows' | 'cost' | 'isolation' | 'writes' | 'run'> {
+  extends
+    NamedCode,
+    Pick<
+      CustomOperation,
+      'permissions' | 'rows' | 'cost' | 'isolation' | 'readOwnWrites' | 'writes' | 'run'
+    > {
   /** Has HEAD if it has GET. */
   readonly methods: readonly string[];
   /** The path below `/routes`, such as `/invoices/:id`. */
@@ -41,6 +46,7 @@ export interface Route
 interface RouteProject {
   readonly spaces: readonly Space[];
   readonly isolation?: Isolation | undefined;
+  readonly readOwnWrites?: boolean | undefined;
   readonly isSelectOnly?: boolean | undefined;
 }
 
@@ -67,6 +73,7 @@ function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) 
     rows: buildChoiceSchema(['all', 'visible']).optional(),
     cost: z.int().nonnegative().default(defaultCost),
     isolation: buildChoiceSchema(isolationLevels).optional(),
+    readOwnWrites: z.boolean('must be true or false').optional(),
     writes: z
       .array(buildWritableSpaceSchema(spaces), 'must list the spaces that the route changes')
       .default([]),
@@ -113,6 +120,7 @@ export function parseRoute(given: NamedCode, project: RouteProject): Route | str
     callerHeaders: sortDistinct(options.callerHeaders ?? []),
     permissions: permission ?? defaultPermissions,
     isolation: isolation ?? project.isolation,
+    readOwnWrites: options.readOwnWrites ?? project.readOwnWrites,
     writes: [...new Set(writes)],
   };
 }

@@ -61,6 +61,7 @@ function buildSharedOptions(spaces: readonly Space[]) {
       .array(buildWritableSpaceSchema(spaces), 'must list the spaces that the task changes')
       .default([]),
     isolation: buildChoiceSchema(isolationLevels).optional(),
+    readOwnWrites: z.boolean('must be true or false').optional(),
     cost: z.int().nonnegative().default(defaults.cost),
     timeoutMs: buildRangeSchema(1, hourMs).default(defaults.timeoutMs),
     concurrency: buildRangeSchema(1, 1_000).default(defaults.concurrency),
@@ -121,6 +122,7 @@ function buildScheduleSchema(spaces: readonly Space[]) {
 interface TaskProject {
   readonly spaces: readonly Space[];
   readonly isolation?: Isolation | undefined;
+  readonly readOwnWrites?: boolean | undefined;
   readonly isSelectOnly?: boolean | undefined;
   readonly isChangeLogOff?: boolean | undefined;
 }
@@ -166,6 +168,7 @@ export function parseTaskKind(
     rows: 'all',
     // Without writes, a conflict would protect nothing, and only repeat the outside effects.
     isolation: options.isolation ?? (options.writes.length > 0 ? project.isolation : 'none'),
+    readOwnWrites: options.readOwnWrites ?? project.readOwnWrites,
     maxQueuedBytes: options.maxQueuedBytes,
     writes: [...new Set(options.writes)],
   };

@@ -135,12 +135,20 @@ export class UnconfirmedWriteError extends StoreError {
   }
 }
 
+interface UnrepeatableRead {
+  readonly reason: 'shard' | 'engine' | 'scan';
+  readonly space: string;
+  readonly max: number;
+  /** True if the code has read its own writes, which is verified with any isolation. */
+  readonly followsWrites: boolean;
+}
+
 /**
  * A serializable mutation repeats its reads inside its transaction, to verify that their results are unchanged. This error
  * means that one of the reads cannot be repeated there. Nothing was applied.
  */
 export class ReadNotRepeatableError extends StoreError {
-  constructor({ reason, space, max }: { reason: 'shard' | 'engine' | 'scan'; space: string; max: number }) {
+  constructor({ reason, space, max, followsWrites }: UnrepeatableRead) {
     const explanations = {
       shard: {
         cause: 'needs a different shard than its other reads and writes',
@@ -156,7 +164,9 @@ export class ReadNotRepeatableError extends StoreError {
       },
     };
     const { cause, fix } = explanations[reason];
-    const message = `This mutation is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
+    const message = followsWrites
+      ? `This code reads after it has written, but its read of ${space} ${cause}: ${fix}, or read before you write, with isolation: 'none'`
+      : `This mutation is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
     super('NOT_AVAILABLE', message, {});
   }
 }

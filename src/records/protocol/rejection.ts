@@ -15,8 +15,17 @@ import {
   TooManyDependentsError,
 } from '../model/errors.js';
 import type { Space } from '../model/space.js';
-import { ReadsChangedError } from '../query/read.js';
-import { isComputed, KeyUnusedError, maxSteps, TrialPassedError, type Write } from '../query/write.js';
+import { leaderMode } from '../query/read-mode.js';
+import { ReadsChangedError, createRowRead } from '../query/read.js';
+import {
+  isComputed,
+  KeyUnusedError,
+  maxSteps,
+  TrialPassedError,
+  type Write,
+  getStepRowId,
+  hasReadsAfterSteps,
+} from '../query/write.js';
 import { LeaseLostError, TaskForwardedError, TaskQueueFullError } from '../query/tasks.js';
 import { parseReplyFields } from './replies.js';
 import { createViolationError, violationCode, violationToInputError } from './violations.js';
@@ -77,7 +86,13 @@ export function toWriteError(reply: Reply, write: RejectedWrite): Error {
     const changedRead = write.reads?.[rejection.place ?? 0];
     if (changedRead !== undefined) return new ReadsChangedError(changedRead.read);
   }
-  if (rejection.code === 'READ_NOT_REPEATABLE') return new ReadNotRepeatableError(rejection);
+  if (rejection.code === 'ID_TAKEN') {
+    const step = write.steps[rejection.place ?? 0];
+    if (step !== undefined)
+      return new ReadsChangedError(createRowRead(step.space, getStepRowId(step), leaderMode));
+  }
+  if (rejection.code === 'READ_NOT_REPEATABLE')
+    return new ReadNotRepeatableError({ ...rejection, followsWrites: hasReadsAfterSteps(write) });
 
   const mutationKeys = listMutationKeys(write);
   const findMutationKey = ({ place }: WriteProblem) => (place == null ? undefined : mutationKeys[place]);

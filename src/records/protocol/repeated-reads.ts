@@ -1,7 +1,7 @@
 import { parseRows, Row, type StoredColumnNumbers } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { everyRow } from '../query/filter.js';
-import { toPageRead, type ReadResults, type RepeatableKind, type SeenRead } from '../query/read.js';
+import { toPageRead, type ReadResults, type PlacedRead, type Read, type SeenRead } from '../query/read.js';
 import { buildCountRequest, buildPageRequest, buildRequestTarget } from './reads.js';
 
 /*
@@ -14,6 +14,9 @@ interface RowsWithDigests {
   readonly columns?: StoredColumnNumbers;
   readonly digests?: readonly string[] | undefined;
 }
+
+/** The number of rows that all reads of one write may examine: write/repeated_reads.lua. */
+export const maxRepeatedRows = 10_000;
 
 const digestsByRow = new WeakMap<Row, string>();
 
@@ -28,7 +31,7 @@ export function parseRowsAndRecordDigests(space: Space, reply: RowsWithDigests):
  * Returns the value by which a node detects that a result has changed: the count, or the joined digests of the
  * rows. The read must have used `repeatableMode`, which asks the node for digests.
  */
-export function digestReadResult(result: ReadResults[RepeatableKind]): SeenRead['result'] {
+export function digestReadResult(result: ReadResults['row' | 'page' | 'count']): SeenRead['result'] {
   if (typeof result === 'number') return result;
   if (result === null) return '';
   const rows = result instanceof Row ? [result] : result.rows;
@@ -39,11 +42,21 @@ export function digestReadResult(result: ReadResults[RepeatableKind]): SeenRead[
  * Encodes a read that the node repeats inside a serializable write, to verify that its result is unchanged:
  * write/repeated_reads.lua.
  */
-export function encodeRepeatedRead({ read, result }: SeenRead) {
-  if (read.kind === 'count') return { kind: read.kind, request: buildCountRequest(read), result };
+export function encodeRepeatedRead(placed: PlacedRead | SeenRead) {
+  return {
+    ...encodeKindAndRequest(placed.read),
+    ...('result' in placed && { result: placed.result }),
+    // Older nodes refuse this key.
+    ...(placed.stepCount > 0 && { step_count: placed.stepCount }),
+  };
+}
+
+function encodeKindAndRequest(read: Read) {
+  if (read.kind === 'count' || read.kind === 'groups')
+    return { kind: read.kind, request: buildCountRequest(read) };
   // Nodes apply row-level rules only to lists, so a read by id that a rule restricts is sent as a page of one row.
   const isUnrestricted = (read.rule ?? everyRow) === everyRow;
   if (read.kind === 'row' && isUnrestricted)
-    return { kind: read.kind, request: { ...buildRequestTarget(read.space), ids: [read.id] }, result };
-  return { kind: 'page', request: buildPageRequest(read.kind === 'row' ? toPageRead(read) : read), result };
+    return { kind: read.kind, request: { ...buildRequestTarget(read.space), ids: [read.id] } };
+  return { kind: 'page', request: buildPageRequest(read.kind === 'row' ? toPageRead(read) : read) };
 }

@@ -42,6 +42,10 @@ export function encodeWrite(write: Write): EncodedWrite {
   }
 
   const identity = JSON.stringify([origin.name, [origin.args, spaceNames]]);
+  if (write.transaction !== undefined) {
+    const operations = steps.map((step, index) => withParent(encodeStep(step), step, index));
+    return { space: null, ...encodeBatch(operations), identity };
+  }
   // The failure of a custom operation is stored too, for retries. It is encoded as one empty batch in place of the steps.
   const batches = origin.hasFailed ? [encodeBatch([])] : encodeStepsInSlots(steps, spaceNames);
   return { space: null, ...encodeBatch(batches), identity };

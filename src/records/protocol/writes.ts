@@ -7,7 +7,13 @@ import type { Space } from '../model/space.js';
 import { encodeBookmark } from '../query/bookmark.js';
 import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
-import { collectPresets, type FieldValues, type Write, type CommittedWrite } from '../query/write.js';
+import {
+  collectPresets,
+  type FieldValues,
+  type Write,
+  type CommittedWrite,
+  type WriteTransaction,
+} from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { encodeRepeatedRead } from './repeated-reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
@@ -67,6 +73,9 @@ export interface WriteRequest extends EncodedWrite {
   response?: string;
   /** The reads that must still have the same results, for a serializable write. */
   reads?: readonly ReturnType<typeof encodeRepeatedRead>[];
+  /** Older nodes refuse this key, and `dry_run`. */
+  transaction?: ReturnType<typeof encodeTransaction>;
+  dry_run?: { readonly new_ids: readonly string[] };
   /** The bucket that stores the outcome. Set only with sharding. */
   readonly bucket?: number;
   /** One finding for each step, or null if the node needs no findings. Set only with sharding. */
@@ -92,7 +101,23 @@ export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline:
   if (enqueued.length > 0 || completes !== undefined) request.tasks = encodeWriteTasks(enqueued, completes);
   // Older nodes refuse `reads`, even an empty list.
   if (reads !== undefined && reads.length > 0) request.reads = reads;
+  if (write.transaction !== undefined) request.transaction = encodeTransaction(write.transaction, write);
+  if (write.dryRun !== undefined) request.dry_run = { new_ids: write.dryRun.newIds.map(({ name }) => name) };
   return request;
+}
+
+function encodeTransaction(
+  { nowMs, idIssuers, readRows = {} }: WriteTransaction,
+  { origin, result, response }: Write,
+) {
+  const canQuoteRows = result !== undefined || response !== undefined;
+  return {
+    drawn_ids: Array.from(idIssuers, ([place, issuer]) => ({ place, issuer })),
+    has_failed: origin.kind === 'operation' && origin.hasFailed,
+    ...(nowMs !== undefined && { now: nowMs }),
+    ...(result !== undefined && { result }),
+    ...(canQuoteRows && { read_rows: readRows }),
+  };
 }
 
 /** Longer subjects are truncated, because the change log stores the subject with each changed row. OpenID Connect has the same limit. */
@@ -184,6 +209,7 @@ const writeReplySchema = z.compile(
     /** The indexes of the rows that an upsert has added. */
     added: z.array(z.number()).optional(),
     response: z.string().optional(),
+    result: z.string().optional(),
     /** The order of the values in the rows, by space name. */
     columns: z.record(z.string(), columnsSchema).optional(),
   }),
@@ -199,6 +225,7 @@ export function parseWriteReply(reply: Reply, write: Write, requestId: string): 
     added: fields.added ?? [],
     bookmark: encodeBookmark({ requestId, appliedAt: fields.applied_at, shard: fields.shard }),
     response: fields.response,
+    result: fields.result,
   };
 }
 

@@ -127,12 +127,17 @@ export interface RowReadable<Found extends Row = Row> {
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults<Found>[Kind]>;
 }
 
-/** The kinds of reads that a write can repeat in its transaction, to verify that their results are unchanged. */
-export type RepeatableKind = Exclude<ReadKind, 'groups'>;
+/** A read within a transaction. */
+export interface PlacedRead {
+  readonly read: Read;
+  /** The number of steps whose effects the read includes. */
+  readonly stepCount: number;
+  /** True for the read of a row that a step writes. Its id need not tell its shard. */
+  readonly isOnShardOfSteps?: boolean;
+}
 
-/** A completed read from the leader, with its result: a count, or the concatenated hashes of its rows. */
-export interface SeenRead {
-  readonly read: Read<RepeatableKind>;
+/** A completed read from the leader, with its result: a count, or the digest of its rows or groups. */
+export interface SeenRead extends PlacedRead {
   readonly result: number | string;
 }
 
@@ -152,6 +157,9 @@ export interface ReadLog {
   /** Called before each read. If it returns a promise, the read waits for that promise. */
   readonly before: (read: Read) => Promise<unknown> | undefined;
 }
+
+/** Creates a log whose reads wait for nothing. */
+export const createReadLog = (): ReadLog => ({ reads: [], before: () => undefined });
 
 /**
  * Returns a string that is identical for reads with the same space and id or filter, whatever their order and their

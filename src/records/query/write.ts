@@ -3,7 +3,7 @@ import type { Row } from '../model/row.js';
 import { findRulePath, type NonEmptyFields, type Space, type SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { RowFilter } from './filter.js';
-import type { SeenRead } from './read.js';
+import type { PlacedRead, SeenRead } from './read.js';
 import type { NewTask, TaskCompletion } from './tasks.js';
 
 /*
@@ -13,7 +13,7 @@ import type { NewTask, TaskCompletion } from './tasks.js';
 
 /** The maximum number of steps in a write. A larger transaction would delay other requests. */
 export const maxSteps = 100;
-/** The higher limit for a write that joins several lists of steps (the origin `sequence`). Each list has up to `maxSteps` steps. */
+/** The higher limit for custom operations, and for a write that joins several lists of up to `maxSteps` steps (the origin `sequence`). */
 export const maxSequenceSteps = 1000;
 
 /** Values by the declared names of their fields. */
@@ -87,8 +87,28 @@ export type WriteOrigin =
   | { readonly kind: 'sequence'; readonly lists: readonly { size: number; owner: string | undefined }[] }
   /** A resolver class has computed the steps, for one space. The steps can differ in a retry, which has the same name and `args`. */
   | { readonly kind: 'resolver'; readonly name: string; readonly args: object }
-  /** Like `resolver`, for a custom operation. If the operation has failed, there are no steps, and the failure is stored. */
+  /** Like `resolver`, for a custom operation. If the operation has failed, no step takes effect, and the failure is stored. */
   | { readonly kind: 'operation'; readonly name: string; readonly args: object; readonly hasFailed: boolean };
+
+/** Ids by the name of their space. True stands for all rows. */
+export type ReadRowIds = Readonly<Record<string, readonly Id[] | true>>;
+
+/** What custom code has seen of its own writes before the commit: store/transaction/transaction.ts. */
+export interface WriteTransaction {
+  /** The time of all timestamps, in milliseconds since 1970. By default, the current time of the leader. */
+  readonly nowMs?: number | undefined;
+  /** For each step whose id a leader has drawn, by its index: which leader that was. */
+  readonly idIssuers: ReadonlyMap<number, string>;
+  /** The rows that a result or a response can quote, besides the written rows. */
+  readonly readRows?: ReadRowIds;
+}
+
+export interface DryRun {
+  readonly steps: readonly WriteStep[];
+  readonly reads: readonly PlacedRead[];
+  readonly transaction: WriteTransaction;
+  readonly newIds: readonly Space[];
+}
 
 /** One transaction: its steps are applied in their order, all or none, once for an idempotency key. */
 export interface Write {
@@ -97,7 +117,15 @@ export interface Write {
   readonly spaces: readonly Space[];
   readonly steps: readonly WriteStep[];
   /** The reads that the write depends on. If a result has changed, nothing is applied, and no outcome is stored. */
-  readonly reads?: readonly SeenRead[] | undefined;
+  readonly reads?: readonly (SeenRead | PlacedRead)[] | undefined;
+  /** Set for custom code that sees its own writes. */
+  readonly transaction?: WriteTransaction;
+  /** Makes the leader answer the `reads`, draw an id for each of `newIds`, and roll back. With sharding, it begins in `bucket`. */
+  readonly dryRun?: { readonly newIds: readonly Space[]; readonly bucket: number | undefined };
+  /** The encoded result of a `transaction`. The node stores it in place of the rows. */
+  readonly result?: string | undefined;
+  /** True if no other subject may retry the write, whatever its permissions. */
+  readonly isPersonal?: boolean;
   /**
    * The hash of a batch of an import. It identifies a retry in place of the steps, and the outcome is stored without
    * rows.
@@ -150,6 +178,8 @@ export interface CommittedWrite {
   readonly added: readonly number[];
   /** A token by which a later read can demand to include this write. */
   readonly bookmark: string;
+  /** The `result` that the first attempt has stored, if any. */
+  readonly result?: string | undefined;
   /** The `response` that the first attempt has stored, if any. */
   readonly response?: string | undefined;
 }
@@ -163,6 +193,9 @@ export class TrialPassedError extends Error {}
 /** True if custom code has computed the steps, so that they can differ in a retry. */
 export const isComputed = (origin: WriteOrigin): origin is Extract<WriteOrigin, { name: string }> =>
   origin.kind === 'resolver' || origin.kind === 'operation';
+
+export const hasReadsAfterSteps = ({ reads = [] }: Write): boolean =>
+  reads.some(({ stepCount }) => stepCount > 0);
 
 /** Returns the values of the row that an add or an upsert can create. Null for an update or a removal. */
 export const getNewRowValues = (step: WriteStep): readonly StoredValue[] | null =>

@@ -204,6 +204,12 @@ export class Access {
     return { ...write, steps, access: { read: readFilters, write: writeFilters } };
   }
 
+  /** Throws what `restrictWrite` would throw for this step. */
+  checkStep(step: WriteStep): void {
+    this.#withPresets(step);
+    this.#buildWriteFilters(step);
+  }
+
   /**
    * Returns the preset of a field, or null unless its claim has exactly one valid value.
    * @throws BadInputError for `inputPath`

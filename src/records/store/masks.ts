@@ -30,6 +30,8 @@ interface MaskOrigin {
   readonly stored: Row;
   /** True if the copy is final: no rule is evaluated for it again, and each field that it lacks stays hidden. */
   readonly isFinal: boolean;
+  /** Fields that stay hidden even if their rules match. */
+  readonly keptHidden?: readonly SpaceField[] | undefined;
 }
 
 const origins = new WeakMap<Row, MaskOrigin>();
@@ -42,6 +44,10 @@ function markAsMasked(row: Row): Row {
 
 /** Returns the unmasked row. Use it only to evaluate rules: its values must not reach the caller. */
 export const unmaskRow = (row: Row): Row => origins.get(row)?.stored ?? row;
+
+/** Lists the fields of a row whose rules were evaluated, and did not match. */
+export const listFinallyHidden = (space: Space, row: Row): readonly SpaceField[] =>
+  origins.get(row)?.isFinal === true ? space.fields.filter((field) => Row.hides(row, field)) : [];
 
 function copyWithout(space: Space, hidden: readonly SpaceField[], origin: MaskOrigin): MaskedRow {
   const copy = Row.without(space, origin.stored, hidden);
@@ -101,9 +107,9 @@ export class FieldMask {
   }
 
   /** Returns the row without the values of all fields that have a rule. Evaluates no rule. */
-  withhold(stored: Row): MaskedRow {
+  withhold(stored: Row, keptHidden?: readonly SpaceField[]): MaskedRow {
     if (this.#fieldsWithRules.length === 0) return markAsMasked(stored);
-    return copyWithout(this.#space, this.#fieldsWithRules, { stored, isFinal: false });
+    return copyWithout(this.#space, this.#fieldsWithRules, { stored, isFinal: false, keptHidden });
   }
 
   /**
@@ -115,9 +121,9 @@ export class FieldMask {
     const stored = unmaskRow(row);
     if (this.#fieldsWithRules.length === 0) return markAsMasked(stored);
 
-    const isFinal = origins.get(row)?.isFinal === true;
+    const { isFinal = false, keptHidden = [] } = origins.get(row) ?? {};
     const visibilities = [...this.rules].map(([field, rule]) => {
-      if (!wanted.includes(field)) return false;
+      if (!wanted.includes(field) || keptHidden.includes(field)) return false;
       return isFinal ? !Row.hides(row, field) : testRule(rule, stored);
     });
 

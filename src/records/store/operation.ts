@@ -2,7 +2,7 @@ import type { ReadObserver } from '../../observability/operation-observer.js';
 import type { ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import { BytesExceededError } from '../model/errors.js';
 import type { LogEndStamp } from '../query/position.js';
-import type { ExaminedRowsTally, ReadLog } from '../query/read.js';
+import type { ExaminedRowsTally, RowReadable } from '../query/read.js';
 import { GroupBudget } from './group-budget.js';
 
 /** The deadline, limits and observers of one GraphQL operation. All reads of the operation share this object. */
@@ -19,8 +19,8 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
    */
   groupBudget?: GroupBudget;
   readonly observer?: ReadObserver | undefined;
-  /** Records all reads of a serializable mutation. If set, all reads go to the leader. */
-  readonly log?: ReadLog;
+  /** Serves all reads of custom code that can write. */
+  readonly transaction?: RowReadable;
   /** Receives the ends of the change logs from each reply to a read whose mode has `logs`. Set by live queries. */
   readonly onStamp?: (shard: string, stamp: LogEndStamp) => void;
   /** Called when a read has proved expensive, and continues as a long scan. Set by live queries. */

@@ -10,7 +10,7 @@ import type { StoreOperation } from './operation.js';
 import { getHomeShardName, Reader, type StoreCluster } from './reader.js';
 import { ShardedWrites } from './sharded/sharded-writes.js';
 import type { TextJudge } from './text-judge.js';
-import { createWriter, type Writer } from './writer.js';
+import { createDryRunSender, createWriter, type DryRunSender, type Writer } from './writer.js';
 
 /** The long-lived objects that all stores share, for one declaration. A `Store` itself serves only one caller for one operation. */
 export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
@@ -19,6 +19,7 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly judge: TextJudge;
   readonly cluster: StoreCluster;
   readonly writer: Writer;
+  readonly sendDryRun: DryRunSender;
   /** Null without sharding. */
   readonly shardedWrites: ShardedWrites | null;
   /** The changes of the home shard. */
@@ -77,6 +78,7 @@ export function createStoreServices(
     judge: reader.judge,
     cluster,
     writer: createWriter(cluster, shardedWrites),
+    sendDryRun: createDryRunSender(cluster, shardedWrites),
     shardedWrites,
     feed,
     shardedFeed,

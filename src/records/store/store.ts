@@ -1,16 +1,14 @@
 import type { ClosableGenerator } from '../../base/closable-generator.js';
-import { NotAvailableError } from '../../replicaset/errors.js';
 import { isNameOfSpace } from '../model/former-names.js';
 import { toReadPermission } from '../model/permissions.js';
 import { getRowClass, type Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { ChangeLogEntry } from '../protocol/changes.js';
-import { digestReadResult } from '../protocol/repeated-reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
 import { requireSinglePosition, type ChangeLogPosition, type ChangeLogPositions } from '../query/position.js';
-import { leaderMode, repeatableMode, type ReadMode } from '../query/read-mode.js';
-import { selectsNoRows, type Read, type ReadKind, type ReadLog, type ReadResults } from '../query/read.js';
+import { leaderMode, type ReadMode } from '../query/read-mode.js';
+import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import type { WriteStep, Write, CommittedWrite } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { Access, type StoreCaller } from './access.js';
@@ -24,8 +22,8 @@ import { FieldMask, maskLike, unmaskRow, type MaskedRow, type MaskedWritten } fr
 import type { StoreOperation } from './operation.js';
 import type { StoreCluster } from './reader.js';
 import { testRow, type RowTestScope } from './row-tests.js';
-import type { IdDrawer } from './sharded/sharded-writes.js';
 import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
+import { StoreTransaction, type TransactionOptions } from './transaction/transaction.js';
 
 /** Creates the services that all stores share, and returns the function that opens a store. */
 export function createStores(
@@ -120,9 +118,16 @@ export class Store {
     });
   }
 
-  /** Returns a store that records its reads for a serializable write, including the reads that evaluate field rules. */
-  withLog(log: ReadLog): Store {
-    return this.during(Object.assign({ log }, this.#operation));
+  /** Begins a transaction, and returns it with a store whose reads belong to it, including those that evaluate field rules. */
+  begin(options: TransactionOptions): { readonly transaction: StoreTransaction; readonly store: Store } {
+    const transaction = new StoreTransaction(options, {
+      services: this.#services,
+      access: this.#access,
+      permissions: this.#caller.permissions,
+      // Each run has the whole limit of bytes, if it can be repeated.
+      operation: options.isSerializable || options.readsOwnWrites ? { ...this.#operation } : this.#operation,
+    });
+    return { transaction, store: this.during(Object.assign({ transaction }, this.#operation)) };
   }
 
   /** Returns a store that bypasses the rules of the caller. Its errors can reach the caller, so they still name no hidden row. */
@@ -178,27 +183,7 @@ export class Store {
     read: Read<Kind>,
     operation: StoreOperation,
   ): Promise<ReadResults[Kind]> {
-    const { reader } = this.#services;
-    const { log } = operation;
-    return log === undefined ? reader.read(read, operation) : this.#readLogged(read, operation, log);
-  }
-
-  /** Reads for a serializable write: from the leader, recording a digest of the result. The node verifies the digest when it writes. */
-  #readLogged<Kind extends ReadKind>(
-    read: Read<Kind>,
-    operation: StoreOperation,
-    log: ReadLog,
-  ): Promise<ReadResults[Kind]>;
-  async #readLogged(read: Read, operation: StoreOperation, log: ReadLog): Promise<ReadResults[ReadKind]> {
-    if (read.kind === 'groups' || (read.kind === 'page' && read.offset !== undefined)) {
-      const message = `A serializable mutation cannot read ${read.space.name} in groups or with an offset: declare isolation: 'none'`;
-      throw new NotAvailableError({ message });
-    }
-
-    await log.before(read);
-    const result = await this.#services.reader.read({ ...read, mode: repeatableMode }, operation);
-    if (!selectsNoRows(read)) log.reads.push({ read, result: digestReadResult(result) });
-    return result;
+    return operation.transaction?.read(read) ?? this.#services.reader.read(read, operation);
   }
 
   /** True if a rule can hide a field of the space from the caller. */
@@ -212,6 +197,11 @@ export class Store {
    */
   mask(space: Space, row: Row, original?: MaskedRow): MaskedRow {
     return original === undefined ? this.#getFieldMask(space).withhold(row) : maskLike(space, row, original);
+  }
+
+  /** Masks a row of a stored result. The fields that were `hidden` stay so, because custom code can have changed what their rules test. */
+  maskAgain(space: Space, row: Row, hidden: readonly SpaceField[]): MaskedRow {
+    return this.#getFieldMask(space).withhold(row, hidden);
   }
 
   /**
@@ -276,7 +266,8 @@ export class Store {
 
     // A caller who reuses the idempotency key of another caller would get the rows of that write, and learn whether the two
     // inputs are equal. So if anything can be hidden from a caller, that caller may retry only its own writes.
-    const isCallerSpecific = this.#access?.isCallerSpecific(write) === true;
+    const isPersonal = write.isPersonal === true && this.#caller.claims !== null;
+    const isCallerSpecific = isPersonal || this.#access?.isCallerSpecific(write) === true;
     const seesEverything = !isCallerSpecific && privatePermissions.every((name) => permissions.has(name));
     const repeatableBy = seesEverything || write.isRepeatableByAnyone === true ? null : subject;
 
@@ -293,17 +284,6 @@ export class Store {
       return space === undefined ? row : this.#getFieldMask(space).withhold(row);
     };
     return { ...written, rows: written.rows?.map(withhold) ?? null };
-  }
-
-  /**
-   * Creates a function that picks random ids which keep a write on one shard. Steps can still be added to `steps`
-   * afterwards.
-   */
-  createIdDrawer(write: Pick<Write, 'spaces' | 'steps'>): IdDrawer {
-    const reads = this.#operation.log?.reads;
-    const { shardedWrites } = this.#services;
-    if (shardedWrites === null) return (_space, draw) => draw();
-    return shardedWrites.createIdDrawer({ ...write, reads });
   }
 
   /**

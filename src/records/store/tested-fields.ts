@@ -27,7 +27,7 @@ function getExtendedList(space: Space, selected: Fields, filter: RowFilter): Fie
 }
 
 /** Lists the fields of `space` that a filter tests or joins by, at any depth. */
-function listNeededFields(space: Space, filter: RowFilter): Fields {
+export function listNeededFields(space: Space, filter: RowFilter): Fields {
   const { $and = [], $or = [], $not = [], $related = [] } = filter;
   const joinFields = $related.map((related) =>
     related.is_list ? space.key[0] : findField(related.by, space),

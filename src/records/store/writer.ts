@@ -1,7 +1,10 @@
+import { randomUUID } from 'node:crypto';
 import { OutcomeUnknownError } from '../../replicaset/errors.js';
 import type { ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { MutationOutcomeUnknownError } from '../model/errors.js';
+import type { Permissions } from '../model/permissions.js';
+import { callDryRun, parseDryRunReply, type DryRunReply } from '../protocol/dry-runs.js';
 import { toWriteError } from '../protocol/rejection.js';
 import {
   parseWriteReply,
@@ -52,5 +55,31 @@ export function createWriter(
 
     if (reply.status === 'rejected') throw toWriteError(reply, { ...write, ...attempt });
     return parseWriteReply(reply, write, attempt.idempotencyKey);
+  };
+}
+
+/** Sends a write with `dryRun` to the leader. Resolves to the reply, or to the error for a rejection. Rejects like a read. */
+export type DryRunSender = (
+  write: Write,
+  permissions: Permissions,
+  options: ReplicaSetRequestOptions,
+) => Promise<DryRunReply | Error>;
+
+export function createDryRunSender(
+  { home }: Pick<StoreCluster, 'home'>,
+  sharded: ShardedWrites | null,
+): DryRunSender {
+  // A dry run has no author in the history, and no deadline on the node.
+  const author = { subject: '', operation: '' };
+  const deadline = 0;
+  return async (write, permissions, { deadlineAt, signal = null }) => {
+    const attempt = { idempotencyKey: randomUUID(), repeatableBy: null, permissions, author };
+    const request = buildWriteRequest(write, attempt, deadline);
+    const options = { deadlineAt, signal, author };
+    const reply = await (sharded?.send(request, write, options) ??
+      callDryRun(home, buildWriteArguments(write, request, author), options));
+    return reply.status === 'rejected'
+      ? toWriteError(reply, { ...write, ...attempt })
+      : parseDryRunReply(reply);
   };
 }

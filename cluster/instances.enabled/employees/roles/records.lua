@@ -107,7 +107,10 @@ local function publish(declared)
     return published, found
 end
 
-local SETTINGS = {access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, spaces = true}
+local SETTINGS = {
+    access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, read_own_writes = true,
+    spaces = true,
+}
 local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {

@@ -6,6 +6,7 @@ import { isRejected, type Reply } from '../../../tarantool/reply.js';
 import { ReadNotRepeatableError, SeveralShardsError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import type { Space } from '../../model/space.js';
+import { callDryRun } from '../../protocol/dry-runs.js';
 import { encodeRepeatedRead } from '../../protocol/repeated-reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
 import {
@@ -15,8 +16,8 @@ import {
   type WriteRequest,
 } from '../../protocol/writes.js';
 import { leaderMode } from '../../query/read-mode.js';
-import type { RowReadable, SeenRead } from '../../query/read.js';
-import { isComputed, type Write } from '../../query/write.js';
+import type { RowReadable, PlacedRead } from '../../query/read.js';
+import { isComputed, type Write, hasReadsAfterSteps } from '../../query/write.js';
 import { Join, type JoinScope } from '../joins/join.js';
 import { NodeReach } from '../joins/reach.js';
 import type { StoreOperation } from '../operation.js';
@@ -31,6 +32,13 @@ import { hasCrossShardRules, rewriteRulesForOneShard } from './write-rules.js';
  * earlier ids.
  */
 export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
+
+/** A write that is still being built: its `steps` and `reads` can grow. */
+export interface GrowingWrite extends Pick<Write, 'spaces' | 'steps'> {
+  readonly reads: readonly PlacedRead[];
+  /** Where the commit begins. New rows go there, unless other rows decide on the shard. */
+  readonly start: { readonly idempotencyKey: string } | { readonly bucket: number };
+}
 
 type SendOptions = ReplicaSetRequestOptions & Pick<WriteAttempt, 'author'>;
 
@@ -84,26 +92,30 @@ export class ShardedWrites {
     throw this.#createSeveralShardsError(parseRejection(reply).row_buckets, write);
   }
 
-  /** Creates the id drawer for a write that is still being built: `steps` and `reads` can grow between its calls. */
-  createIdDrawer({ spaces, steps, reads = [] }: Pick<Write, 'spaces' | 'steps' | 'reads'>): IdDrawer {
+  /** Chooses the bucket for the new rows of a write. Every attempt with the same other rows gets the same bucket. */
+  chooseBucket({ spaces, steps, reads, start }: GrowingWrite): number {
     const { bucketCount } = this.#router;
-    const hasUnshardedSpace = spaces.some(({ shardingKey }) => shardingKey === null);
-    let targetBucket = hasUnshardedSpace ? homeBucket : null;
+    for (const step of steps) {
+      const bucket = findBucketForStep(step, bucketCount);
+      if (bucket !== null) return bucket;
+    }
+    for (const { read } of reads) {
+      const bucket = findBucketForRead(read, bucketCount);
+      if (bucket !== null) return bucket;
+    }
+    if (spaces.some(({ shardingKey }) => shardingKey === null)) return homeBucket;
+    return 'bucket' in start ? start.bucket : hashToBucket(start.idempotencyKey, bucketCount);
+  }
 
+  createIdDrawer(write: GrowingWrite): IdDrawer {
     return (space, draw) => {
-      const stepBuckets = steps.map((step) => findBucketForStep(step, bucketCount));
-      const readBuckets = reads.map(({ read }) => findBucketForRead(read, bucketCount));
-      const usedBucket = [...stepBuckets, ...readBuckets].find((bucket) => bucket !== null);
-      if (usedBucket !== undefined) targetBucket = usedBucket;
-
+      const targetBucket = this.chooseBucket(write);
       while (true) {
         const id = draw();
-        const bucket = space.shardingKey === null ? null : findBucketForRow(space, id, bucketCount);
+        const bucket =
+          space.shardingKey === null ? null : findBucketForRow(space, id, this.#router.bucketCount);
         // Any id will do if ids do not decide the bucket.
-        if (bucket === null) return id;
-
-        targetBucket ??= bucket;
-        if (this.#areOnSameShard(bucket, targetBucket)) return id;
+        if (bucket === null || this.#areOnSameShard(bucket, targetBucket)) return id;
       }
     };
   }
@@ -141,9 +153,11 @@ export class ShardedWrites {
   }
 
   /** Encodes a read that the node repeats in a serializable write. Adds its bucket, if the read is limited to one. */
-  #encodeReadWithBucket(seen: SeenRead) {
+  #encodeReadWithBucket(seen: PlacedRead) {
     const encoded = encodeRepeatedRead(seen);
     const bucket = findBucketForRead(seen.read, this.#router.bucketCount);
+    if (bucket === null && seen.isOnShardOfSteps === true)
+      return Object.assign(encoded, { request: { ...encoded.request, buckets: true } });
     if (bucket === null) return encoded;
 
     const isSharded = seen.read.space.shardingKey !== null;
@@ -154,7 +168,8 @@ export class ShardedWrites {
 
   /** Chooses a bucket that is the same for every attempt, so that a retry finds the stored outcome. */
   #chooseFirstBucket({ request_id: idempotencyKey }: WriteRequest, write: Write): number {
-    const { origin, spaces, steps, completes } = write;
+    const { origin, spaces, steps, completes, dryRun } = write;
+    if (dryRun?.bucket !== undefined) return dryRun.bucket;
     if (completes !== undefined) return completes.bucket;
 
     const { bucketCount } = this.#router;
@@ -182,6 +197,7 @@ export class ShardedWrites {
       return await this.#router.callBucketOwner(request.bucket, options, (shard) => {
         for (const space of write.spaces) assertSameSharding(space, shard, this.#router.bucketCount);
         const args = buildWriteArguments(write, request, options.author);
+        if (write.dryRun !== undefined) return callDryRun(shard.replicaSet, args, options);
         return shard.replicaSet.write('records.write', args, { ...options, onRetried });
       });
     } catch (error) {
@@ -193,10 +209,8 @@ export class ShardedWrites {
    * Explains a rejection with SEVERAL_SHARDS. `buckets` has the bucket of each step, followed by the bucket of
    * each read.
    */
-  #createSeveralShardsError(
-    buckets: readonly (number | null)[],
-    { origin, steps, reads = [] }: Write,
-  ): Error {
+  #createSeveralShardsError(buckets: readonly (number | null)[], write: Write): Error {
+    const { origin, steps, reads = [] } = write;
     const stepBuckets = reads.length > 0 ? buckets.slice(0, steps.length) : buckets;
     const stepGroups = this.#groupIndexesByShard(stepBuckets);
 
@@ -207,7 +221,12 @@ export class ShardedWrites {
       const foreignRead = reads[foreignIndex - steps.length]?.read;
       // `max` is unused for the reason 'shard'.
       if (foreignRead !== undefined)
-        return new ReadNotRepeatableError({ reason: 'shard', space: foreignRead.space.name, max: 0 });
+        return new ReadNotRepeatableError({
+          reason: 'shard',
+          space: foreignRead.space.name,
+          max: 0,
+          followsWrites: hasReadsAfterSteps(write),
+        });
     }
     return new SeveralShardsError(stepGroups, { isList: origin.kind === 'list' });
   }

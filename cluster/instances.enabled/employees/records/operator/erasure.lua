@@ -7,10 +7,10 @@ local carried_rows = require('records.tasks.carried_rows')
 local history = require('records.changes.history')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
+local quoted_rows = require('records.storage.quoted_rows')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.operator.steps')
 local vinyl_writes = require('records.write.vinyl_writes')
-local wire = require('records.values.wire')
 
 local erasure = {}
 
@@ -39,21 +39,9 @@ local function erase_changes(space, is_erased)
     end)
 end
 
--- Returns the id of a row: one value, or a list for a key of several fields.
-local function extract_id(space, row)
-    local parts = {}
-    for i, field in ipairs(space.key) do
-        parts[i] = row[field.number]
-    end
-    if #space.key > 1 then
-        return parts
-    end
-    return parts[1]
-end
-
 -- True if `list`, or a list at any depth in it, is an erased row. A reply encodes a row as a list of values, and can nest lists of rows.
 local function contains_erased_row(space, list, is_erased)
-    local id = extract_id(space, wire.parse_row(space, list))
+    local id = quoted_rows.extract_id(space, list)
     if is_erased[history.encode_id(space, id)] then
         return true
     end
@@ -68,9 +56,10 @@ end
 -- Replaces the stored replies that have an erased row, and removes an erased id from other replies. Returns the number of the
 -- replies that were changed in either way.
 local function erase_outcomes(space, is_erased)
+    local quotes_erased_row = quoted_rows.new_matcher(space, is_erased)
     local function erase_outcome(outcome)
         local reply = outcomes.reply_about(outcome, space.name) or {}
-        if reply.rows ~= nil and contains_erased_row(space, reply.rows, is_erased) then
+        if quotes_erased_row(reply) or (reply.rows ~= nil and contains_erased_row(space, reply.rows, is_erased)) then
             return outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
         elseif reply.id ~= nil and is_erased[history.encode_id(space, reply.id)] then
             reply.id = nil

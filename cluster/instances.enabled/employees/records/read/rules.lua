@@ -70,6 +70,15 @@ function rules.reads_engine(compiled_filter, is_vinyl)
     return false
 end
 
+-- True if a filter has a relation, at any depth, to the space with this stored name.
+function rules.reads_space(compiled_filter, name)
+    local is_read = false
+    rules.visit_relations(compiled_filter, function(relation)
+        is_read = is_read or relation.space.name == name or rules.reads_space(relation.filters[1], name)
+    end)
+    return is_read
+end
+
 -- Caches in the meter all matches of each one-to-many relation that few rows match, such as "a department that has this employee".
 function rules.prepare(compiled_filter, meter)
     rules.visit_relations(compiled_filter, function(relation)

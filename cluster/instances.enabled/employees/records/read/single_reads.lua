@@ -239,40 +239,59 @@ function single_reads.count(request, options, hash)
     return serve_lists(read_count, request, options, hash)
 end
 
---- Repeats a read in the open transaction of a serializable write, so that the write can check that the result is unchanged. Raises
---- the reply if another node or a later attempt can serve the read.
----@param read {kind: 'row'|'page'|'count', request: table}
----@param transaction {catalog: table, engine: 'memtx'|'vinyl', rows_left: integer}
----@return integer|string|nil result The count, or the joined digests (hashes) of the rows.
----@return integer examined
----@return 'shard'|'engine'|'scan'|nil obstacle Why the read cannot be repeated.
-function single_reads.repeat_read(read, transaction)
-    local query, refusal = validation.parse(parse, read.kind == 'row' and 'rows' or read.kind, read.request, transaction.catalog)
+---@class TransactionAnswer
+---@field result integer|string What a write compares: the count, or the digest of the rows or groups.
+---@field rows table[]?
+---@field digests string[]? One for each row.
+---@field columns integer[]?
+---@field groups table[]?
+---@field examined integer
+---@field bytes integer
+
+local PARSED_KINDS = {row = 'rows', page = 'page', count = 'count', groups = 'count'}
+
+-- Returns nil if the read exceeds a limit.
+local function read_within(query, max_rows)
+    if query.kind == 'rows' then
+        local reply = read_rows(query)
+        return reply.rows and {rows = reply.rows, columns = reply.columns, examined = #query.request.ids, bytes = reply.bytes or 0}
+    end
+    local answer = answer_at_once(query, {rows = max_rows, seconds = LONG.seconds, bytes = LONG.bytes})
+    if answer.exceeded ~= nil and answer.is_slowed then
+        error(SLOWED, 0)
+    elseif answer.exceeded ~= nil or answer.results[1] == nil then
+        return nil
+    end
+    return {[RESULT_KEYS[query.kind]] = answer.results[1], columns = answer.columns, examined = answer.examined, bytes = answer.bytes}
+end
+
+--- Answers a read in the open transaction of a write. Raises the reply if another node or a later attempt can serve the read.
+---@param read {kind: 'row'|'page'|'count'|'groups', request: table}
+---@param scope ReadScope
+---@return TransactionAnswer?
+---@return 'shard'|'engine'|'scan'|nil obstacle Why the read is impossible there.
+function single_reads.read_in_transaction(read, scope)
+    local query, refusal = validation.parse(parse, PARSED_KINDS[read.kind], read.request, scope.catalog)
     if refusal ~= nil and refusal.status == 'rejected' then
-        return nil, 0, 'shard'
+        return nil, 'shard'
     elseif refusal ~= nil then
         error(refusal, 0)
-    elseif not queries.reads_only(query, transaction.engine) then
-        return nil, 0, 'engine'
+    elseif not queries.reads_only(query, scope.engine) then
+        return nil, 'engine'
     end
 
-    local result, examined
-    if query.kind == 'rows' then
-        result = read_rows(query).rows
-        examined = #read.request.ids
+    local answer = read_within(query, scope.rows_left)
+    if answer == nil then
+        return nil, 'scan'
+    elseif answer.rows ~= nil then
+        answer.digests = digests.of(answer.rows)
+        answer.result = table.concat(answer.digests)
+    elseif answer.groups ~= nil then
+        answer.result = digests.of_set(answer.groups)
     else
-        local answer = answer_at_once(query, {rows = transaction.rows_left, seconds = LONG.seconds, bytes = LONG.bytes})
-        if answer.exceeded ~= nil and answer.is_slowed then
-            error(SLOWED, 0)
-        end
-        result = answer.exceeded == nil and answer.results[1] or nil
-        examined = answer.examined
+        answer.result = answer.count
     end
-
-    if result == nil then
-        return nil, examined, 'scan'
-    end
-    return query.kind == 'count' and result or table.concat(digests.of(result)), examined, nil
+    return answer, nil
 end
 
 return single_reads

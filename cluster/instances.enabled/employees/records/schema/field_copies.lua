@@ -5,6 +5,7 @@ local batches = require('records.storage.batches')
 local carried_rows = require('records.tasks.carried_rows')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
+local quoted_rows = require('records.storage.quoted_rows')
 
 local field_copies = {}
 
@@ -70,6 +71,9 @@ end
 local function erase_in_outcome(space, column, outcome, options)
     local reply = outcomes.reply_about(outcome, space.name)
     if reply == nil or reply.rows == nil then
+        return
+    elseif options.is_recent and quoted_rows.include_space(reply, space) then
+        outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
         return
     end
 

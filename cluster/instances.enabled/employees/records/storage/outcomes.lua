@@ -203,7 +203,8 @@ function outcomes.store(write, reply)
         reply.shard = buckets.shard_name()
     end
     store_row_spaces(write, reply)
-    local rows = reply.rows ~= nil and msgpack.encode(reply.rows) or ''
+    local content_key = reply.result ~= nil and 'result' or 'rows'
+    local rows = reply[content_key] ~= nil and msgpack.encode(reply[content_key]) or ''
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     if #rows <= size then
         requests:update(key, {{'=', 'reply', reply}})
@@ -214,7 +215,7 @@ function outcomes.store(write, reply)
         error(outcomes.NO_ROOM, 0)
     end
     local head = table.copy(reply)
-    head.rows, head.parts = nil, math.ceil(#rows / size)
+    head[content_key], head.parts = nil, math.ceil(#rows / size)
     local row = requests:update(key, {{'=', 'reply', head}})
     for i = 1, head.parts do
         local part = rows:sub((i - 1) * size + 1, i * size)
@@ -233,7 +234,9 @@ function outcomes.reply_of(row)
     for i = 1, reply.parts do
         parts[i] = space_for(row.bucket_id):get(key_of(part_id(row.id, i), row.bucket_id)).reply
     end
-    reply.parts, reply.rows = nil, msgpack.decode(table.concat(parts))
+    -- The `rows` beside a `result` are empty, and stay in the reply.
+    local content_key = reply.rows ~= nil and 'result' or 'rows'
+    reply.parts, reply[content_key] = nil, msgpack.decode(table.concat(parts))
     return reply
 end
 

@@ -18,4 +18,11 @@ function digests.of(rows)
     return list
 end
 
+-- Returns one digest for a list whose order does not matter.
+function digests.of_set(items)
+    local list = digests.of(items)
+    table.sort(list)
+    return digests.of({list})[1]
+end
+
 return digests

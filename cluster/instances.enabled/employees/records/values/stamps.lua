@@ -1,12 +1,24 @@
 -- Automatic timestamps, for the fields that are declared with `default: now` or `on_update: now`. They have whole milliseconds, so
 -- that clients can send them back unchanged for optimistic locking. `field.type.at(ms)` makes the stored value for a time.
+local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local trusted_clock = require('replicaset.trusted_clock')
 
 local stamps = {}
 
+-- The times of stamps.with_time(), by the id of their fiber.
+local fixed_times = {}
+
 -- Returns the milliseconds since 1970. The time advances only at a yield, so all rows of a memtx transaction get one time.
-local function now_ms()
-    return math.floor(1000 * trusted_clock.now_cached())
+function stamps.now_ms()
+    return fixed_times[fiber.id()] or math.floor(1000 * trusted_clock.now_cached())
+end
+
+-- Returns the result of fn(...), whose timestamps all have one time: `time_ms`, or the current time if that is nil.
+function stamps.with_time(time_ms, fn, ...)
+    local id = fiber.id()
+    fixed_times[id] = time_ms or stamps.now_ms()
+    return fibers.finally(function() fixed_times[id] = nil end, fn, ...)
 end
 
 -- Returns the value to store in an existing row that lacks the field. `field.implied` comes first: it is the default that clients
@@ -15,7 +27,7 @@ function stamps.choose_default(field)
     if field.implied ~= nil then
         return field.implied
     elseif field.defaults_to_now then
-        return field.type.at(now_ms())
+        return field.type.at(stamps.now_ms())
     end
     return field.default
 end
@@ -28,7 +40,7 @@ function stamps.complete(row, fields)
             for number = #row + 1, field.number - 1 do
                 row[number] = box.NULL
             end
-            row[field.number] = field.type.at(now_ms())
+            row[field.number] = field.type.at(stamps.now_ms())
         end
     end
     return row
@@ -45,7 +57,7 @@ function stamps.advance(space, row, changes)
                 earliest_ms = field.type.milliseconds(stored) + 1
             end
             changes = table.copy(changes)
-            changes[field.number] = field.type.at(math.max(now_ms(), earliest_ms))
+            changes[field.number] = field.type.at(math.max(stamps.now_ms(), earliest_ms))
         end
     end
     return changes

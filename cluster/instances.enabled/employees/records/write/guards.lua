@@ -187,6 +187,21 @@ local function catch_row_limit(evaluate, ...)
     error(err, 0)
 end
 
+-- True if the change of a target can alter the result of a relation in any rule of its write.
+function guards.depend_on(target)
+    local guard = target.write.guard
+    if guard == nil then
+        return false
+    end
+    local can_cascade = target.is_removed and target.space.has_dependents
+    for _, rule in ipairs(guard.shared.rules_with_relations) do
+        if can_cascade or rules.reads_space(rule, target.space.name) then
+            return true
+        end
+    end
+    return false
+end
+
 -- Evaluates the relations again for the targets of one step, so that its rules see the earlier steps of the write: the rule of a
 -- child can depend on its new parent. Returns a rejection or nil.
 function guards.solve_again(targets)

@@ -127,9 +127,13 @@ local function last_in_bucket(space, bucket)
     return row and tonumber(row.last) or 0
 end
 
+-- {name of a space -> {bucket -> the last result of ids.draw()}}. A sequence has such a value in memory by itself.
+local last_drawn = {}
+
 local function next_in_bucket(space, bucket, given)
     local count = buckets.count()
-    local lowest = math.max(math.floor((trusted_clock.now() - EPOCH) * IDS_PER_SECOND), last_in_bucket(space, bucket) + 1)
+    local last = math.max(last_in_bucket(space, bucket), (last_drawn[space.name] or {})[bucket] or 0)
+    local lowest = math.max(math.floor((trusted_clock.now() - EPOCH) * IDS_PER_SECOND), last + 1)
     local id = lowest + (bucket - 1 - math.fmod(lowest, count)) % count
     while id <= MAX_ID and (given[id] or box.space[space.name]:get(id) ~= nil) do
         id = id + count
@@ -177,6 +181,16 @@ function ids.next(space, bucket, given)
     return id
 end
 
+-- Like ids.next(), in a transaction that will be rolled back. This node still does not generate the id again.
+function ids.draw(space, bucket)
+    local id = ids.next(space, bucket)
+    if bucket ~= nil then
+        last_drawn[space.name] = last_drawn[space.name] or {}
+        last_drawn[space.name][bucket] = id
+    end
+    return id
+end
+
 -- True if a sequence has passed this id. Nothing is known about random ids.
 function ids.may_be_generated(space, id)
     if not space.has_serial_ids then
@@ -206,6 +220,16 @@ local function retire_in_bucket(space, id)
     local bucket = buckets.of_row(space, {id})
     if id < UNREACHABLE and id > last_in_bucket(space, bucket) then
         box.space[internal_spaces.IDS]:replace({space.name, id, bucket})
+    end
+end
+
+-- Keeps all nodes from generating a result of ids.draw(). Must run in a transaction.
+function ids.store_drawn(space, id)
+    if space.sharding_key ~= nil then
+        retire_in_bucket(space, id)
+    else
+        yield_points.disable()
+        advance_to(sequence_of(space), id)
     end
 end
 

@@ -82,6 +82,14 @@ local function find_sequence(space)
     end
 end
 
+-- Returns the sequence of the primary index, or refuses the request.
+local function require_sequence(space)
+    if not has_sequence(space, space.key[1]) then
+        validation.lack(missing_key(space, space.key[1]))
+    end
+    return find_sequence(space)
+end
+
 -- Nil unless the sequence of the index is about to generate an id that another row of the write has. Then the first free value after
 -- it, to which the insert advances the sequence.
 local function skip_given_ids(space, given_ids)
@@ -227,4 +235,4 @@ function add.apply(space, writes, progress)
     return {status = 'ok', rows = progress.omits_rows and added or wire.rows(space, added)}
 end
 
-return {add = add, add_row = add_row, find_same = find_same}
+return {add = add, add_row = add_row, find_same = find_same, require_sequence = require_sequence}

@@ -59,7 +59,7 @@ local function rejection_of(write, located, held)
     end
     if not first then
         return nil
-    elseif not is_any_here and (write.bucket == buckets.of_text(write.id) or write.is_in_task_bucket) then
+    elseif not is_any_here and (write.bucket == buckets.of_text(write.id) or write.can_be_forwarded) then
         return {status = 'rejected', code = outcomes.FORWARDED, bucket = first}
     end
     return {status = 'rejected', code = 'SEVERAL_SHARDS', row_buckets = located}

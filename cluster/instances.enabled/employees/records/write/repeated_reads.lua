@@ -1,15 +1,15 @@
 -- Optimistic concurrency control for serializable writes. The gateway sends the reads from which it has computed a write, and the
--- transaction repeats them before its first change. The write is applied only if all results are still the same.
+-- transaction repeats them. The write is applied only if all results are still the same.
 --
--- A read is {kind, request, result, bucket}: `request` is for read/single_reads.lua, and `result` is the count, or the joined digests
--- of the rows, that the gateway has got.
+-- A read is {kind, request, result, bucket, step_count}: `request` is for read/single_reads.lua, and `result` is the count, or the digest
+-- of the rows or groups, that the gateway has got. The read is repeated after `step_count` steps; by default before the first.
 local single_reads = require('records.read.single_reads')
 local validation = require('records.values.validation')
 
 local repeated_reads = {}
 
-local READ_KEYS = validation.set({'kind', 'request', 'result', 'bucket'})
-local KINDS = validation.set({'row', 'page', 'count'})
+local READ_KEYS = validation.set({'kind', 'request', 'result', 'bucket', 'step_count'})
+local KINDS = validation.set({'row', 'page', 'count', 'groups'})
 -- The number of rows that all reads of a write may examine: about 10 ms, in which no other write runs.
 local MAX_ROWS = 10000
 
@@ -27,22 +27,50 @@ function repeated_reads.are_in_vinyl(reads)
     return space ~= nil and space.engine == 'vinyl'
 end
 
--- Repeats the reads. Returns nil if all results are the same, or a rejection if a read cannot be repeated in this transaction.
--- If a result differs, READS_CHANGED is raised, not returned. A returned rejection would be stored as the reply to all retries, but the
--- gateway will compute the write again, and send it with the same request id.
-function repeated_reads.verify(reads, catalog, is_vinyl)
-    local transaction = {catalog = catalog, engine = is_vinyl and 'vinyl' or 'memtx', rows_left = MAX_ROWS}
-    for i, read in ipairs(reads) do
-        local result, examined, obstacle = single_reads.repeat_read(read, transaction)
-        if obstacle ~= nil then
-            return {status = 'rejected', code = 'READ_NOT_REPEATABLE', reason = obstacle, space = read.request.space, max = MAX_ROWS}
-        elseif result ~= read.result then
-            -- `place` is the position of the read in the request, counted from 0.
-            error({status = 'rejected', code = 'READS_CHANGED', place = i - 1}, 0)
-        end
-        transaction.rows_left = transaction.rows_left - examined
+---@class ReadScope What the reads of one transaction share.
+---@field catalog table
+---@field engine 'memtx'|'vinyl'
+---@field rows_left integer
+
+---@return ReadScope
+function repeated_reads.new_scope(catalog, is_vinyl)
+    return {catalog = catalog, engine = is_vinyl and 'vinyl' or 'memtx', rows_left = MAX_ROWS}
+end
+
+--- Returns the answer to a read, or nil and a rejection if the read is impossible in this transaction.
+---@param scope ReadScope
+---@return TransactionAnswer?, table?
+function repeated_reads.answer(read, scope)
+    local answer, obstacle = single_reads.read_in_transaction(read, scope)
+    if obstacle ~= nil then
+        return nil, {status = 'rejected', code = 'READ_NOT_REPEATABLE', reason = obstacle, space = read.request.space, max = MAX_ROWS}
     end
-    return nil
+    scope.rows_left = scope.rows_left - answer.examined
+    return answer, nil
+end
+
+--- Repeats the reads that follow a number of steps. Returns nil if all results are the same, or the rejection of an impossible read.
+--- If a result differs, READS_CHANGED is raised, not returned. A returned rejection would be stored as the reply to all retries, but
+--- the gateway will compute the write again, and send it with the same request id.
+---@alias ReadVerifier fun(step_count: integer): table?
+
+---@param reads table[] In the order of their `step_count`.
+---@param scope ReadScope
+---@return ReadVerifier
+function repeated_reads.new_verifier(reads, scope)
+    local position = 1
+    return function(step_count)
+        while position <= #reads and (reads[position].step_count or 0) <= step_count do
+            local answer, rejection = repeated_reads.answer(reads[position], scope)
+            if rejection ~= nil then
+                return rejection
+            elseif answer.result ~= reads[position].result then
+                error({status = 'rejected', code = 'READS_CHANGED', place = position - 1}, 0)
+            end
+            position = position + 1
+        end
+        return nil
+    end
 end
 
 return repeated_reads

@@ -22,7 +22,7 @@ end
 -- True for a new row whose id a caller under rules has chosen. A transaction in vinyl cannot read the tasks.
 local function has_chosen_id(target)
     local space, guard = target.space, target.write.guard
-    if not target.is_new or guard == nil or space.is_vinyl then
+    if not target.is_new or guard == nil or space.is_vinyl or target.write.id_issuer ~= nil then
         return false
     end
     return target.values[space.key[1].number] ~= nil and generates_ids(space) and guard:restricts_new_rows(space.name)

@@ -27,7 +27,7 @@ local write_pause = require('records.storage.write_pause')
 local steps = {}
 
 local STEP = validation.set({'space', 'operation', 'arguments', 'parent'})
--- The rows of a sequence. The gateway has the same limit.
+-- The rows of a sequence, or of a custom operation. The gateway has the same limit.
 local MAX_ROWS = 1000
 -- In `progress`, instead of an id.
 local REJECTED = {}
@@ -98,7 +98,7 @@ function steps.apply(step, progress)
 end
 
 -- Applies a step of a batch or a sequence. Returns nil for children of a rejected row that have no mistake of their own.
-local function apply_next(step, progress, sees_earlier)
+function steps.apply_next(step, progress, sees_earlier)
     if step.kind == batch then
         return steps.apply(step, progress)
     end
@@ -129,8 +129,9 @@ end
 
 -- The gateway computes a batch from rows that can change before a retry. An invalid batch is therefore rejected inside
 -- the transaction, so that every retry gets the stored outcome of the first attempt.
-function batch.parse(_, given, _, _, hash)
-    if #given.writes > constraints.MAX_ROWS then
+function batch.parse(space, given, _, _, hash)
+    -- Only the batch of a resolver class names a space.
+    if #given.writes > (space and constraints.MAX_ROWS or MAX_ROWS) then
         return {steps = {}, rejection = {status = 'rejected', code = 'TOO_MANY_WRITES'}}
     end
     local parsed = {steps = {}}
@@ -157,7 +158,7 @@ function batch.apply(_, parsed, progress)
     local rows = {}
     local lists = {}
     for i, step in ipairs(parsed.rejection == nil and parsed.steps or {}) do
-        local reply = apply_next(step, progress)
+        local reply = steps.apply_next(step, progress)
         if reply.status ~= 'ok' then
             reply.place = i - 1
             return reply
@@ -196,7 +197,7 @@ function sequence.apply(_, parsed, progress)
     local names = {}
     for _, step in ipairs(parsed.steps) do
         local first = #progress
-        local reply = apply_next(step, progress, first > 0)
+        local reply = steps.apply_next(step, progress, first > 0)
         if reply == nil or reply.status ~= 'ok' then
             rejection = rejections.join(rejection, reply, first)
         elseif step.parent == nil then

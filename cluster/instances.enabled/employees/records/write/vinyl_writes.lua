@@ -51,7 +51,7 @@ end
 local function commit_rows(journal, write)
     box.begin()
     local reply = write.apply()
-    if reply.status == 'ok' and #msgpack.encode(reply.rows) > outcomes.MAX_BYTES then
+    if reply.status == 'ok' and #msgpack.encode(reply.result or reply.rows) > outcomes.MAX_BYTES then
         reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES}
     end
     local entry = {write.id, write.fingerprint, reply, write.time_left, write.bucket}

@@ -4,6 +4,7 @@
 local admission = require('replicaset.joins.admission')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
+local dry_runs = require('records.write.dry_runs')
 local fiber = require('fiber')
 local fingerprint_of = require('records.write.fingerprints')
 local given_ids = require('records.write.given_ids')
@@ -23,6 +24,7 @@ local spaces = require('records.catalog.spaces')
 local steps = require('records.write.steps')
 local task_storage = require('records.tasks.storage')
 local tasks_in_write = require('records.tasks.in_write')
+local transactions = require('records.write.transactions')
 local transient_errors = require('replicaset.transient_errors')
 local translation = require('records.write.translation')
 local validation = require('records.values.validation')
@@ -30,16 +32,18 @@ local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
 -- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained`, `tasks`,
--- `response` and those of sharding must be part of the fingerprint. `is_constrained` only makes a node without constraints refuse
--- the write. `response` is the HTTP response of a route, which a retry gets again.
+-- `response`, `transaction`, `dry_run` and those of sharding must be part of the fingerprint. `is_constrained` only makes a node without
+-- constraints refuse the write. `response` is the HTTP response of a route, which a retry gets again.
 local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
-    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks', 'response',
+    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks', 'response', 'transaction', 'dry_run',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
 -- Seconds.
 local PENDING_PAUSE = 0.001
+-- Seconds for which a dry run can wait for other writes. A late one does no harm, so it needs no deadline from the gateway.
+local DRY_RUN_TIMEOUT = 5
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
 local MANY_ROWS = 20
 
@@ -64,6 +68,11 @@ local function parse(request, options, hash)
         error(step.problem, 0)
     end
     step.authorize = (request.access ~= nil or catalog.have_rules) and guards.parse(request.access, steps.targets(step, {}))
+    step.transaction = request.transaction and transactions.parse(request.transaction, step, spaces.catalog(hash))
+    if request.dry_run ~= nil then
+        dry_runs.check(request.dry_run, spaces.catalog(hash))
+        return step
+    end
     step.fingerprint, step.columns = fingerprint_of(request, spaces.catalog(hash)), columns
     return step
 end
@@ -182,14 +191,23 @@ local function attempt_in_vinyl(write)
     return reply, reply.code == 'TRY_AGAIN'
 end
 
+-- Like attempt(), for write/dry_runs.lua.
+local function attempt_dry_run(write)
+    local done, reply = dry_runs.roll_back_after(write)
+    if done then
+        return reply, false
+    end
+    return reply_to_error(reply, 'row')
+end
+
 local function wait_for_turn()
     admission.wait()
     long_writes.wait()
 end
 
--- `write` is {id, step, fingerprint, apply, expires_at, is_vinyl, space, author}, and with sharding {targets, bucket}.
+-- `write` is {id, step, fingerprint, apply, expires_at, is_vinyl, is_dry_run, space, author}, and with sharding {targets, bucket}.
 local function run(write)
-    local attempt_once = write.is_vinyl and attempt_in_vinyl or attempt
+    local attempt_once = write.is_dry_run and attempt_dry_run or write.is_vinyl and attempt_in_vinyl or attempt
     local reply, is_pending
     repeat
         reply, is_pending = attempt_once(write)
@@ -220,6 +238,15 @@ local function prepare_tasks(is_vinyl)
     return task_storage.open()
 end
 
+-- Raises the reply to a probe that has found no outcome, so that it is not stored. First verifies the reads that follow steps.
+local function end_probe(step, verify_reads)
+    local rejection = step.transaction and step.authorize and step.authorize()
+    if step.transaction and not rejection then
+        transactions.apply_steps(step.transaction, verify_reads)
+    end
+    error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
+end
+
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
@@ -229,6 +256,9 @@ local function serve(request, options, hash, author, extras)
     extras = extras or {}
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
+    if request.dry_run ~= nil then
+        expires_at = clock.monotonic() + DRY_RUN_TIMEOUT
+    end
     local step, refusal = validation.parse(parse, request, options, hash)
     if refusal ~= nil then
         return refusal
@@ -268,17 +298,23 @@ local function serve(request, options, hash, author, extras)
     write = {
         id = key, step = step, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
         space = step.space and step.space.name, author = author, presets = extras.presets,
-        is_in_task_bucket = tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
+        is_dry_run = request.dry_run ~= nil,
+        can_be_forwarded = request.dry_run ~= nil or tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
         apply = function()
-            local read_rejection = reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
-            if request.is_probe then
-                -- Raised, so that it is not stored.
-                error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
-            end
+            local read_scope = repeated_reads.new_scope(spaces.catalog(hash), is_vinyl)
             reserved_ids.mark(chosen_ids)
+            if write.is_dry_run then
+                return step.authorize and step.authorize() or dry_runs.apply(request, step.transaction, read_scope)
+            end
+            local verify_reads = repeated_reads.new_verifier(reads or {}, read_scope)
+            local read_rejection = verify_reads(0)
+            if request.is_probe then
+                end_probe(step, verify_reads)
+            end
             local outcome = read_rejection
                 or step.authorize and step.authorize()
                 or tasks ~= nil and tasks_in_write.apply(tasks, write.bucket)
+                or step.transaction and transactions.apply(step.transaction, verify_reads)
                 or steps.apply(step, {omits_rows = request.omits_rows})
             -- The rows of an import would push the outcomes of other clients out of memory.
             outcome.rows = request.omits_rows and outcome.rows and {} or outcome.rows
@@ -297,6 +333,7 @@ local function serve(request, options, hash, author, extras)
     local reply = write.targets and placement.run(request, write, run_write, stored_reply) or run_write(write)
     if reply.status == 'ok' then
         reply.columns = step.columns
+        reply.quoted_rows = nil
     end
     if tasks ~= nil then
         task_storage.changed:broadcast()

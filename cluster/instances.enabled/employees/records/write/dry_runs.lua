@@ -1,0 +1,103 @@
+-- A dry run shows custom code its own writes. In one call, the leader applies the steps of a write, answers its `reads`, and rolls back.
+-- It stores no outcome, and the change log does not see it. A dry run can also draw ids (write/drawn_ids.lua).
+local calls = require('records.read.calls')
+local drawn_ids = require('records.write.drawn_ids')
+local leadership = require('replicaset.leadership')
+local long_writes = require('records.storage.long_writes')
+local repeated_reads = require('records.write.repeated_reads')
+local stamps = require('records.values.stamps')
+local transactions = require('records.write.transactions')
+local triggers = require('records.catalog.triggers')
+local validation = require('records.values.validation')
+
+local dry_runs = {}
+
+-- The keys of `dry_run` in a request. `new_ids` has the name of a space for each id to draw.
+local KEYS = validation.set({'new_ids'})
+local UNCONFIRMED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'No majority has confirmed the rows that were read'}
+
+function dry_runs.check(given, catalog)
+    validation.check_keys(given, KEYS, 'a dry run')
+    for _, name in ipairs(given.new_ids) do
+        if catalog:find(name) == nil then
+            validation.refuse('the space %s', name)
+        end
+    end
+end
+
+local function has_search(value)
+    if type(value) ~= 'table' then
+        return false
+    end
+    for key, item in pairs(value) do
+        if key == '$search' or has_search(item) then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns the answers to as many reads as fit into a reply, or nil and a rejection.
+local function answer_reads(reads, scope)
+    local answers = {}
+    local bytes = 0
+    for i, read in ipairs(reads) do
+        local answer, rejection = repeated_reads.answer(read, scope)
+        if rejection ~= nil then
+            return nil, rejection
+        end
+        answers[i] = answer
+        bytes = bytes + answer.bytes
+        if bytes >= calls.BYTES then
+            break
+        end
+    end
+    return answers, nil
+end
+
+--- Does the work of a dry run in the open transaction, and returns the reply.
+---@param transaction CodeTransaction
+---@param scope ReadScope
+function dry_runs.apply(request, transaction, scope)
+    if not triggers.is_observed_at_once() and #transaction.targets > 0 and has_search(request.reads) then
+        return validation.not_available('While a space has a trigger of another program, code cannot search after it has written')
+    end
+    transaction.given.now = transaction.given.now or stamps.now_ms()
+    local written = transactions.apply_steps(transaction)
+    if written.status ~= 'ok' then
+        return written
+    end
+    local answers, rejection = answer_reads(request.reads or {}, scope)
+    if rejection ~= nil then
+        return rejection
+    end
+
+    local new_ids = {}
+    for i, name in ipairs(request.dry_run.new_ids) do
+        new_ids[i] = drawn_ids.draw(transaction.catalog:find(name), request.bucket)
+    end
+    return {status = 'ok', answers = answers, new_ids = new_ids, issuer = drawn_ids.get_issuer(), now = transaction.given.now}
+end
+
+--- Like pcall(write.apply), in a transaction that is rolled back.
+function dry_runs.roll_back_after(write)
+    -- Like the commit, a dry run sees the writes that wait for their quorum. They would otherwise abort it.
+    box.begin({txn_isolation = 'read-committed'})
+    local is_done, reply
+    if write.is_vinyl then
+        is_done, reply = pcall(write.apply)
+    else
+        -- The triggers know only one transaction at a time.
+        long_writes.disturb()
+        triggers.skip_transaction()
+        triggers.observe_at_once()
+        is_done, reply = pcall(long_writes.apply, write, write.apply)
+    end
+    box.rollback()
+    if not leadership.confirm_reads() then
+        return true, table.copy(UNCONFIRMED)
+    end
+    return is_done, reply
+end
+
+return dry_runs

@@ -1,0 +1,123 @@
+-- Applies the write of custom code that sees its own writes: a batch with the key `transaction`. Unlike in another batch, each step is
+-- authorized after the steps before it, each read is verified where the code has made it, and the outcome has a result instead of rows.
+-- src/records/store/transaction/transaction.ts explains the whole mechanism.
+local drawn_ids = require('records.write.drawn_ids')
+local guards = require('records.write.guards')
+local msgpack = require('msgpack')
+local outcomes = require('records.storage.outcomes')
+local quoted_rows = require('records.storage.quoted_rows')
+local stamps = require('records.values.stamps')
+local steps = require('records.write.steps')
+local validation = require('records.values.validation')
+local yield_points = require('records.values.yield_points')
+
+local transactions = {}
+
+---@class GivenTransaction The key `transaction` of a write.
+---@field now number? The time of the timestamps that the code has seen, in milliseconds.
+---@field drawn_ids DrawnId[]
+---@field has_failed boolean? True if the code has failed. Its steps are only applied to find an earlier rejection or a changed read.
+---@field result string? What a retry gets.
+---@field read_rows table<string, any[]|true>? The ids that the code has read, by the declared name of their space. True stands for all.
+
+---@class CodeTransaction
+---@field given GivenTransaction
+---@field batch table The parsed batch (write/steps.lua). Each of its steps changes one row.
+---@field targets table[] One for each step.
+---@field catalog table
+
+local KEYS = validation.set({'now', 'drawn_ids', 'has_failed', 'result', 'read_rows'})
+
+---@param given GivenTransaction
+---@return CodeTransaction
+function transactions.parse(given, step, catalog)
+    validation.check_keys(given, KEYS, 'the transaction of a write')
+    local targets = steps.targets(step, {})
+    if step.parsed.rejection == nil then
+        drawn_ids.mark(given.drawn_ids, targets)
+    end
+    return {given = given, batch = step.parsed, targets = targets, catalog = catalog}
+end
+
+-- True if the relations of the rules must be evaluated again after a step. A child gets its reference only when it is applied.
+local function outdates_rules(transaction, position)
+    return transaction.batch.steps[position].parent ~= nil or guards.depend_on(transaction.targets[position])
+end
+
+-- Evaluates the relations of the rules for all steps up to the next step that outdates them. Returns a rejection or nil.
+local function authorize_from(transaction, first)
+    local last = first
+    while last < #transaction.targets and not outdates_rules(transaction, last) do
+        last = last + 1
+    end
+    return guards.solve_again(table.move(transaction.targets, first, last, 1, {}))
+end
+
+local function apply_step(transaction, position, progress)
+    if position > 1 and outdates_rules(transaction, position - 1) then
+        local rejection = authorize_from(transaction, position)
+        if rejection ~= nil then
+            return rejection
+        end
+    end
+    drawn_ids.check_unused(transaction.targets[position], position)
+    return steps.apply_next(transaction.batch.steps[position], progress)
+end
+
+local function apply_all(transaction, verify_reads)
+    local rows = {}
+    local progress = {}
+    for position = 1, #transaction.targets do
+        yield_points.pass()
+        local reply = apply_step(transaction, position, progress)
+        if reply.status ~= 'ok' then
+            reply.place = position - 1
+            return reply
+        end
+        rows[position] = reply.rows[1]
+
+        local rejection = verify_reads and verify_reads(position)
+        if rejection ~= nil then
+            return rejection
+        end
+    end
+    if #msgpack.encode(rows) > outcomes.MAX_BYTES then
+        return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES}
+    end
+    return {status = 'ok', rows = rows}
+end
+
+--- Applies the steps in the open transaction. Replies with the row of each step, or with the first rejection.
+---@param transaction CodeTransaction
+---@param verify_reads ReadVerifier?
+function transactions.apply_steps(transaction, verify_reads)
+    return transaction.batch.rejection or stamps.with_time(transaction.given.now, apply_all, transaction, verify_reads)
+end
+
+--- Applies the steps in the open transaction, and returns the outcome to store.
+---@param transaction CodeTransaction
+---@param verify_reads ReadVerifier
+function transactions.apply(transaction, verify_reads)
+    local given = transaction.given
+    local before = box.savepoint()
+    local reply = transactions.apply_steps(transaction, verify_reads)
+    if reply.status ~= 'ok' then
+        return reply
+    end
+
+    local outcome = {status = 'ok', rows = {}, result = given.result}
+    if given.read_rows ~= nil then
+        outcome.quoted_rows = quoted_rows.collect(given.read_rows, transaction.catalog)
+        quoted_rows.add_written(outcome.quoted_rows, transaction.targets, reply.rows)
+    end
+    if given.has_failed then
+        box.rollback_to_savepoint(before)
+        -- The form in which any custom operation stores its failure.
+        outcome.rows = {{}}
+    else
+        drawn_ids.store(transaction.targets)
+    end
+    return outcome
+end
+
+return transactions

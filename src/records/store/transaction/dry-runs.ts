@@ -1,0 +1,188 @@
+import { NotAvailableError } from '../../../replicaset/errors.js';
+import { ReadNotRepeatableError } from '../../model/errors.js';
+import type { Space, SpaceField } from '../../model/space.js';
+import type { DryRunAnswer, DryRunReply } from '../../protocol/dry-runs.js';
+import type { PlacedRead, Read } from '../../query/read.js';
+import type { DryRun, WriteStep, WriteTransaction } from '../../query/write.js';
+import type { StoredValue } from '../../values/stored-value.js';
+import type { IdDrawer } from '../sharded/sharded-writes.js';
+import { NewIds } from './new-ids.js';
+import { getPresentName, type PendingSteps, type StepChoice } from './pending-steps.js';
+
+export interface DryRunScope {
+  /** Resolves to the reply, or to the error for a rejection. Rejects if no leader answers. */
+  readonly sendDryRun: (dryRun: DryRun) => Promise<DryRunReply | Error>;
+  readonly presetOf: (field: SpaceField) => StoredValue;
+  readonly drawRandomId: IdDrawer;
+  /** Gets each error that can mean that a step was refused. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+/** Reads that follow the same steps, and share a dry run. */
+interface Batch {
+  readonly stepCount: number;
+  readonly reads: PlacedRead[];
+  readonly choices: StepChoice[];
+  readonly answers: Promise<readonly DryRunAnswer[]>;
+}
+
+/** Rows below 16 kB are not counted in the size of a reply, which this limit keeps small. */
+const maxReadsPerCall = 200;
+
+const createExistingSpaceError = (name: string): Error =>
+  new NotAvailableError({
+    message: `This read depends on an uncommitted write to ${name}. Code cannot see its writes to an existing space, whose triggers would run twice: read before you write, or give the mutation a second function`,
+  });
+
+/** Makes the dry runs of one transaction. They run one at a time, so that each has the time and the ids of those before it. */
+export class DryRuns {
+  readonly newIds: NewIds;
+  readonly #pending: PendingSteps;
+  readonly #scope: DryRunScope;
+  #queueEnd: Promise<unknown> = Promise.resolve();
+  #openBatch: Batch | null = null;
+  #nowMs: number | undefined;
+
+  constructor(pending: PendingSteps, scope: DryRunScope) {
+    this.#pending = pending;
+    this.#scope = scope;
+    this.newIds = new NewIds(pending, { ...scope, drawOnLeader: (spaces) => this.#drawOnLeader(spaces) });
+  }
+
+  /** What the commit must have in common with the dry runs. */
+  get fixedValues(): WriteTransaction {
+    return { nowMs: this.#nowMs, idIssuers: this.newIds.issuers };
+  }
+
+  drawIds(): Promise<void> {
+    return this.#enqueue(() => this.newIds.drawAll());
+  }
+
+  /** Resolves to the answer that a read has after the chosen steps. */
+  async read(read: PlacedRead, choice: StepChoice): Promise<DryRunAnswer> {
+    const batch = this.#joinBatch(read.stepCount);
+    const position = batch.reads.length;
+    batch.reads.push(read);
+    batch.choices.push(choice);
+    const answer = (await batch.answers)[position];
+    if (answer === undefined) throw new TypeError('A dry run without an answer for each read');
+    return answer;
+  }
+
+  #enqueue<T>(job: () => Promise<T>): Promise<T> {
+    const result = this.#queueEnd.then(job);
+    this.#queueEnd = result.catch(() => undefined);
+    return result;
+  }
+
+  #joinBatch(stepCount: number): Batch {
+    if (this.#openBatch?.stepCount === stepCount) return this.#openBatch;
+    const answers = this.#enqueue(() => {
+      if (this.#openBatch === batch) this.#openBatch = null;
+      return this.#answerBatch(batch);
+    });
+    const batch: Batch = { stepCount, reads: [], choices: [], answers };
+    this.#openBatch = batch;
+    return batch;
+  }
+
+  async #answerBatch({ stepCount, reads, choices }: Batch): Promise<readonly DryRunAnswer[]> {
+    if (stepCount > 0) await this.newIds.drawAll();
+    const answers: DryRunAnswer[] = [];
+    // The leader answers only as many reads as fit into its reply.
+    while (answers.length < reads.length) {
+      const range = [answers.length, answers.length + maxReadsPerCall] as const;
+      const nextReads = reads.slice(...range);
+      const shortReply = await this.#tryChosenSteps(nextReads, choices.slice(...range));
+      const reply = shortReply ?? (await this.#runAllSteps(nextReads, stepCount));
+      answers.push(...reply.answers);
+    }
+    return answers;
+  }
+
+  /** Resolves to null if all steps are needed. A step can be refused only because it lacks another, such as that of a referenced row. */
+  async #tryChosenSteps(
+    reads: readonly PlacedRead[],
+    choices: readonly StepChoice[],
+  ): Promise<DryRunReply | null> {
+    if (!choices.every((choice) => choice !== 'all')) return null;
+    const indexes = [...new Set(choices.flat())].toSorted((a, b) => a - b);
+    if (indexes.some((index) => this.#findExistingSpace(this.#pending.at(index)) !== undefined)) return null;
+
+    const reply = await this.#send(indexes, reads);
+    if (reply instanceof ReadNotRepeatableError) throw reply;
+    return reply instanceof Error ? null : reply;
+  }
+
+  async #runAllSteps(reads: readonly PlacedRead[], stepCount: number): Promise<DryRunReply> {
+    const omitted = this.#findOmittedSteps(stepCount);
+    for (const { read } of reads) this.#assertIndependent(read, omitted);
+
+    const allIndexes = Array.from({ length: stepCount }, (_, index) => index);
+    const indexes = allIndexes.filter((index) => !omitted.has(index));
+    const reply = await this.#send(indexes, reads);
+    if (!(reply instanceof Error)) return reply;
+    if (reply instanceof ReadNotRepeatableError) throw reply;
+
+    // The refused step can have needed an omitted step. If it is invalid anyway, the commit reports that.
+    const [existingSpace] = omitted.values();
+    const error = existingSpace === undefined ? reply : createExistingSpaceError(existingSpace.name);
+    this.#scope.onFailure(error);
+    throw error;
+  }
+
+  #listChangedSpaces(step: WriteStep): readonly Space[] {
+    return [step.space, ...this.#pending.listCascadeSpaces(step)];
+  }
+
+  #findExistingSpace(step: WriteStep): Space | undefined {
+    return this.#listChangedSpaces(step).find(({ isExisting }) => isExisting);
+  }
+
+  /** Returns the indexes of the steps that no dry run applies, each with the existing space that it or its parent writes. */
+  #findOmittedSteps(stepCount: number): ReadonlyMap<number, Space> {
+    const omitted = new Map<number, Space>();
+    for (const [index, step] of this.#pending.steps.slice(0, stepCount).entries()) {
+      const spaceOfParent = step.parent && omitted.get(index - step.parent.distance);
+      const space = spaceOfParent ?? this.#findExistingSpace(step);
+      if (space !== undefined) omitted.set(index, space);
+    }
+    return omitted;
+  }
+
+  #assertIndependent(read: Read, omitted: ReadonlyMap<number, Space>): void {
+    const readNames = new Set([read.space, ...this.#pending.listRelatedSpaces(read)].map(getPresentName));
+    for (const [index, existingSpace] of omitted) {
+      const changedNames = this.#listChangedSpaces(this.#pending.at(index)).map(getPresentName);
+      if (changedNames.some((name) => readNames.has(name)))
+        throw createExistingSpaceError(existingSpace.name);
+    }
+  }
+
+  async #send(indexes: readonly number[], reads: readonly PlacedRead[]): Promise<DryRunReply | Error> {
+    const steps: WriteStep[] = [];
+    const idIssuers = new Map<number, string>();
+    for (const [place, index] of indexes.entries()) {
+      const step = this.#pending.at(index);
+      const parent = step.parent && {
+        ...step.parent,
+        distance: place - indexes.indexOf(index - step.parent.distance),
+      };
+      steps.push(parent === undefined ? step : { ...step, parent });
+      const issuer = this.newIds.issuers.get(index);
+      if (issuer !== undefined) idIssuers.set(place, issuer);
+    }
+
+    const transaction = { nowMs: this.#nowMs, idIssuers };
+    const reply = await this.#scope.sendDryRun({ steps, reads, transaction, newIds: [] });
+    if (!(reply instanceof Error) && steps.length > 0) this.#nowMs = reply.now;
+    return reply;
+  }
+
+  async #drawOnLeader(spaces: readonly Space[]) {
+    const transaction = { idIssuers: new Map() };
+    const reply = await this.#scope.sendDryRun({ steps: [], reads: [], transaction, newIds: spaces });
+    if (reply instanceof Error) throw reply;
+    return { ids: reply.new_ids, issuer: reply.issuer };
+  }
+}

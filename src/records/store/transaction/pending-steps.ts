@@ -1,0 +1,192 @@
+import { toCanonicalIdKey, type Id } from '../../model/ids.js';
+import { findSpace, type Space, type SpaceField } from '../../model/space.js';
+import { toEqualityKey } from '../../model/values.js';
+import { everyRow, listRelationFilters, type RowFilter } from '../../query/filter.js';
+import { listGroupingFields } from '../../query/grouping.js';
+import type { Read } from '../../query/read.js';
+import { getStepRowId, type WriteStep } from '../../query/write.js';
+import { isStoredValue } from '../../values/stored-value.js';
+import { listNeededFields } from '../tested-fields.js';
+
+/*
+ * Decides which uncommitted steps can affect a read. It never computes what a step does, and in doubt a step affects the read.
+ * `count` is always the number of steps that precede the read.
+ */
+
+/** The indexes of the steps that are enough for a read, or all steps. */
+export type StepChoice = readonly number[] | 'all';
+
+/** The indexes of the steps that can change the rows of one space. */
+interface SpaceSteps {
+  readonly all: number[];
+  readonly byRow: Map<string | number, number[]>;
+  /** The steps of which it is not known which stored rows they change, such as a removal that cascades. */
+  readonly withUnknownRows: Set<number>;
+}
+
+/** A renamed space can be written under one name, and read under the other. */
+export const getPresentName = ({ name, renamedTo }: Space): string => renamedTo ?? name;
+
+export const isUpsertBySecondaryKey = (step: WriteStep): step is WriteStep<'upsert'> =>
+  step.kind === 'upsert' && (step.by.length !== step.space.key.length || step.by.some(({ isKey }) => !isKey));
+
+/** The steps that custom code has queued so far. */
+export class PendingSteps {
+  readonly #steps: WriteStep[] = [];
+  readonly #spaces: readonly Space[];
+  readonly #bySpace = new Map<string, SpaceSteps>();
+
+  constructor(spaces: readonly Space[]) {
+    this.#spaces = spaces;
+  }
+
+  /** The same list grows with each step. */
+  get steps(): readonly WriteStep[] {
+    return this.#steps;
+  }
+
+  at(index: number): WriteStep {
+    const step = this.#steps[index];
+    if (step === undefined) throw new RangeError(`There is no step ${index}`);
+    return step;
+  }
+
+  /** Appends a step. `row` is its id, or says that the row gets a new id, or that only the leader can find the row. */
+  add(step: WriteStep, row: { readonly id: Id } | 'generated' | 'unknown'): void {
+    const index = this.#steps.length;
+    this.#steps.push(step);
+    const ofSpace = this.#openSpace(step.space);
+    ofSpace.all.push(index);
+    if (row === 'unknown') ofSpace.withUnknownRows.add(index);
+    else if (row !== 'generated') this.noteRow(index, row.id);
+
+    for (const space of this.listCascadeSpaces(step)) {
+      const ofDependent = this.#openSpace(space);
+      ofDependent.all.push(index);
+      ofDependent.withUnknownRows.add(index);
+    }
+  }
+
+  /** Records which row a step writes. */
+  noteRow(index: number, id: Id): void {
+    const { space } = this.at(index);
+    const { byRow, withUnknownRows } = this.#openSpace(space);
+    const key = toCanonicalIdKey(space, id);
+    const indexes = byRow.get(key) ?? [];
+    indexes.push(index);
+    byRow.set(key, indexes);
+    withUnknownRows.delete(index);
+  }
+
+  /** Replaces a step by its copy that has a generated id. */
+  complete(index: number, step: WriteStep): void {
+    this.#steps[index] = step;
+    // An upsert uses its id only if it finds no row.
+    if (step.kind === 'add') this.noteRow(index, getStepRowId(step));
+  }
+
+  /** Lists the steps that are known to write a row. */
+  listStepsOfRow(space: Space, id: Id, count: number): readonly number[] {
+    const indexes = this.#bySpace.get(getPresentName(space))?.byRow.get(toCanonicalIdKey(space, id)) ?? [];
+    return indexes.filter((index) => index < count);
+  }
+
+  /** Chooses the steps that decide the values of a row. Null if the row is as it is stored. */
+  chooseForRow(space: Space, id: Id, count: number): StepChoice | null {
+    const [firstUnknown = count] = this.#bySpace.get(getPresentName(space))?.withUnknownRows ?? [];
+    if (firstUnknown < count) return 'all';
+
+    const indexes = this.listStepsOfRow(space, id, count);
+    if (indexes.length === 0) return null;
+    const steps = indexes.map((index) => this.at(index));
+    const dependsOnOtherRows = steps.some(
+      (step) => step.parent !== undefined || isUpsertBySecondaryKey(step),
+    );
+    return dependsOnOtherRows ? 'all' : indexes;
+  }
+
+  canChangeSpace(space: Space, count: number): boolean {
+    const first = this.#bySpace.get(getPresentName(space))?.all[0] ?? count;
+    return first < count;
+  }
+
+  canChangeRelatedRows(read: Read, count: number): boolean {
+    return this.listRelatedSpaces(read).some((space) => this.canChangeSpace(space, count));
+  }
+
+  /** False if the steps change neither a count or groups, nor which rows a page has, nor their order. */
+  canChangeList(read: Read<'page' | 'count' | 'groups'>, count: number): boolean {
+    if (this.canChangeRelatedRows(read, count)) return true;
+
+    const indexes = this.#bySpace.get(getPresentName(read.space))?.all ?? [];
+    const fields = listDecisiveFields(read);
+    return indexes.some((index) => {
+      if (index >= count) return false;
+      const step = this.at(index);
+      if (step.kind === 'remove') return true;
+      if (step.kind === 'update') return fields.some((field) => isChangedBy(step, field));
+      return !isExcludedBy(read.filter, step);
+    });
+  }
+
+  /** Lists the spaces that the filter and the rule of a read reach by relations. */
+  listRelatedSpaces({ filter, rule = everyRow }: Read): readonly Space[] {
+    return [filter, rule].flatMap(listRelatedNames).map((name) => findSpace(name, this.#spaces));
+  }
+
+  /** Lists the spaces in which a step can change rows through `on_remove`. */
+  listCascadeSpaces(step: WriteStep): readonly Space[] {
+    if (step.kind !== 'remove') return [];
+    const changed = new Set<Space>();
+    const losingRows = new Set([step.space]);
+    for (const { referrers } of losingRows) {
+      for (const { space: name, field } of referrers) {
+        if (field.onRemove !== 'restrict') changed.add(findSpace(name, this.#spaces));
+        if (field.onRemove === 'cascade') losingRows.add(findSpace(name, this.#spaces));
+      }
+    }
+    return [...changed];
+  }
+
+  #openSpace(space: Space): SpaceSteps {
+    const name = getPresentName(space);
+    const ofSpace = this.#bySpace.get(name) ?? { all: [], byRow: new Map(), withUnknownRows: new Set() };
+    this.#bySpace.set(name, ofSpace);
+    return ofSpace;
+  }
+}
+
+const listRelatedNames = (filter: RowFilter): readonly string[] =>
+  listRelationFilters(filter).flatMap((related) => [
+    related.space,
+    ...listRelatedNames(related.filter),
+    ...listRelatedNames(related.access ?? everyRow),
+  ]);
+
+/** Lists the fields by which a read filters, sorts or aggregates. */
+function listDecisiveFields(read: Read): readonly SpaceField[] {
+  const tested = [read.filter, read.rule ?? everyRow].flatMap((filter) =>
+    listNeededFields(read.space, filter),
+  );
+  if (read.kind === 'page') return [...tested, ...read.order.parts];
+  if (read.kind === 'groups') return [...tested, ...listGroupingFields(read.grouping)];
+  return tested;
+}
+
+const isChangedBy = ({ changes, increment = {} }: WriteStep<'update'>, field: SpaceField): boolean =>
+  field.isUpdateTime || field.name in changes || field.name in increment;
+
+/** The types whose values the gateway compares exactly as a node does. */
+const comparableTypes: ReadonlySet<string> = new Set(['string', 'unsigned', 'integer', 'uuid', 'boolean']);
+
+/** True if the row of a step plainly fails an `eq` of the filter. Of a row that an upsert finds, only the key is known. */
+function isExcludedBy(filter: RowFilter, step: WriteStep<'add' | 'upsert'>): boolean {
+  const knownFields = step.kind === 'upsert' ? step.by : step.space.fields;
+  return knownFields.some((field) => {
+    const wanted = filter[field.name]?.['eq'];
+    const value = step.values[field.index];
+    if (wanted == null || value == null || !isStoredValue(wanted)) return false;
+    if (field.collation !== null || !comparableTypes.has(field.type)) return false;
+    return toEqualityKey(wanted, field) !== toEqualityKey(value, field);
+  });
+}

@@ -1,0 +1,313 @@
+import { ReadNotRepeatableError } from '../../model/errors.js';
+import type { Id } from '../../model/ids.js';
+import type { Permissions } from '../../model/permissions.js';
+import { readRowId, type Row } from '../../model/row.js';
+import type { Space } from '../../model/space.js';
+import {
+  digestReadResult,
+  maxRepeatedRows,
+  parseRowsAndRecordDigests,
+} from '../../protocol/repeated-reads.js';
+import { createIdFilter, everyRow, intersectFilters } from '../../query/filter.js';
+import { leaderMode, repeatableMode } from '../../query/read-mode.js';
+import {
+  createFirstRowsRead,
+  createRowRead,
+  selectsNoRows,
+  type PlacedRead,
+  type Read,
+  type ReadKind,
+  type ReadLog,
+  type ReadResults,
+} from '../../query/read.js';
+import type { DryRun, InputPathResolver, Write, WriteStep } from '../../query/write.js';
+import type { Access } from '../access.js';
+import { completeGroups } from '../groups.js';
+import { skipRows } from '../offsets.js';
+import { beginAggregation, chargeResponseBytes, type StoreOperation } from '../operation.js';
+import { testRow } from '../row-tests.js';
+import type { GrowingWrite, IdDrawer } from '../sharded/sharded-writes.js';
+import type { StoreServices } from '../store-services.js';
+import { DryRuns } from './dry-runs.js';
+import { isUpsertBySecondaryKey, PendingSteps, type StepChoice } from './pending-steps.js';
+import { ReadRows } from './read-rows.js';
+
+/*
+ * The transaction of one run of custom code. It exists only in the gateway: no node keeps anything open while the code runs.
+ *
+ * 1. Each write of the code becomes a pending step.
+ * 2. A read that no pending step can affect (pending-steps.ts) is an ordinary read. Any other read is a dry run (dry-runs.ts): the
+ *    leader applies steps, reads, and rolls back. So only the leader knows what a step does.
+ * 3. Dry runs fix the time and the generated ids (new-ids.ts) for the rest of the run.
+ * 4. The commit has the steps, and the logged reads at their places between the steps. If a read now has another result, or an id is
+ *    taken, the leader refuses the commit, and the code runs again.
+ *
+ * A serializable transaction logs all reads. Any other logs its dry runs, because they show what it will store.
+ * For code that does not see its own writes, every read has its place before the first step.
+ */
+
+export interface TransactionOptions {
+  /** The spaces that the code can change. */
+  readonly spaces: readonly Space[];
+  readonly log: ReadLog;
+  readonly isSerializable: boolean;
+  readonly readsOwnWrites: boolean;
+  readonly start: GrowingWrite['start'];
+  readonly inputAt: InputPathResolver;
+  /** Called if code that does not see its own writes reads rows that it has written. */
+  readonly onStaleRead: (space: Space) => void;
+}
+
+interface TransactionScope {
+  readonly services: StoreServices;
+  readonly access: Access | null;
+  readonly permissions: Permissions;
+  readonly operation: StoreOperation;
+}
+
+export class StoreTransaction {
+  /** Picks a random id that keeps the transaction on one shard. */
+  readonly drawRandomId: IdDrawer;
+  readonly #options: TransactionOptions;
+  readonly #scope: TransactionScope;
+  readonly #pending: PendingSteps;
+  readonly #dryRuns: DryRuns;
+  readonly #readRows = new ReadRows();
+  #failure: { readonly error: unknown } | null = null;
+
+  constructor(options: TransactionOptions, scope: TransactionScope) {
+    const { shardedWrites, spaces } = scope.services;
+    this.#options = options;
+    this.#scope = scope;
+    this.#pending = new PendingSteps(spaces);
+    this.drawRandomId = shardedWrites?.createIdDrawer(this.#placement) ?? ((_space, draw) => draw());
+    this.#dryRuns = new DryRuns(this.#pending, {
+      sendDryRun: (dryRun) => this.#sendDryRun(dryRun),
+      presetOf: (field) => scope.access?.getPreset(field, field.graphqlName) ?? null,
+      drawRandomId: this.drawRandomId,
+      onFailure: (error) => this.fail(error),
+    });
+  }
+
+  get steps(): readonly WriteStep[] {
+    return this.#pending.steps;
+  }
+
+  /** The first refusal of a write. The transaction must then not commit, even if the code has caught the error. */
+  get failure(): { readonly error: unknown } | null {
+    return this.#failure;
+  }
+
+  fail(error: unknown): void {
+    this.#failure ??= { error };
+  }
+
+  /** Throws like `Access.restrictWrite` if the code sees its own writes. Otherwise the commit does. */
+  addStep(step: WriteStep): void {
+    if (this.#options.readsOwnWrites) this.#scope.access?.checkStep(step);
+    this.#dryRuns.newIds.addStep(step);
+  }
+
+  /** Resolves to the id of the row that a step adds or upserts. Null if the leader completes a key of several fields. */
+  async resolveId(index: number): Promise<Id> {
+    const { newIds } = this.#dryRuns;
+    const step = this.#pending.at(index);
+    const isUpsert = isUpsertBySecondaryKey(step);
+    const foundId = isUpsert ? await this.#findUpsertedRow(step, index) : null;
+    if (foundId !== null) newIds.cancel(index);
+    else if (newIds.findId(step) === null) await this.#dryRuns.drawIds();
+
+    const id = foundId ?? newIds.findId(this.#pending.at(index));
+    if (isUpsert && id !== null) this.#pending.noteRow(index, id);
+    return id;
+  }
+
+  /** Returns the parts of the write that commits this transaction. */
+  toWrite(): Pick<Write, 'spaces' | 'steps' | 'reads' | 'inputAt' | 'transaction'> {
+    const { spaces, log, inputAt, readsOwnWrites } = this.#options;
+    // The lists are copies, because a failed function can still run.
+    const reads = log.reads.toSorted((a, b) => a.stepCount - b.stepCount);
+    const write = { spaces, inputAt, reads, steps: [...this.steps] };
+    if (!readsOwnWrites) return write;
+    const { nowMs, idIssuers } = this.#dryRuns.fixedValues;
+    return {
+      ...write,
+      transaction: { nowMs, idIssuers: new Map(idIssuers), readRows: this.#readRows.list() },
+    };
+  }
+
+  /** Serves a read that already has the rule of the caller. */
+  read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
+  async read(read: Read): Promise<ReadResults[ReadKind]> {
+    const stepCount = this.steps.length;
+    if (this.#options.readsOwnWrites) {
+      if (this.#failure !== null) throw this.#failure.error;
+      const result = await this.#readAfter(read, stepCount);
+      this.#readRows.add(read, result);
+      return result;
+    }
+
+    const result = await this.#readAfter(read, 0);
+    if (stepCount > 0 && this.#isStale(read, result, stepCount)) this.#options.onStaleRead(read.space);
+    return result;
+  }
+
+  #isStale(read: Read, result: ReadResults[ReadKind], stepCount: number): boolean {
+    const isWritten = (id: Id) => this.#pending.listStepsOfRow(read.space, id, stepCount).length > 0;
+    if (read.kind === 'row') return isWritten(read.id);
+    if (this.#pending.canChangeList(read, stepCount)) return true;
+    const rows = typeof result === 'object' && result !== null && 'rows' in result ? result.rows : [];
+    return rows.some((row) => isWritten(readRowId(read.space, row)));
+  }
+
+  #readAfter<Kind extends ReadKind>(read: Read<Kind>, stepCount: number): Promise<ReadResults[Kind]>;
+  async #readAfter(read: Read, stepCount: number): Promise<ReadResults[ReadKind]> {
+    if (selectsNoRows(read)) return this.#readStored(read);
+    await this.#options.log.before(read);
+    if (read.kind === 'row') return this.#readRow(read, stepCount);
+    if (read.kind === 'page') return this.#readPage(read, stepCount);
+
+    if (this.#pending.canChangeList(read, stepCount)) return this.#readInDryRun({ read, stepCount }, 'all');
+    if (read.kind === 'count')
+      return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
+    // Only groups from a single call have a digest.
+    return this.#options.isSerializable
+      ? this.#readInDryRun({ read, stepCount }, [])
+      : this.#readStored(read);
+  }
+
+  async #readRow(read: Read<'row'>, stepCount: number): Promise<Row | null> {
+    const { space, id, rule = everyRow } = read;
+    const choice = this.#pending.chooseForRow(space, id, stepCount);
+    if (choice === null && !this.#pending.canChangeRelatedRows(read, stepCount))
+      return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
+
+    if (choice !== null && rule === everyRow) {
+      const isWritten = this.#pending.listStepsOfRow(space, id, stepCount).length > 0;
+      return this.#readInDryRun({ read, stepCount, isOnShardOfSteps: isWritten }, choice);
+    }
+
+    // The rule makes reads of its own, each of which depends on fewer steps, and can go to another shard.
+    const row = await this.#readRow(createRowRead(space, id, leaderMode), stepCount);
+    if (row === null) return null;
+    const { spaces, judge } = this.#scope.services;
+    const isVisible = await testRow(space, rule, row, {
+      spaces,
+      judge,
+      mode: leaderMode,
+      source: { read: (related) => this.#readAfter(related, stepCount) },
+    });
+    return isVisible ? row : null;
+  }
+
+  async #readPage(read: Read<'page'>, stepCount: number): Promise<ReadResults['page']> {
+    const { space, offset } = read;
+    const needsDryRun = this.#pending.canChangeList(read, stepCount);
+    if (offset !== undefined && (needsDryRun || this.#options.isSerializable)) {
+      if (offset > maxRepeatedRows)
+        throw new ReadNotRepeatableError({
+          reason: 'scan',
+          space: space.name,
+          max: maxRepeatedRows,
+          followsWrites: needsDryRun,
+        });
+      return skipRows(read, (fromStart) => this.#readPage(fromStart, stepCount), {});
+    }
+    if (needsDryRun) return this.#readInDryRun({ read, stepCount }, 'all');
+
+    const page = await this.#readStored(read);
+    const hasWrites = this.#pending.canChangeSpace(space, stepCount);
+    const rows = hasWrites ? await this.#replaceWrittenRows(space, page.rows, stepCount) : page.rows;
+    return this.#logIfSerializable({ read, stepCount }, { ...page, rows });
+  }
+
+  async #replaceWrittenRows(
+    space: Space,
+    stored: readonly Row[],
+    stepCount: number,
+  ): Promise<readonly Row[]> {
+    const reading = stored.map(async (row) => {
+      const id = readRowId(space, row);
+      const isWritten = this.#pending.listStepsOfRow(space, id, stepCount).length > 0;
+      return isWritten ? this.#readRow(createRowRead(space, id, leaderMode), stepCount) : row;
+    });
+    const rows = await Promise.all(reading);
+    return rows.filter((row) => row !== null);
+  }
+
+  #readStored<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]> {
+    const { services, operation } = this.#scope;
+    return services.reader.read<Kind>(
+      this.#options.isSerializable ? { ...read, mode: repeatableMode } : read,
+      operation,
+    );
+  }
+
+  #logIfSerializable<Result extends ReadResults['row' | 'page' | 'count']>(
+    placed: PlacedRead,
+    result: Result,
+  ): Result {
+    if (this.#options.isSerializable)
+      this.#options.log.reads.push({ ...placed, result: digestReadResult(result) });
+    return result;
+  }
+
+  #readInDryRun<Kind extends ReadKind>(
+    placed: PlacedRead & { readonly read: { readonly kind: Kind } },
+    choice: StepChoice,
+  ): Promise<ReadResults[Kind]>;
+  async #readInDryRun(placed: PlacedRead, choice: StepChoice): Promise<ReadResults[ReadKind]> {
+    const { read } = placed;
+    const { operation } = this.#scope;
+    const answer = await this.#dryRuns.read(placed, choice);
+    this.#options.log.reads.push({ ...placed, result: answer.result });
+    operation.observer?.reportExamined(read.space.name, answer.examined);
+    const sizeError = chargeResponseBytes(operation, answer.bytes);
+    if (sizeError !== null) throw sizeError;
+
+    if (read.kind === 'count') return Number(answer.result);
+    if (read.kind === 'groups')
+      return completeGroups(read.grouping, answer.groups, beginAggregation(operation));
+    const rows = parseRowsAndRecordDigests(read.space, answer);
+    return read.kind === 'row' ? (rows[0] ?? null) : { rows, answeredBy: null, position: null };
+  }
+
+  /** Resolves to the id of the row that an upsert will update, or to null. With any isolation, the commit checks that this still holds. */
+  async #findUpsertedRow(step: WriteStep<'upsert'>, stepCount: number): Promise<Id> {
+    const { space, by } = step;
+    const conditions = by.map(
+      (field) => [field.name, { eq: this.#dryRuns.newIds.findNewValue(step, field) }] as const,
+    );
+    if (conditions.some(([, { eq }]) => eq === null)) return null;
+
+    const rule = space.hasRules ? this.#scope.access?.getReadFilter(space) : undefined;
+    const selection = { space, rule, filter: Object.fromEntries(conditions), mode: leaderMode };
+    const { rows } = await this.#readAfter(createFirstRowsRead(selection, 1), stepCount);
+    const id = rows[0] === undefined ? null : readRowId(space, rows[0]);
+
+    const filter =
+      id === null ? selection.filter : intersectFilters([selection.filter, createIdFilter(space, id)]);
+    const read = { ...selection, kind: 'count', filter } as const;
+    if (!this.#options.isSerializable) this.#options.log.reads.push({ read, stepCount, result: rows.length });
+    return id;
+  }
+
+  get #placement(): GrowingWrite {
+    const { spaces, log, start } = this.#options;
+    return { spaces, start, steps: this.steps, reads: log.reads };
+  }
+
+  #sendDryRun({ newIds, reads, ...parts }: DryRun) {
+    const { services, access, permissions, operation } = this.#scope;
+    const { spaces, inputAt } = this.#options;
+    const write: Write = {
+      ...parts,
+      origin: { kind: 'operation', name: '', args: {}, hasFailed: false },
+      spaces,
+      inputAt,
+      reads,
+      dryRun: { newIds, bucket: services.shardedWrites?.chooseBucket(this.#placement) },
+    };
+    return services.sendDryRun(access?.restrictWrite(write) ?? write, permissions, operation);
+  }
+}
