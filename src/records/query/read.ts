@@ -132,8 +132,6 @@ export interface PlacedRead {
   readonly read: Read;
   /** The number of steps whose effects the read includes. */
   readonly stepCount: number;
-  /** True for the read of a row that a step writes. Its id need not tell its shard. */
-  readonly isOnShardOfSteps?: boolean;
 }
 
 /** A completed read from the leader, with its result: a count, or the digest of its rows or groups. */

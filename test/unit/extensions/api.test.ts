@@ -33,7 +33,7 @@ test('the generated types give the compiler the fields of the spaces', async () 
   expectTypeOf<keyof Database['employees']>().toEqualTypeOf<'get' | 'find' | 'count' | 'groups'>();
 });
 
-const checkedFile = `import { route, type Database } from 'employee-gateway';
+const checkedFile = `import { mutation, route, t, task, type Database } from 'employee-gateway';
 declare const both: Database<'users' | 'teams'>;
 declare const name: string | undefined;
 export const one: Database<'users'> = both;
@@ -61,21 +61,38 @@ route({ method: 'PUT', path: '/teams/:team/users/:id', writes: ['users'] }, asyn
 });
 // @ts-expect-error
 route({ method: 'GET', path: '/' }, () => 'ok');
+
+const hire = { returns: t.id, writes: ['users'] } as const;
+const rename = (db: Database<'users'>): void => db.users.update(1, { name: '' });
+mutation(hire, (_args, db) => db.users.add({ name: '' }), () => 1);
+mutation(hire, (_args, db) => (rename(db), db.users.add({ name: '' })));
+// @ts-expect-error
+mutation(hire, () => 'no id');
+task({ writes: ['users'], readOwnWrites: true }, (_args, db): Promise<number> => db.users.add({ name: '' }));
+task({ writes: ['users'], readOwnWrites: false }, (_args, db): void => db.users.add({ name: '' }));
+task({ writes: ['users'] }, (_args, db): AddedByDefault => db.users.add({ name: '' }));
+route({ method: 'POST', path: '/', writes: ['users'] }, (_request, db) => Response.json(db.users.add({ name: '' }) satisfies AddedByDefault));
 `;
 
-test('in a project, a db can be passed on with fewer spaces, and a condition needs a value', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'types-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  for (const name of ['operations', 'node_modules']) mkdirSync(join(folder, name));
-  writeFileSync(join(folder, 'node_modules/employee-gateway.ts'), read('src/extensions/api.ts'));
-  cpSync(`${packageRoot}src/extensions/api`, join(folder, 'node_modules/api'), { recursive: true });
-  writeFileSync(join(folder, 'operations/a.ts'), checkedFile);
-  const fields = [
-    { name: 'id', type: 'unsigned' },
-    { name: 'name', type: 'string' },
-  ];
-  const declared = declare({ users: { fields }, teams: { fields } });
-  await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared });
-  const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, ['-p', 'operations'], { cwd: folder });
-  expect([String(tsc.stdout), tsc.status]).toEqual(['', 0]);
-});
+test.each([false, true])(
+  'the compiler checks the code of a project with read_own_writes: %s',
+  async (readOwnWrites) => {
+    const folder = mkdtempSync(join(tmpdir(), 'types-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    for (const name of ['operations', 'node_modules']) mkdirSync(join(folder, name));
+    writeFileSync(join(folder, 'node_modules/employee-gateway.ts'), read('src/extensions/api.ts'));
+    cpSync(`${packageRoot}src/extensions/api`, join(folder, 'node_modules/api'), { recursive: true });
+    writeFileSync(
+      join(folder, 'operations/a.ts'),
+      `${checkedFile} type AddedByDefault = ${readOwnWrites ? 'Promise<number>' : 'void'};`,
+    );
+    const fields = [
+      { name: 'id', type: 'unsigned' },
+      { name: 'name', type: 'string' },
+    ];
+    const declared = declare({ users: { fields }, teams: { fields } });
+    await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared, readOwnWrites });
+    const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, ['-p', 'operations'], { cwd: folder });
+    expect([String(tsc.stdout), tsc.status]).toEqual(['', 0]);
+  },
+);

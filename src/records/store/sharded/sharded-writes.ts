@@ -156,8 +156,6 @@ export class ShardedWrites {
   #encodeReadWithBucket(seen: PlacedRead) {
     const encoded = encodeRepeatedRead(seen);
     const bucket = findBucketForRead(seen.read, this.#router.bucketCount);
-    if (bucket === null && seen.isOnShardOfSteps === true)
-      return Object.assign(encoded, { request: { ...encoded.request, buckets: true } });
     if (bucket === null) return encoded;
 
     const isSharded = seen.read.space.shardingKey !== null;

@@ -182,10 +182,7 @@ export class StoreTransaction {
     if (choice === null && !this.#pending.canChangeRelatedRows(read, stepCount))
       return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
 
-    if (choice !== null && rule === everyRow) {
-      const isWritten = this.#pending.listStepsOfRow(space, id, stepCount).length > 0;
-      return this.#readInDryRun({ read, stepCount, isOnShardOfSteps: isWritten }, choice);
-    }
+    if (choice !== null && rule === everyRow) return this.#readInDryRun({ read, stepCount }, choice);
 
     // The rule makes reads of its own, each of which depends on fewer steps, and can go to another shard.
     const row = await this.#readRow(createRowRead(space, id, leaderMode), stepCount);

@@ -22,8 +22,8 @@ end
 local function search(own_name)
     for event, handlers in pairs(require('trigger').info()) do
         local space = find_space(event)
-        -- The spaces of Tarantool and vshard begin with an underscore.
-        if space ~= nil and not space.name:startswith('_') then
+        -- The spaces of Tarantool and vshard begin with an underscore, and the internal spaces of this role with its name.
+        if space ~= nil and not space.name:startswith('_') and not space.name:startswith('records.') then
             for _, handler in ipairs(handlers) do
                 if handler[1] ~= own_name then
                     return true

@@ -1,0 +1,324 @@
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { OperationError } from '../../../../src/extensions/api.js';
+import { writeOperations } from '../../../../tools/testkit/private-config.js';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
+import { useCluster, withSettings } from '../../../support/cluster.js';
+import { existing, fieldsOf } from '../../../support/existing-spaces.js';
+import { alsoOnTarantool2 } from '../../../support/needs.js';
+import {
+  buildOperations,
+  registerScript,
+  runScript,
+  type Id,
+  type Script,
+  type ScriptOptions,
+  type Table,
+} from './scripts.js';
+
+const key = { name: 'id', type: 'unsigned' };
+const login = { name: 'login', type: 'string', default: { claim: 'sub' } };
+const isMember = { memberships: { login: { claim: 'sub' } } };
+const clubId = { name: 'club_id', type: 'unsigned', references: 'clubs' };
+
+const spaces = {
+  notes: {
+    renamed_from: 'memos',
+    search: ['text'],
+    fields: [
+      key,
+      { name: 'text', type: 'string', renamed_from: 'body', max: 100_000 },
+      { name: 'slug', type: 'string', unique: true, is_nullable: true },
+      { name: 'views', type: 'integer', default: 0 },
+      { name: 'changed_at', type: 'datetime', default: 'now', on_update: 'now' },
+    ],
+  },
+  clubs: { fields: [key, { name: 'secret', type: 'string', is_nullable: true, read: isMember }] },
+  memberships: { key: ['club_id', 'login'], fields: [clubId, login] },
+  posts: { read: { club: isMember }, fields: [{ name: 'id', type: 'uuid' }, clubId] },
+  events: existing(fieldsOf('id:unsigned text:string')),
+  files: existing(fieldsOf('id:unsigned text:string')),
+};
+type SpaceName = keyof typeof spaces | 'memos';
+
+const moreOperations = `
+export const club = mutation({ ...declaration, returns: t.list(t.row('clubs')) }, run);
+export const twoFunctions = mutation({ ...declaration, isolation: 'serializable' }, run, ({ notes }) => notes.map(({ text }) => text));
+export const later = task({ args: declaration.args, writes }, run);
+export const enqueue = mutation(declaration, (args, db) => later.enqueue(db, args));
+const serve = async (request, db, caller, params) => Response.json(await run(params, db));
+export const seeing = route({ method: 'POST', path: '/seeing/:script', public: true, writes }, serve);
+export const blind = route({ method: 'POST', path: '/blind/:script', public: true, writes, readOwnWrites: false }, serve);
+`;
+
+async function appendTwice(notes: Table, id: Id): Promise<unknown> {
+  for (const suffix of ['1', '2']) {
+    const note = await notes.get(id);
+    await notes.update(id, { text: String(note?.['text']) + suffix });
+  }
+  return (await notes.get(id))?.['text'];
+}
+
+describe('custom code', alsoOnTarantool2, () => {
+  const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces, read_own_writes: true }) });
+  let gateway: GatewayWithTokens;
+  let ann: Caller;
+  const run = (script: Script<SpaceName>, options?: ScriptOptions) => runScript(ann, script, options);
+  const lua = async (chunk: string, ...args: unknown[]) =>
+    cluster().evaluate(await cluster().waitForLeader(), chunk, ...args);
+  const addNote = async (text: string) => Number(await run((db) => db.notes.add({ text })));
+  const countNotes = (text: string) => run((db) => db.notes.count({ text: { eq: text } }));
+
+  beforeAll(async () => {
+    await lua(`for name, engine in pairs({events = 'memtx', files = 'vinyl'}) do
+      local space = box.schema.space.create(name, {engine = engine, format = {{'id', 'unsigned'}, {'text', 'string'}}})
+      space:create_index('primary', {sequence = true})
+    end`);
+    await writeOperations(cluster().definition.path, buildOperations(spaces) + moreOperations);
+    gateway = await startWithTokens(cluster());
+    ann = await gateway.as({ sub: 'ann' });
+  });
+  afterAll(() => gateway?.stop());
+
+  test('sees its writes with one function; with two it does not, and warns once', async () => {
+    const id = await addNote('A');
+    expect(await run((db) => appendTwice(db.notes, id))).toBe('A12');
+
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    expect(await run((db) => appendTwice(db.notes, id), { mutation: 'twoFunctions' })).toEqual([
+      'A121',
+      'A122',
+    ]);
+    expect(warn.mock.calls).toEqual([
+      [expect.stringMatching(/\.[jt]s:\d+: twoFunctions reads notes after a write/)],
+    ]);
+  });
+
+  test('sees its writes in tasks and routes, unless they declare otherwise', async () => {
+    const id = await addNote('B');
+    const script: Script<'notes'> = (db) => appendTwice(db.notes, id);
+    const post = async (route: string) => {
+      const response = await fetch(new URL(`/routes/${route}/${registerScript(script)}`, ann.url), {
+        method: 'POST',
+      });
+      return response.json();
+    };
+    expect(await post('seeing')).toBe('B12');
+    expect(await post('blind')).toBe('B12');
+    await run(script, { mutation: 'enqueue' });
+    await waitFor('the task has appended', async () => (await countNotes('B12212')) === 1);
+  });
+
+  test('finds a new row by its words and former names, and stores the id and time that it has seen', async () => {
+    const seen = await run(async (db) => {
+      void db.notes.add({ text: 'A rare zebra' });
+      const [found] = await db.memos.find({ filter: { search: 'zebra' } });
+      await addNote('takes time, and an id');
+      return found;
+    });
+    expect(seen).toMatchObject({ body: 'A rare zebra', views: 0 });
+    expect(await run((db) => db.notes.find({ filter: { search: 'zebra' } }))).toEqual([seen]);
+  });
+
+  test('leaves no trace before its commit, or after its failure', async () => {
+    const readTraces = () =>
+      lua(`return {box.space.notes:count(), require('records.changes.log').last('notes').number}`);
+    const before = await readTraces();
+    let meanwhile: unknown;
+    const result = await run(async (db) => {
+      await db.notes.get(await db.notes.add({ text: 'never' }));
+      meanwhile = await readTraces();
+      throw new OperationError('FULL', 'No room');
+    });
+    expect(result).toBe('FULL: No room');
+    expect([meanwhile, await readTraces()]).toEqual([before, before]);
+  });
+
+  test.each<[string, string, Script<'notes'>]>([
+    [
+      'a caught invalid value',
+      'BAD_USER_INPUT',
+      (db) => (async () => db.notes.add({ text: '' }))().catch(() => 1),
+    ],
+    [
+      'a caught refusal',
+      'NOTE_NOT_FOUND',
+      (db) =>
+        db.notes
+          .remove(1e9)
+          .then(() => db.notes.count())
+          .catch(() => 1),
+    ],
+    ['a refusal that nothing awaits', 'NOTE_NOT_FOUND', (db) => void db.notes.remove(1e9)],
+    [
+      'a refusal before an error',
+      'NOTE_NOT_FOUND',
+      (db) => db.notes.remove(1e9).then(() => Promise.reject(new Error('Later'))),
+    ],
+    [
+      'a callback that nothing awaits',
+      'INTERNAL_SERVER_ERROR',
+      (db) => void db.notes.add({ text: 'a' }).then(() => 1),
+    ],
+    ['a result that is no JSON', 'INTERNAL_SERVER_ERROR', () => 1n],
+    ['a result that is too large', 'LIMIT_EXCEEDED', () => 'x'.repeat(3e6)],
+  ])('applies nothing after %s', async (_name, code, script) => {
+    const result = await run((db) => db.notes.add({ text: 'refused' }).then(() => script(db)));
+    expect(result).toMatch(code);
+    expect(await countNotes('refused')).toBe(0);
+  });
+
+  test('is authorized by its earlier writes, for 1,000 rows', async () => {
+    const fill = (postCount: number, leaves?: 'leaves') =>
+      run(async (db) => {
+        const id = await db.clubs.add({});
+        const membership = await db.memberships.add({ clubId: id });
+        if (leaves) await db.memberships.remove(membership);
+        for (let index = 0; index < postCount; index += 1) await db.posts.add({ clubId: id });
+        return [membership === `${id}:ann`, await db.posts.count({ clubId: { eq: id } })];
+      });
+    expect(await fill(998)).toEqual([true, 998]);
+    expect(await fill(999)).toMatch('would change more than 1000 rows');
+    expect(await fill(1, 'leaves')).toMatch('POST_FORBIDDEN');
+  });
+
+  test('does not repeat earlier steps in a loop over different rows', async () => {
+    const countStatements = async () =>
+      Number(await lua('return box.stat().INSERT.total + box.stat().REPLACE.total'));
+    const before = await countStatements();
+    const rowCount = 200;
+    const total = await run(async ({ notes }) => {
+      let views = 0;
+      for (let index = 0; index < rowCount; index += 1) {
+        await notes.upsert({ slug: `upserted${index}`, text: 'loop' }, { by: 'slug' });
+        const id = await notes.add({ slug: `added${index}`, text: 'loop' });
+        await notes.update(id, {}, { increment: { views: 1 } });
+        views += Number((await notes.get(id))?.['views']);
+      }
+      return views;
+    });
+    expect(total).toBe(rowCount);
+    expect((await countStatements()) - before).toBeLessThan(30 * rowCount);
+  });
+
+  test('reads more written rows than one reply has, and retries get a large result', async () => {
+    const text = 'x'.repeat(90_000);
+    const script: Script<'notes'> = async ({ notes }) => {
+      const ids = await Promise.all(Array.from({ length: 15 }, () => notes.add({ text })));
+      const rows = await Promise.all(ids.map((id) => notes.get(id)));
+      return rows.map((row) => [row?.id, row?.['text']]);
+    };
+    const first = await run(script, { key: 'large' });
+    expect(first).toHaveLength(15);
+    expect(await run(script, { key: 'large' })).toEqual(first);
+  });
+
+  test('gets what it stores even without isolation: distinct counts, and one id for an upsert', async () => {
+    const script: Script<'notes'> = async ({ notes }) => {
+      const id = await notes.upsert({ slug: 'counter', text: 'counter' }, { by: 'slug' });
+      await notes.update(id, {}, { increment: { views: 1 } });
+      return (await notes.get(id))?.['views'];
+    };
+    const counts = await Promise.all([1, 2, 3, 4, 5].map(() => run(script, { mutation: 'unisolated' })));
+    expect(new Set(counts)).toEqual(new Set([1, 2, 3, 4, 5]));
+  });
+
+  test.each<[string, Script<'notes'>]>([
+    ['groups', (db) => db.notes.groups({ filter: { text: { eq: 'groups' } }, sum: ['views'] })],
+    ['offset', (db) => db.notes.find({ filter: { text: { eq: 'offset' } }, offset: 1 })],
+  ])('runs again if its read with %s has changed', async (text, read) => {
+    await addNote(text);
+    let runCount = 0;
+    const script: Script<'notes'> = async (db) => {
+      await read(db);
+      runCount += 1;
+      if (runCount === 1) await addNote(text);
+    };
+    expect(await run(script, { mutation: 'twoFunctions' })).toEqual([]);
+    expect(runCount).toBe(2);
+  });
+
+  test('masks the rows of its result again in a retry, which only its subject can make', async () => {
+    let membership: Id = '';
+    const options = { mutation: 'club', selection: '{ secret }', key: 'club' };
+    const found: Script<SpaceName> = async (db) => {
+      const own = await db.clubs.add({ secret: 'own' });
+      const foreign = await db.clubs.get(await db.clubs.add({ secret: 'foreign' }));
+      membership = await db.memberships.add({ clubId: own });
+      // With this id, the rule would show the foreign secret.
+      return [await db.clubs.get(own), Object.assign(foreign ?? {}, { id: own })];
+    };
+    const shown = [{ secret: 'own' }, { secret: null }];
+    expect(await run(found, options)).toEqual(shown);
+    expect(await run(() => [], options)).toEqual(shown);
+    expect(await runScript(await gateway.as({ sub: 'bob' }), () => [], options)).toMatch(
+      'IDEMPOTENCY_KEY_REUSED',
+    );
+    await run((db) => db.memberships.remove(membership));
+    expect(await run(() => [], options)).toEqual([{ secret: null }, { secret: null }]);
+  });
+
+  test('loses the results that can quote an erased row or field, and is not applied again', async () => {
+    const id = await addNote('personal');
+    const scripts: Record<string, Script<'notes'>> = {
+      read: async ({ notes }) => (await notes.get(id))?.['text'],
+      grouped: ({ notes }) => notes.groups({ by: ['text'], filter: { text: { eq: 'personal' } } }),
+      unrelated: ({ notes }) => notes.add({ text: 'unrelated' }),
+      written: ({ notes }) => notes.remove(id),
+    };
+    async function listErased(): Promise<string[]> {
+      const erased = [];
+      for (const [name, script] of Object.entries(scripts))
+        if (JSON.stringify(await run(script, { key: name })).includes('RESULT_ERASED')) erased.push(name);
+      return erased;
+    }
+    expect(await listErased()).toEqual([]);
+    await lua(`require('records.operator.erasure').erase({space = 'notes', ids = {...}})`, id);
+    expect(await listErased()).toEqual(['read', 'grouped', 'written']);
+    await lua(`local notes = require('records.catalog.spaces').catalog():find('notes')
+      require('records.schema.field_copies').erase(notes, 3, {is_recent = true})`);
+    expect(await listErased()).toEqual(Object.keys(scripts));
+    expect(await countNotes('unrelated')).toBe(1);
+  });
+
+  test.each(['events', 'files'] as const)(
+    'gets the id of a row of the existing space %s, but cannot read its write',
+    async (name) => {
+      const add = () => run((db) => db[name].add({ text: 'a' }), { key: name });
+      expect([await add(), await add()]).toEqual(['1', '1']);
+      const readAfterUpdate = (id: Id) =>
+        run((db) => db[name].update('1', { text: 'b' }).then(() => db[name].get(id)));
+      expect(await readAfterUpdate('1')).toMatch(
+        `NOT_AVAILABLE: This read depends on an uncommitted write to ${name}`,
+      );
+      expect(await readAfterUpdate('9')).toBeNull();
+      expect(await run((db) => db[name].groups({ by: ['text'] }))).toMatchObject([
+        { by: { text: 'b' }, count: 1 },
+      ]);
+    },
+  );
+
+  test('reads a declared space after a write to an existing space, whose trigger runs once', async () => {
+    await lua(`rawset(_G, 'calls', 0) box.space.events:on_replace(function() calls = calls + 1 end)`);
+    const count = await run((db) => {
+      void db.events.add({ text: 'a' });
+      void db.notes.add({ text: 'beside' });
+      return db.notes.count({ text: { eq: 'beside' } });
+    });
+    expect([count, await lua('return calls')]).toEqual([1, 1]);
+  });
+
+  test('reads its writes among many rows by an index, and is told when it scans too many', async () => {
+    await lua(`box.begin() for id = 1e6, 1e6 + 11000 do box.space.memberships:insert({1, tostring(id)}) end
+      require('replicaset.leadership').commit()`);
+    const count = (filter: object) =>
+      run(async (db) => {
+        const id = await db.clubs.add({ memberships: [{}] });
+        return db.memberships.count({ clubId: { eq: id }, ...filter });
+      });
+    expect(await count({})).toBe(1);
+    expect(await count({ clubId: { gte: 1 }, login: { contains: 'n' } })).toMatch(
+      /reads after it has written.+10000 examined rows/,
+    );
+  });
+});

@@ -1,0 +1,82 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { writeOperations } from '../../../../tools/testkit/private-config.js';
+import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
+import { useShardedCluster } from '../../../support/sharded-cluster.js';
+import { buildOperations, runScript, type Script, type ScriptOptions } from './scripts.js';
+
+/* The bucket of an id is `id % 30 + 1`, and shard-a begins with the buckets 1 to 15. */
+
+const spaces = {
+  orders: {
+    sharding_key: ['id'],
+    fields: [
+      { name: 'id', type: 'unsigned' },
+      { name: 'total', type: 'integer', default: 0 },
+    ],
+    rows: [
+      [1, 0],
+      [21, 0],
+    ],
+  },
+  items: {
+    key: ['order_id', 'number'],
+    sharding_key: ['order_id'],
+    fields: [
+      { name: 'number', type: 'unsigned' },
+      { name: 'order_id', type: 'unsigned', references: 'orders' },
+      { name: 'price', type: 'integer' },
+    ],
+  },
+};
+
+const cluster = useShardedCluster({ spaces });
+let gateway: GatewayWithTokens;
+let caller: Caller;
+const run = (script: Script<keyof typeof spaces>, options?: ScriptOptions) =>
+  runScript(caller, script, options);
+
+beforeAll(async () => {
+  await writeOperations(cluster().nodes.definition.path, buildOperations(spaces));
+  gateway = await startWithTokens(cluster().nodes);
+  caller = await gateway.as({ sub: 'ann' });
+});
+afterAll(() => gateway?.stop());
+
+test('code sees its new rows on either shard, and a retry gets them again', async () => {
+  const orderIds: number[] = [];
+  const placeOrder: Script<keyof typeof spaces> = async ({ orders, items }) => {
+    const orderId = await orders.add({});
+    orderIds.push(Number(orderId), Number(await orders.add({})));
+    const itemId = await items.add({ orderId, number: 1, price: 3 });
+    await items.update(itemId, {}, { increment: { price: 4 } });
+    await orders.update(orderId, { total: (await items.get(itemId))?.['price'] });
+    return { order: await orders.get(orderId), count: await items.count({ orderId: { eq: orderId } }) };
+  };
+  const keys = Array.from({ length: 12 }, (_, index) => `order${index}`);
+  const placeAll = () => Promise.all(keys.map((key) => run(placeOrder, { key })));
+
+  const results = await placeAll();
+  expect(results).toMatchObject(keys.map(() => ({ order: { total: 7 }, count: 1 })));
+  expect(new Set(orderIds.map((id) => id % 30 < 15)).size).toBe(2);
+  expect(await placeAll()).toEqual(results);
+  expect(await run((db) => db.items.count(), { mutation: 'unisolated' })).toBe(keys.length);
+});
+
+test('a read of all shards that depends on a write is refused with the reason', async () => {
+  const result = await run(({ orders }) => orders.add({}).then(() => orders.count()), {
+    mutation: 'unisolated',
+  });
+  expect(result).toMatch(
+    /^NOT_AVAILABLE: This code reads after it has written, but its read of orders needs a different shard/,
+  );
+});
+
+test('a bucket can move while the code runs', async () => {
+  const result = await run(async ({ orders }) => {
+    await orders.update(1, { total: 5 });
+    const id = await orders.add({ total: 6 });
+    await cluster().moveBucket(2, 'shard-b');
+    return Promise.all([orders.get(1), orders.get(id)]);
+  });
+  expect(result).toMatchObject([{ total: 5 }, { total: 6 }]);
+});
