@@ -37,6 +37,7 @@ import { growthOf, maxGrowth, soak } from './soak.js';
 import { measureTasks } from './tasks/measure-tasks.js';
 import { workloads } from './harness/workloads.js';
 import { fileSpaces, measureFiles } from './writes/files.js';
+import { measureLoops } from './writes/loops.js';
 import { measureWrites, writeSpaces } from './writes/write-kinds.js';
 
 /** The exit code of a command that Ctrl-C has ended. */
@@ -120,7 +121,10 @@ async function measureOnCluster(
   if (plan.kind === 'filters') return renderFilters(await measureFilters(options, plan.rounds, output));
   if (plan.kind === 'live') return renderLive(await measureLive(options, plan, output));
   if (plan.kind === 'shards') return renderByWorkload(await measureShards(options, plan, output));
-  if (plan.kind === 'writes') return renderByWorkload(await measureWrites(options, plan, output));
+  if (plan.kind === 'writes') {
+    const kindsReport = renderByWorkload(await measureWrites(options, plan, output));
+    return `${kindsReport}\n${await measureLoops(options, output)}`;
+  }
   if (plan.kind === 'soak') {
     const results = await soak(options, plan.minutes * 60_000, output);
     const report = renderSoak(results);

@@ -77,7 +77,7 @@ test(
   async () => {
     const run = bench('--writes', '--rounds', '1', '--seconds', '0.05');
     expect(await run.exit(), run.output).toBe(0);
-    expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(22);
+    expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(26);
     expect(run.output).toMatch(/^one row[^]+^readAndWriteSerializable .+ (?!0\.000)[\d.]+$/m);
   },
 );

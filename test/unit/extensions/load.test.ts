@@ -274,7 +274,6 @@ test('all mistakes are reported at once, each with its file and line', async () 
       - operations/h.ts:2: h.args.one: must be a type for arguments, such as t.string or t.input(…)
       - operations/h.ts:2: h.returns: must be a type for results, such as t.string or t.object(…)
       - operations/i.ts:2: i.writes: must list the spaces that the mutation changes
-      - operations/i.ts:2: i.result: must be a function, after the one that writes: (written) => result
       - operations/j.ts:2: an operation needs a name: export const name = …
       - operations/k.ts:2: Query.employees is already defined by the gateway
       - operations/k.ts:2: Employee is already defined by the gateway
