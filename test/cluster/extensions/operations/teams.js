@@ -86,7 +86,7 @@ const mistakes = {
   undeclared: (db) => db.employees.remove(1),
   unawaited: (db) => void db.employees.get(1),
   invalid: (db) => db.teams.add({ title: 7 }),
-  manyWrites: (db) => Array.from({ length: 100 }, () => db.teams.remove(1)),
+  manyWrites: (db) => Array.from({ length: 1000 }, () => db.teams.remove(1)),
   manyReads: (db) => Promise.all([db.teams.count(), db.teams.count(), db.teams.get(1)]),
   manyRows: (db) => db.numbers.find(),
   hangs: () => new Promise(() => {}),

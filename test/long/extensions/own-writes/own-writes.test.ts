@@ -59,6 +59,12 @@ async function appendTwice(notes: Table, id: Id): Promise<unknown> {
   return (await notes.get(id))?.['text'];
 }
 
+const countView: Script<'notes'> = async ({ notes }) => {
+  const id = await notes.upsert({ slug: 'counter', text: 'counter' }, { by: 'slug' });
+  await notes.update(id, {}, { increment: { views: 1 } });
+  return (await notes.get(id))?.['views'];
+};
+
 describe('custom code', alsoOnTarantool2, () => {
   const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces, read_own_writes: true }) });
   let gateway: GatewayWithTokens;
@@ -120,9 +126,10 @@ describe('custom code', alsoOnTarantool2, () => {
     expect(await run((db) => db.notes.find({ filter: { search: 'zebra' } }))).toEqual([seen]);
   });
 
+  const readTraces = () =>
+    lua(`return {box.space.notes:count(), require('records.changes.log').last('notes').number}`);
+
   test('leaves no trace before its commit, or after its failure', async () => {
-    const readTraces = () =>
-      lua(`return {box.space.notes:count(), require('records.changes.log').last('notes').number}`);
     const before = await readTraces();
     let meanwhile: unknown;
     const result = await run(async (db) => {
@@ -168,23 +175,25 @@ describe('custom code', alsoOnTarantool2, () => {
     expect(await countNotes('refused')).toBe(0);
   });
 
+  const fillClub = (postCount: number, leaves?: 'leaves') =>
+    run(async (db) => {
+      const id = await db.clubs.add({});
+      const membership = await db.memberships.add({ clubId: id });
+      if (leaves) await db.memberships.remove(membership);
+      for (let index = 0; index < postCount; index += 1) await db.posts.add({ clubId: id });
+      return [membership === `${id}:ann`, await db.posts.count({ clubId: { eq: id } })];
+    });
+
   test('is authorized by its earlier writes, for 1,000 rows', async () => {
-    const fill = (postCount: number, leaves?: 'leaves') =>
-      run(async (db) => {
-        const id = await db.clubs.add({});
-        const membership = await db.memberships.add({ clubId: id });
-        if (leaves) await db.memberships.remove(membership);
-        for (let index = 0; index < postCount; index += 1) await db.posts.add({ clubId: id });
-        return [membership === `${id}:ann`, await db.posts.count({ clubId: { eq: id } })];
-      });
-    expect(await fill(998)).toEqual([true, 998]);
-    expect(await fill(999)).toMatch('would change more than 1000 rows');
-    expect(await fill(1, 'leaves')).toMatch('POST_FORBIDDEN');
+    expect(await fillClub(998)).toEqual([true, 998]);
+    expect(await fillClub(999)).toMatch('would change more than 1000 rows');
+    expect(await fillClub(1, 'leaves')).toMatch('POST_FORBIDDEN');
   });
 
+  const countStatements = async () =>
+    Number(await lua('return box.stat().INSERT.total + box.stat().REPLACE.total'));
+
   test('does not repeat earlier steps in a loop over different rows', async () => {
-    const countStatements = async () =>
-      Number(await lua('return box.stat().INSERT.total + box.stat().REPLACE.total'));
     const before = await countStatements();
     const rowCount = 200;
     const total = await run(async ({ notes }) => {
@@ -214,12 +223,7 @@ describe('custom code', alsoOnTarantool2, () => {
   });
 
   test('gets what it stores even without isolation: distinct counts, and one id for an upsert', async () => {
-    const script: Script<'notes'> = async ({ notes }) => {
-      const id = await notes.upsert({ slug: 'counter', text: 'counter' }, { by: 'slug' });
-      await notes.update(id, {}, { increment: { views: 1 } });
-      return (await notes.get(id))?.['views'];
-    };
-    const counts = await Promise.all([1, 2, 3, 4, 5].map(() => run(script, { mutation: 'unisolated' })));
+    const counts = await Promise.all([1, 2, 3, 4, 5].map(() => run(countView, { mutation: 'unisolated' })));
     expect(new Set(counts)).toEqual(new Set([1, 2, 3, 4, 5]));
   });
 
@@ -308,16 +312,17 @@ describe('custom code', alsoOnTarantool2, () => {
     expect([count, await lua('return calls')]).toEqual([1, 1]);
   });
 
+  const countAfterJoining = (filter: object) =>
+    run(async (db) => {
+      const id = await db.clubs.add({ memberships: [{}] });
+      return db.memberships.count({ clubId: { eq: id }, ...filter });
+    });
+
   test('reads its writes among many rows by an index, and is told when it scans too many', async () => {
     await lua(`box.begin() for id = 1e6, 1e6 + 11000 do box.space.memberships:insert({1, tostring(id)}) end
       require('replicaset.leadership').commit()`);
-    const count = (filter: object) =>
-      run(async (db) => {
-        const id = await db.clubs.add({ memberships: [{}] });
-        return db.memberships.count({ clubId: { eq: id }, ...filter });
-      });
-    expect(await count({})).toBe(1);
-    expect(await count({ clubId: { gte: 1 }, login: { contains: 'n' } })).toMatch(
+    expect(await countAfterJoining({})).toBe(1);
+    expect(await countAfterJoining({ clubId: { gte: 1 }, login: { contains: 'n' } })).toMatch(
       /reads after it has written.+10000 examined rows/,
     );
   });

@@ -154,11 +154,13 @@ describe('generated programs', alsoOnTarantool2, () => {
     },
   );
 
+  const addOnce = () =>
+    run(async (db) => db.teams.get(await db.teams.add({ name: 'once' })), { key: 'once' });
+
   test('get their first result in a retry after a failover', async () => {
-    const add = () => run(async (db) => db.teams.get(await db.teams.add({ name: 'once' })), { key: 'once' });
-    const first = await add();
+    const first = await addOnce();
     await cluster().kill(await cluster().waitForLeader());
     expect(first).toMatchObject({ name: 'once' });
-    expect(await add()).toEqual(first);
+    expect(await addOnce()).toEqual(first);
   });
 });
