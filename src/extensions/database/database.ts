@@ -1,9 +1,9 @@
 import { randomInt, randomUUID } from 'node:crypto';
-import { BadInputError } from '../../base/errors.js';
 import { LazyPromise } from '../../base/lazy-promise.js';
 import { waitForMicrotasks } from '../../base/microtasks.js';
 import { callCost } from '../../records/api/feature.js';
 import { countCost } from '../../records/api/lists.js';
+import { WorkLimitError } from '../../records/model/errors.js';
 import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.js';
 import { formatId } from '../../records/model/ids.js';
 import { findSpace, hasSerialIds, type Space } from '../../records/model/space.js';
@@ -216,7 +216,7 @@ export class UnitOfWork {
     }
     const { steps } = this.#transaction;
     if (steps.length === maxSequenceSteps)
-      throw new BadInputError(name, `would change more than ${maxSequenceSteps} rows`);
+      throw new WorkLimitError(name, `would change more than ${maxSequenceSteps} rows`);
 
     const linkedStep = parent ? linkToParent(step, parent, steps) : step;
     this.#transaction.addStep(linkedStep);

@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import type { InputError } from '../../base/errors.js';
+import { BadInputError, type InputError } from '../../base/errors.js';
 import { OverloadedError } from '../../replicaset/errors.js';
 import type { Space, SpaceField } from './space.js';
 
@@ -148,6 +148,8 @@ interface UnrepeatableRead {
  * means that one of the reads cannot be repeated there. Nothing was applied.
  */
 export class ReadNotRepeatableError extends StoreError {
+  readonly reason: UnrepeatableRead['reason'];
+
   constructor({ reason, space, max, followsWrites }: UnrepeatableRead) {
     const explanations = {
       shard: {
@@ -168,8 +170,12 @@ export class ReadNotRepeatableError extends StoreError {
       ? `This code reads after it has written, but its read of ${space} ${cause}: ${fix}, or read before you write, with isolation: 'none'`
       : `This mutation is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
     super('NOT_AVAILABLE', message, {});
+    this.reason = reason;
   }
 }
+
+/** Custom code would write more rows, or enqueue more tasks, than one transaction may. */
+export class WorkLimitError extends BadInputError {}
 
 /** No more ids can be generated. Nothing was applied. */
 export class IdsExhaustedError extends StoreError {
