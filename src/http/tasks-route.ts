@@ -65,7 +65,10 @@ async function readOverview(queue: TaskQueue, query: unknown): Promise<TasksOver
     summarizeTasks(queue),
     listTasks(queue, selection, { limit: pageSize, after }),
   ]);
-  const tasks = page.tasks.map(({ error, ...task }) => ({ ...task, errorCode: error?.code ?? null }));
+  const tasks = page.tasks.map(({ error, rowId: _rowId, ...task }) => ({
+    ...task,
+    errorCode: error?.code ?? null,
+  }));
   return { ...summary, tasks, next: page.next };
 }
 

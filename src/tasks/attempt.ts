@@ -1,30 +1,19 @@
-import { once } from 'node:events';
-import type { Clock } from '../base/clock.js';
-import { UnitOfWork } from '../extensions/database/database.js';
-import { PlainRows } from '../extensions/database/plain-rows.js';
+import type { QueuedWork } from '../extensions/database/database.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
-import type { Space } from '../records/model/space.js';
 import type { ClaimedTask, Forwarding, TaskFailure } from '../records/protocol/task-calls.js';
 import { createReadLog } from '../records/query/read.js';
 import { LeaseLostError, TaskForwardedError } from '../records/query/tasks.js';
-import type { Write } from '../records/query/write.js';
-import type { Store } from '../records/store/store.js';
-import { AttemptAbortedError, decideRetryTime, describeFailure } from './failures.js';
+import { callForRow } from './each/row-call.js';
+import { RowSource } from './each/row-source.js';
+import type { RowFailure } from './each/settlement.js';
+import { traverse } from './each/traversal.js';
+import { decideRetryTime, decideRowRetryTime, describeFailure } from './failures.js';
 import { finishForwarded, noteForwarding, resolveForwarding } from './forwarded.js';
-import type { TaskQueue } from './queue.js';
-import { buildTaskInput } from './task-input.js';
+import { type AttemptContext, type AttemptScope, callTask, commitTask } from './task-call.js';
+import { buildTaskInput, createOtherDeclarationError, parseStoredArguments } from './task-input.js';
 
 /** A third of the time for which a node gives a task to a gateway: records/tasks/leases.lua. */
 const renewalIntervalMs = 3_000;
-
-export interface AttemptScope {
-  readonly queue: TaskQueue;
-  readonly spaces: readonly Space[];
-  /** Opens a store without rules, whose calls end at this time. */
-  readonly openStore: (deadlineAt: number) => Store;
-  readonly clock: Clock;
-  readonly requestTimeoutMs: number;
-}
 
 export type AttemptResult =
   | { readonly outcome: 'succeeded' }
@@ -35,15 +24,15 @@ export type AttemptResult =
 
 /** One attempt at a claimed task: calls the function of the project, and commits its writes together with the completion. */
 export class Attempt {
+  /** The rows that a task with `each` has set aside in this attempt. */
+  readonly failedRows: RowFailure[] = [];
   readonly #task: ClaimedTask;
-  readonly #kind: TaskKind;
-  readonly #scope: AttemptScope;
+  readonly #context: AttemptContext;
   readonly #aborted = new AbortController();
 
   constructor(task: ClaimedTask, kind: TaskKind, scope: AttemptScope) {
     this.#task = task;
-    this.#kind = kind;
-    this.#scope = scope;
+    this.#context = { ...scope, task, kind, signal: this.#aborted.signal };
   }
 
   /** Never rejects. */
@@ -64,13 +53,14 @@ export class Attempt {
   }
 
   async #runOrFail(): Promise<AttemptResult> {
-    const { forwarded } = this.#task;
+    const { forwarded, each } = this.#task;
+    if (each !== undefined && each.row === undefined) return this.#traverse();
     if (forwarded != null && (await this.#finishIfApplied(forwarded))) return { outcome: 'succeeded' };
 
-    let write: Write | undefined;
+    let write: QueuedWork | undefined;
     try {
       write = await this.#callFunction();
-      await this.#commit(write, { bucket: this.#task.bucket, isForwarded: false });
+      await commitTask(this.#context, write, { bucket: this.#task.bucket, isForwarded: false });
       return { outcome: 'succeeded' };
     } catch (error) {
       if (write !== undefined && error instanceof TaskForwardedError)
@@ -80,56 +70,47 @@ export class Attempt {
     }
   }
 
-  /** Resolves to the writes of the function. Rejects with its error, or with the reason why the attempt was aborted. */
-  async #callFunction(): Promise<Write> {
-    const kind = this.#kind;
-    const { name, timeoutMs } = kind;
-    const { spaces, openStore, clock } = this.#scope;
-    const { id, attempt, bucket } = this.#task;
-    const { signal } = this.#aborted;
-    signal.throwIfAborted();
-
-    const store = openStore(clock.now() + timeoutMs);
-    const commit = { log: createReadLog(), start: { bucket } };
-    const input = buildTaskInput(this.#task, kind, { spaces, store });
-    const work = new UnitOfWork(kind, input, { spaces, store, plainRows: new PlainRows(store), commit });
-
-    const timeOut = () =>
-      this.abort(new AttemptAbortedError('TIMEOUT', `${name} did not finish within ${timeoutMs} ms`));
-    const timer = setTimeout(timeOut, timeoutMs);
+  async #traverse(): Promise<AttemptResult> {
+    const onFailure = (failure: RowFailure) => void this.failedRows.push(failure);
     try {
-      await Promise.race([
-        once(signal, 'abort'),
-        work.run((db) => kind.run(input, db, { id, attempt, signal })),
-      ]);
-    } finally {
-      clearTimeout(timer);
+      await traverse({ context: this.#context, source: this.#openRowSource(), onFailure });
+      return { outcome: 'succeeded' };
+    } catch (error) {
+      return this.#fail(error);
     }
-    signal.throwIfAborted();
-
-    const origin = { kind: 'operation', name, args: {}, hasFailed: false } as const;
-    return { origin, ...work.finish() };
   }
 
-  async #commit(write: Write, target: { bucket: number; isForwarded: boolean }): Promise<void> {
-    const { openStore, clock, requestTimeoutMs } = this.#scope;
-    const { id, attempt, depth } = this.#task;
-    // The key has spaces, which the keys of clients cannot have.
-    const idempotencyKey = `task ${id} ${attempt}`;
-    const completes = { id, attempt, depth, ...target };
-    await openStore(clock.now() + requestTimeoutMs).write(
-      { ...write, completes },
-      idempotencyKey,
-      this.#kind.name,
-    );
+  #openRowSource(): RowSource {
+    const { task, kind } = this.#context;
+    if (task.each === undefined || kind.each === undefined) throw createOtherDeclarationError(kind);
+    return new RowSource(this.#context, kind.each, parseStoredArguments(task.each.args, kind));
   }
 
-  async #commitElsewhere(write: Write, bucket: number): Promise<AttemptResult> {
-    const { queue } = this.#scope;
+  /** Resolves to the writes of the function. Rejects with its error, or with the reason why the attempt was aborted. */
+  async #callFunction(): Promise<QueuedWork> {
+    const { task, kind, spaces } = this.#context;
+    const { id, attempt, change, each } = task;
+    if (each?.row !== undefined) {
+      const source = this.#openRowSource();
+      const entry = await source.readRow(each.row.key);
+      if (entry === null) return { spaces: [], steps: [], enqueued: [] };
+      return callForRow(this.#context, { source, row: entry.row, run: { id, attempt } });
+    }
+
+    const author = change && { subject: change.subject ?? null, operation: change.operation ?? null };
+    return callTask(this.#context, {
+      buildInput: (store) => buildTaskInput(task, kind, { spaces, store }),
+      run: { id, attempt, ...author },
+      log: createReadLog(),
+    });
+  }
+
+  async #commitElsewhere(write: QueuedWork, bucket: number): Promise<AttemptResult> {
+    const { queue } = this.#context;
     const forwarded = { attempt: this.#task.attempt, bucket, is_applied: false };
     await noteForwarding(queue, this.#task, forwarded);
     try {
-      await this.#commit(write, { bucket, isForwarded: true });
+      await commitTask(this.#context, write, { bucket, isForwarded: true });
     } catch (error) {
       return (await this.#finishIfApplied(forwarded)) ? { outcome: 'succeeded' } : this.#fail(error);
     }
@@ -138,7 +119,7 @@ export class Attempt {
   }
 
   async #finishIfApplied(forwarded: Forwarding): Promise<boolean> {
-    const { queue } = this.#scope;
+    const { queue } = this.#context;
     const isApplied = await resolveForwarding(queue, this.#task, forwarded);
     if (isApplied) await finishForwarded(queue, this.#task, forwarded);
     return isApplied;
@@ -149,8 +130,11 @@ export class Attempt {
 
     const { id, attempt, bucket } = this.#task;
     const failure = describeFailure(error);
-    const request = { id, attempt, failure, retry_for_ms: decideRetryTime(error, this.#kind.retryForMs) };
-    const reply = await this.#scope.queue.callBucket({ bucket }, 'fail', request);
+    const { kind } = this.#context;
+    const isRow = this.#task.each?.row !== undefined;
+    const retryForMs = isRow ? decideRowRetryTime(error, kind) : decideRetryTime(error, kind.retryForMs);
+    const request = { id, attempt, failure, retry_for_ms: retryForMs };
+    const reply = await this.#context.queue.callBucket({ bucket }, 'fail', request);
     if (!reply.has_lease) return { outcome: 'abandoned', error };
     return { outcome: reply.has_given_up ? 'failed' : 'retried', error, failure };
   }
@@ -158,7 +142,9 @@ export class Attempt {
   async #renewLease(): Promise<void> {
     const { id, attempt, bucket } = this.#task;
     // After a failed call the lease can still be valid, and the next renewal tells.
-    const reply = await this.#scope.queue.callBucket({ bucket }, 'renew', { id, attempt }).catch(() => null);
+    const reply = await this.#context.queue
+      .callBucket({ bucket }, 'renew', { id, attempt })
+      .catch(() => null);
     if (reply?.has_lease === false) this.abort(new LeaseLostError());
   }
 }

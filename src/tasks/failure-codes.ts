@@ -16,11 +16,19 @@ export const taskFailureCodes = {
     cause: 'A task that has no input, such as a report of missed changes, was retried.',
     remedy: 'Cancel the task.',
   },
+  TOO_MANY_FAILED_ROWS: {
+    cause: 'The rows that a task with `each` has set aside exceed the limit of failed tasks.',
+    remedy: 'Retry or cancel the tasks of these rows. Then retry this task, which continues.',
+  },
 
   // The nodes set the following codes, in tasks/leases.lua, tasks/change_tasks.lua and tasks/losses.lua.
   LEASE_LOST: {
     cause: 'The gateway died or froze while it ran the task.',
     remedy: 'The task runs again. If the error persists, look for code that blocks or crashes the gateway.',
+  },
+  EACH_MISSING: {
+    cause: 'The task was stored with `each`, but a gateway declares it without.',
+    remedy: 'The task waits for a gateway that declares `each`. Finish the release, or cancel the task.',
   },
   CHANGES_MISSED: {
     cause:

@@ -1,8 +1,25 @@
+import { GraphQLError } from 'graphql';
 import { getErrorMessage } from '../base/errors.js';
 import { asObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
+import {
+  MutationOutcomeUnknownError,
+  ReadNotRepeatableError,
+  StoreError,
+  WorkLimitError,
+} from '../records/model/errors.js';
 import type { TaskFailure } from '../records/protocol/task-calls.js';
 import { ReadsChangedError } from '../records/query/read.js';
+import { LeaseLostError, TaskQueueFullError } from '../records/query/tasks.js';
+import {
+  CancelledError,
+  ClusterUnavailableError,
+  NodeOutdatedError,
+  OutOfMemoryError,
+  OverloadedError,
+  StoppingError,
+} from '../replicaset/errors.js';
 import type { TaskFailureCode } from './failure-codes.js';
 
 /** The gateway has ended an attempt before its function has returned. */
@@ -14,6 +31,9 @@ export class AttemptAbortedError extends Error {
     this.code = code;
   }
 }
+
+export const createTimeoutError = ({ name, timeoutMs }: TaskKind): Error =>
+  new AttemptAbortedError('TIMEOUT', `${name} did not finish within ${timeoutMs} ms`);
 
 const maxMessageLength = 1_000;
 const maxCodeLength = 100;
@@ -37,10 +57,44 @@ export function describeFailure(thrown: unknown): TaskFailure {
   };
 }
 
+const limitCodes: ReadonlySet<unknown> = new Set(['LIMIT_EXCEEDED', 'FILTER_TOO_EXPENSIVE']);
+
+/** True for a limit that another attempt would exceed too. The code alone does not tell: another service can use it for a rate limit. */
+function exceedsFixedLimit(error: unknown): boolean {
+  if (error instanceof ReadNotRepeatableError) return error.reason === 'scan';
+  if (error instanceof StoreError) return limitCodes.has(error.code);
+  if (error instanceof GraphQLError) return limitCodes.has(error.extensions['code']);
+  return error instanceof WorkLimitError;
+}
+
+const isRestart = (error: unknown): boolean =>
+  error instanceof AttemptAbortedError && error.code === 'GATEWAY_STOPPED';
+
+const interruptions = [
+  CancelledError,
+  ClusterUnavailableError,
+  LeaseLostError,
+  MutationOutcomeUnknownError,
+  NodeOutdatedError,
+  OutOfMemoryError,
+  OverloadedError,
+  StoppingError,
+];
+
+/** True if the cause of an error is the state of the cluster or of the gateway, and neither the code of a task nor its rows. */
+export const isInterruption = (error: unknown): boolean =>
+  isRestart(error) || interruptions.some((errorClass) => error instanceof errorClass);
+
 /** Returns for how long after its first attempt a task is retried after this error. */
 export function decideRetryTime(error: unknown, declaredMs: number): number {
-  if (error instanceof OperationError) return 0;
+  if (error instanceof OperationError || exceedsFixedLimit(error)) return 0;
   // A restart of the gateway is not the fault of the task, so even a task without retries runs again.
-  const isRestart = error instanceof AttemptAbortedError && error.code === 'GATEWAY_STOPPED';
-  return isRestart ? Number.MAX_SAFE_INTEGER : declaredMs;
+  return isRestart(error) ? Number.MAX_SAFE_INTEGER : declaredMs;
+}
+
+/** Like `decideRetryTime`, for one row of a task with `each`. */
+export function decideRowRetryTime(error: unknown, { retryForMs, each }: TaskKind): number {
+  const isTransient =
+    isInterruption(error) || error instanceof ReadsChangedError || error instanceof TaskQueueFullError;
+  return decideRetryTime(error, isTransient ? retryForMs : (each?.retryForMs ?? 0));
 }

@@ -1,6 +1,8 @@
+import { formatQuantity } from '../base/quantities.js';
 import type { Log } from '../observability/log.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import { Attempt, type AttemptResult } from './attempt.js';
+import type { RowFailure } from './each/settlement.js';
 import { describeFailure } from './failures.js';
 import type { ServedTasks } from './served-tasks.js';
 
@@ -11,6 +13,7 @@ export interface AttemptReport {
   readonly attempt: number;
   readonly durationMs: number;
   readonly result: AttemptResult;
+  readonly failedRows: readonly RowFailure[];
 }
 
 /** Follows the attempts of a gateway, for metrics and traces. No function may throw. */
@@ -27,6 +30,12 @@ interface AttemptsOptions {
 /** A failure that is retried is logged as an error, which `start` prints, once in this time for each kind. The others are warnings. */
 const errorIntervalMs = 60_000;
 
+/** The error itself can have rows and filters in its properties. */
+function describeForLog(error: unknown) {
+  const { code, message } = describeFailure(error);
+  return { code, err: { message, stack: error instanceof Error ? error.stack : undefined } };
+}
+
 /** The attempts that this gateway runs. The nodes limit their number. */
 export class RunningAttempts {
   readonly #options: AttemptsOptions;
@@ -39,7 +48,8 @@ export class RunningAttempts {
 
   /** Resolves when the attempt has ended. Never rejects. */
   start(task: ClaimedTask, served: ServedTasks): Promise<AttemptReport> {
-    const { id, attempt: attemptNumber, kind: name } = task;
+    const { id, kind: name } = task;
+    const attemptNumber = task.attempt - (task.each?.earlier_attempts ?? 0);
     const kind = served.kinds.find((candidate) => candidate.name === name);
     if (kind === undefined) throw new TypeError(`A node has sent a task of the unknown kind ${name}`);
 
@@ -48,8 +58,14 @@ export class RunningAttempts {
     const startedAt = served.clock.now();
     const attempt = new Attempt(task, kind, served);
     const ending = attempt.run().then((result) => {
-      const report = { ...labels, durationMs: served.clock.now() - startedAt, result };
+      const report = {
+        ...labels,
+        durationMs: served.clock.now() - startedAt,
+        result,
+        failedRows: attempt.failedRows,
+      };
       this.#endings.delete(attempt);
+      this.#logFailedRows(report);
       this.#logProblem(report);
       for (const listener of listeners) listener(report);
       return report;
@@ -66,13 +82,20 @@ export class RunningAttempts {
     for (const attempt of this.#endings.keys()) attempt.abort(reason);
   }
 
+  /** Logs only the first error, because a mistake in the code can fail thousands of rows in a second. */
+  #logFailedRows({ name, failedRows }: AttemptReport): void {
+    const [first] = failedRows;
+    if (first === undefined) return;
+    const details = { task: name, taskId: first.id, ...describeForLog(first.error) };
+    const rows = formatQuantity(failedRows.length, 'row');
+    this.#options.log.error(details, `Task ${name} has set aside ${rows}: ${details.err.message}`);
+  }
+
   #logProblem({ name, id, attempt, result }: AttemptReport): void {
     if (result.outcome === 'succeeded') return;
     const { log } = this.#options;
-    // The error itself can have rows and filters in its properties.
-    const { code, message } = describeFailure(result.error);
-    const stack = result.error instanceof Error ? result.error.stack : undefined;
-    const details = { task: name, taskId: id, attempt, code, err: { message, stack } };
+    const details = { task: name, taskId: id, attempt, ...describeForLog(result.error) };
+    const { message } = details.err;
     if (result.outcome === 'abandoned')
       return log.warn(details, `An attempt at task ${name} was abandoned: ${message}`);
     if (result.outcome === 'failed')

@@ -7,8 +7,8 @@ import { taskSubject } from '../records/query/history.js';
 import type { StoreCaller } from '../records/store/access.js';
 import { createStores } from '../records/store/store.js';
 import { getFirstShard } from '../shards/shards.js';
-import type { AttemptScope } from './attempt.js';
 import type { TaskQueue } from './queue.js';
+import type { AttemptScope } from './task-call.js';
 
 export interface TaskProject extends AccessSource {
   readonly tasks: readonly TaskKind[];
@@ -57,6 +57,7 @@ export class ServedTasks implements AttemptScope {
       concurrency: kind.concurrency,
       retry_for_ms: kind.retryForMs,
       ...encodeQueueLimits(kind),
+      ...(kind.each && { has_each: true }),
       ...(kind.on && encodeTrigger(kind.on)),
     });
     return { hash: this.spaces[0]?.declarationHash ?? null, kinds: this.kinds.map(encodeKind) };

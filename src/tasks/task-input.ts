@@ -21,7 +21,9 @@ export function buildTaskInput(
   kind: TaskKind,
   { spaces, store }: { readonly spaces: readonly Space[]; readonly store: FormerFieldSource },
 ): Input {
-  const { name, on, times } = kind;
+  const { on, times } = kind;
+  // Either the task is older than the option `each`, or the leader is, and has left its input out.
+  if (kind.each !== undefined) throw createOtherDeclarationError(kind);
   if (args !== undefined && on === undefined && times === undefined) return parseStoredArguments(args, kind);
   if (at !== undefined && times !== undefined) return { at: new Date(at).toISOString() };
   if (change !== undefined && on !== undefined && isNameOfSpace(change.space, on.space))
@@ -29,12 +31,16 @@ export function buildTaskInput(
 
   if (args === undefined && at === undefined && change === undefined)
     throw new OperationError('NO_INPUT', 'This task has no rows to run with: cancel it');
-  throw new TypeError(
-    `This task was stored for another declaration of ${name}: go back to that one, or cancel the task`,
-  );
+  throw createOtherDeclarationError(kind);
 }
 
-function parseStoredArguments(json: string, kind: TaskKind): Input {
+export const createOtherDeclarationError = ({ name }: TaskKind): Error =>
+  new TypeError(
+    `This task was stored for another declaration of ${name}: go back to that one, or cancel the task`,
+  );
+
+/** @throws TypeError if the arguments do not fit the present declaration */
+export function parseStoredArguments(json: string, kind: TaskKind): Input {
   try {
     return parseTaskArguments(json, kind, 'stored');
   } catch (cause) {

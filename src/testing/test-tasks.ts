@@ -1,6 +1,8 @@
 import { asError, OperatorError } from '../base/errors.js';
 import { listProjectStackLines } from '../local/messages.js';
 import { describeUnrecorded, findUnrecordedKinds, unrecordedAdvice } from '../tasks/admin/unrecorded.js';
+import type { AttemptResult } from '../tasks/attempt.js';
+import type { RowFailure } from '../tasks/each/settlement.js';
 import { describeFailure } from '../tasks/failures.js';
 import type { TaskRunner } from '../tasks/runner.js';
 import type { AttemptReport } from '../tasks/running-attempts.js';
@@ -42,7 +44,7 @@ export class TestTasks {
 
   async runDue(): Promise<readonly TaskAttempt[]> {
     const reports = await this.#runner.runDue();
-    return reports.map(toTaskAttempt);
+    return reports.flatMap(listAttempts);
   }
 
   /** Moves the clock, and removes the rows that have expired by then. */
@@ -64,7 +66,17 @@ export class TestTasks {
   }
 }
 
-function toTaskAttempt({ name, id, attempt, result }: AttemptReport): TaskAttempt {
+/** A row that a task with `each` sets aside counts as the first attempt at its own task. */
+function listAttempts(report: AttemptReport): readonly TaskAttempt[] {
+  const { name, failedRows, result } = report;
+  const ofRows = failedRows.map((row) => toTaskAttempt({ name, id: row.id, attempt: 1 }, row));
+  return [...ofRows, toTaskAttempt(report, result)];
+}
+
+function toTaskAttempt(
+  { name, id, attempt }: Omit<TaskAttempt, 'error'>,
+  result: AttemptResult | RowFailure,
+): TaskAttempt {
   if (result.outcome === 'succeeded') return { name, id, attempt, error: null };
 
   const lines = listProjectStackLines(asError(result.error).stack).map((line) => line.trim());

@@ -36,6 +36,7 @@ import { measureShards } from './shards.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { measureTasks } from './tasks/measure-tasks.js';
 import { workloads } from './harness/workloads.js';
+import { measureEach } from './writes/each.js';
 import { fileSpaces, measureFiles } from './writes/files.js';
 import { measureLoops } from './writes/loops.js';
 import { measureWrites, writeSpaces } from './writes/write-kinds.js';
@@ -123,7 +124,8 @@ async function measureOnCluster(
   if (plan.kind === 'shards') return renderByWorkload(await measureShards(options, plan, output));
   if (plan.kind === 'writes') {
     const kindsReport = renderByWorkload(await measureWrites(options, plan, output));
-    return `${kindsReport}\n${await measureLoops(options, output)}`;
+    const loopsReport = await measureLoops(options, output);
+    return [kindsReport, loopsReport, await measureEach(options, plan, output)].join('\n');
   }
   if (plan.kind === 'soak') {
     const results = await soak(options, plan.minutes * 60_000, output);

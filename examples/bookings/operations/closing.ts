@@ -2,6 +2,7 @@ import { mutation, OperationError, t, task, type Database } from 'employee-gatew
 import { findMembership } from './organizations.ts';
 
 // One transaction cannot remove a large organization. So `closeOrganization` hides it, and a task removes it in steps.
+// The task has no `each`, because it must finish one space before it begins the next.
 
 export const closeOrganization = mutation(
   {
@@ -59,7 +60,7 @@ export const removeClosedOrganization = task(
   },
 );
 
-/** One attempt writes at most 100 rows and 2 MiB, and an attachment can have 64 KiB, or a third more as Base64. */
+/** One attempt writes at most 2 MiB, and an attachment can have 64 KiB, or a third more as Base64. */
 function findNextRows(db: Database, id: number, space: Space): Promise<readonly { id: number }[]> {
   const filter = { organizationId: { eq: id } };
   if (space === 'attachments')

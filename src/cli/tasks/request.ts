@@ -1,4 +1,5 @@
 import { BadInputError, ConfigError } from '../../base/errors.js';
+import { isObject, parseJson } from '../../base/json.js';
 import type { TaskAction, TaskPosition } from '../../records/protocol/task-admin-calls.js';
 import { maxPageSize, parseTaskCursor } from '../../tasks/admin/listing.js';
 import { type TaskSelection, taskStates } from '../../tasks/admin/model.js';
@@ -9,6 +10,7 @@ import { parseOption } from '../option-values.js';
 /** What a command line of `employee-gateway tasks` asks for. */
 export type TasksRequest =
   | { readonly action: 'count' | 'pause' | 'resume' }
+  | { readonly action: 'run'; readonly kind: string; readonly argsJson: string }
   | { readonly action: 'skip'; readonly kind: string }
   | {
       readonly action: 'list';
@@ -23,6 +25,7 @@ export type TasksRequest =
 const optionsByAction = {
   count: ['--json'],
   list: ['--kind', '--state', '--limit', '--after', '--json'],
+  run: ['--args'],
   retry: ['--kind', '--state'],
   cancel: ['--kind', '--state'],
   skip: ['--kind'],
@@ -38,7 +41,7 @@ export function parseTasksRequest(args: CommandArguments): TasksRequest {
   const [action = 'count', ...ids] = args.operands;
   if (!isAction(action))
     throw createUsageError(
-      `${JSON.stringify(action)} is no action: use list, retry, cancel, skip, pause or resume`,
+      `${JSON.stringify(action)} is no action: use list, run, retry, cancel, skip, pause or resume`,
     );
 
   const allowedOptions = ['--environment-file', ...optionsByAction[action]];
@@ -47,12 +50,13 @@ export function parseTasksRequest(args: CommandArguments): TasksRequest {
     const problem = action === 'count' ? 'needs an action, such as list' : `is not for ${action}`;
     throw createUsageError(`${otherOption.name} ${problem}`);
   }
-  for (const option of ['--kind', '--state']) {
+  for (const option of ['--kind', '--state', '--args']) {
     if (args.getValues(option).length > 1) throw createUsageError(`${option} can be given only once`);
   }
 
   try {
     if (action === 'retry' || action === 'cancel') return parseChange(action, ids, parseSelection(args));
+    if (action === 'run') return parseRun(ids, args);
     if (ids.length > 0) throw createUsageError(`${action} takes no ids`);
     if (action === 'skip') return parseSkip(args);
     return action === 'list' ? { action, selection: parseSelection(args), ...parsePage(args) } : { action };
@@ -67,6 +71,15 @@ function parseSelection(args: CommandArguments): TaskSelection {
     expected: 'waiting, running or failed',
   });
   return { kind: args.getValue('--kind'), state };
+}
+
+function parseRun([kind, ...others]: readonly string[], args: CommandArguments): TasksRequest {
+  if (kind === undefined || others.length > 0) throw createUsageError('run needs the name of one task');
+  const argsJson = args.getValue('--args') ?? '{}';
+  const parsed = parseJson(argsJson);
+  if (!isObject(parsed) || Array.isArray(parsed))
+    throw createUsageError(`--args must be a JSON object, such as '{"month":"2027-01"}'`);
+  return { action: 'run', kind, argsJson };
 }
 
 function parseSkip(args: CommandArguments): TasksRequest {

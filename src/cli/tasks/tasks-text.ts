@@ -1,7 +1,7 @@
 import { formatDuration } from '../../base/format-duration.js';
 import { formatCount } from '../../base/quantities.js';
 import { alignColumns } from '../../base/terminal.js';
-import type { KindSummary, ListedTask } from '../../tasks/admin/model.js';
+import { describeProgress, type KindSummary, type ListedTask } from '../../tasks/admin/model.js';
 import { quoteUnlessPlain, toTerminalSafeJson } from '../history/change-text.js';
 
 function listNotes({ isFull, isKnown, unrecordedSpace }: KindSummary): readonly string[] {
@@ -37,7 +37,19 @@ function describeTime({ state, dueAt, keptUntil }: ListedTask): string {
   return state === 'waiting' ? 'after an earlier task' : '-';
 }
 
-/** Renders a table with a line for each task, and a further line for its error. */
+/** An error can quote what users or other services have written. */
+export const describeTaskError = ({ code, message }: NonNullable<ListedTask['error']>): string =>
+  `${quoteUnlessPlain(code)}: ${toTerminalSafeJson(message)}`;
+
+function listDetails({ progress, rowId, error }: ListedTask): readonly string[] {
+  const details = [];
+  if (progress !== undefined) details.push(describeProgress(progress));
+  if (rowId !== undefined) details.push(`Row ${quoteUnlessPlain(rowId)}`);
+  if (error !== null) details.push(describeTaskError(error));
+  return details;
+}
+
+/** Renders a table with a line for each task, and further lines for its progress, its row and its error. */
 export function renderTasks(tasks: readonly ListedTask[]): string {
   if (tasks.length === 0) return 'No tasks';
   const rows = tasks.map((task) => [
@@ -49,10 +61,6 @@ export function renderTasks(tasks: readonly ListedTask[]): string {
   ]);
   const [headings = '', ...lines] = alignColumns([['Id', 'Kind', 'State', 'Attempts', 'Due'], ...rows]);
 
-  const entries = tasks.map(({ error }, index) => {
-    // An error can quote what users or other services have written.
-    const errorLine = error && `\n  ${quoteUnlessPlain(error.code)}: ${toTerminalSafeJson(error.message)}`;
-    return `${lines[index]}${errorLine ?? ''}`;
-  });
+  const entries = tasks.map((task, index) => [lines[index], ...listDetails(task)].join('\n  '));
   return [headings, ...entries].join('\n');
 }

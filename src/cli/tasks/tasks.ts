@@ -19,6 +19,7 @@ import { exitCodes } from '../exit-codes.js';
 import { quoteUnlessPlain, toTerminalSafeJson } from '../history/change-text.js';
 import { readOrReport, type Shutdown } from '../run-command.js';
 import { parseTasksRequest, type TasksRequest } from './request.js';
+import { runTask } from './run-task.js';
 import { renderKinds, renderTasks } from './tasks-text.js';
 
 interface TasksSession {
@@ -32,7 +33,7 @@ interface TasksSession {
 
 const pastTenses = { retry: 'Retried', cancel: 'Canceled' };
 
-/** `employee-gateway tasks`: asks the leaders, as the gateway's Tarantool user. No gateway needs to run. */
+/** `employee-gateway tasks`: asks the leaders, as the gateway's Tarantool user. Only `run` needs a running gateway. */
 export async function runTasksCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
   const request = await readOrReport(() => parseTasksRequest(args));
   if (request === null) return exitCodes.invalidUsage;
@@ -41,7 +42,9 @@ export async function runTasksCommand(args: CommandArguments, { signal }: Shutdo
     const queue = new TaskQueue(connection.shards, systemClock);
     try {
       const summary = await summarizeTasks(queue);
-      return await serve(request, { queue, terminal, signal, summary, printsJson: args.has('--json') });
+      const session = { queue, terminal, signal, summary, printsJson: args.has('--json') };
+      if (request.action !== 'run') return await serve(request, session);
+      return await runTask(request, { ...session, project: connection.configuration.cluster });
     } catch (cause) {
       const failure = describeCallFailure(cause);
       if (failure === null) throw cause;
@@ -52,7 +55,10 @@ export async function runTasksCommand(args: CommandArguments, { signal }: Shutdo
   });
 }
 
-async function serve(request: TasksRequest, session: TasksSession): Promise<number> {
+async function serve(
+  request: Exclude<TasksRequest, { action: 'run' }>,
+  session: TasksSession,
+): Promise<number> {
   if ('ids' in request) return changeByIds(request.action, request.ids, session);
   if (request.action === 'list') await printList(request, session);
   else if ('selection' in request) return changeAll(request.action, request.selection, session);

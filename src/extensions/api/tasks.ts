@@ -5,6 +5,7 @@ import type {
   ReadsOwnWritesByDefault,
   Row,
   SpaceName,
+  SpaceType,
 } from './database.js';
 import { createOperation, type Operation } from './operations.js';
 import type { Types, Values } from './types.js';
@@ -25,14 +26,17 @@ interface TaskOptions<
   readonly isolation?: 'serializable' | 'none';
   /** The limit for the total cost of the reads in one attempt; 2,000 by default. */
   readonly cost?: number;
-  /** The time limit of one attempt: 30 seconds by default, and at most an hour. */
+  /** The time limit of one attempt, or of one row with `each`: 30 seconds by default, and at most an hour. */
   readonly timeoutMs?: number;
   /**
    * How many of these tasks run at the same time on all gateways together: 10 by default, and at most 1,000. With shards,
    * the limit applies to each shard.
    */
   readonly concurrency?: number;
-  /** For how long after its first attempt a task is retried; three days by default. With 0, only a lost attempt is repeated. */
+  /**
+   * For how long after its first attempt a task is retried; three days by default. With 0, only a lost attempt is repeated.
+   * With `each`, it applies to a row that has failed, and is 0 by default.
+   */
   readonly retryForMs?: number;
   /** How many of these tasks can wait or run; a million by default. */
   readonly maxQueued?: number;
@@ -45,12 +49,20 @@ interface TaskOptions<
 
 /** One attempt at a task. */
 export interface TaskRun {
-  /** The id of the task, which all its attempts share. Pass it to other services as an idempotency key. */
+  /** The id of the task, or with `each` of one row's work. All attempts share it. Pass it to other services as an idempotency key. */
   readonly id: string;
   /** Counts from 1. */
   readonly attempt: number;
   /** Aborts at the time limit, when the gateway has lost the task, and when the gateway stops. Pass it to `fetch`. */
   readonly signal: AbortSignal;
+}
+
+/** One attempt at a change task. */
+export interface ChangeTaskRun extends TaskRun {
+  /** The author of the change, as `history` shows it. Null if the history has none, as for a Lua script, or after an erasure. */
+  readonly subject: string | null;
+  /** The name of the mutation or task that has made the change, as `history` shows it, or null. */
+  readonly operation: string | null;
 }
 
 /** A task that code can ask for. */
@@ -84,10 +96,10 @@ export type Change<Name extends SpaceName, Kind extends ChangeKind = ChangeKind>
     }
   : never;
 
-type TaskFunction<Input, Written extends SpaceName, ReadsOwnWrites extends boolean> = (
+type TaskFunction<Input, Written extends SpaceName, ReadsOwnWrites extends boolean, Run = TaskRun> = (
   input: Input,
   db: DatabaseOf<Written, ReadsOwnWrites>,
-  run: TaskRun,
+  run: Run,
 ) => unknown;
 
 /** Declares a task that runs once for each change of a space, in the order of the changes for each row. */
@@ -106,8 +118,37 @@ export function task<
       readonly kinds?: readonly Kind[];
     };
   },
-  run: TaskFunction<Change<Name, Kind>, Written, ReadsOwnWrites>,
+  run: TaskFunction<Change<Name, Kind>, Written, ReadsOwnWrites, ChangeTaskRun>,
 ): Operation;
+/** Declares a task that calls its function for each matching row of a space. The writes for each row are applied exactly once. */
+export function task<
+  Name extends SpaceName,
+  Args extends Types = {},
+  Written extends SpaceName = never,
+  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+>(
+  declaration: TaskOptions<Written, ReadsOwnWrites> & {
+    /** The types of the arguments by name, such as `{ month: t.string }`. */
+    readonly args?: Args;
+    /** The rows, which are visited by primary key, up to the last key at the start of the task. */
+    readonly each: {
+      /** The space of the rows. */
+      readonly space: Name;
+      /** Returns a filter as for `find`; all rows by default. It is called repeatedly, and should depend only on the arguments. */
+      readonly filter?: (args: Values<Args>) => SpaceType<Name, 'filter'>;
+    };
+  },
+  run: TaskFunction<
+    {
+      /** The row of this call. */
+      readonly row: Row<Name>;
+      /** The arguments of the task. */
+      readonly args: Values<Args>;
+    },
+    Written,
+    ReadsOwnWrites
+  >,
+): Task<Values<Args>>;
 /** Declares a task that runs after the commit that has enqueued it, until it succeeds. Its writes are applied exactly once. */
 export function task<
   Args extends Types = {},

@@ -1,5 +1,5 @@
-import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
+import { WorkLimitError } from '../../records/model/errors.js';
 import type { NewTask } from '../../records/query/tasks.js';
 import type { DatabaseUser } from '../declaration.js';
 import { parseTaskArguments } from '../tasks/task-arguments.js';
@@ -25,7 +25,7 @@ export class EnqueuedTasks {
     this.#user = user;
   }
 
-  /** @throws TypeError for a mistake of the project's code, or BadInputError at a limit */
+  /** @throws TypeError for a mistake of the project's code, or WorkLimitError at a limit */
   add(task: { readonly origin: object }, args: unknown = {}, options: unknown = {}): void {
     const { root, name } = this.#user;
     if (root === 'GetRoute')
@@ -43,16 +43,17 @@ export class EnqueuedTasks {
 
     this.#argumentBytes += Buffer.byteLength(argsJson);
     if (this.#tasks.length === maxTasks)
-      throw new BadInputError(name, `would enqueue more than ${maxTasks} tasks`);
+      throw new WorkLimitError(name, `would enqueue more than ${maxTasks} tasks`);
     if (this.#argumentBytes > maxArgumentBytes)
-      throw new BadInputError(
+      throw new WorkLimitError(
         name,
         `would enqueue tasks with more than ${maxArgumentBytes} bytes of arguments`,
       );
 
     const { maxQueued, maxQueuedBytes } = kind;
     const dueAtMs = parseDueTime(asObject(options)['at']);
-    this.#tasks.push({ kind: kind.name, argsJson, dueAtMs, maxQueued, maxQueuedBytes });
+    const hasEach = kind.each !== undefined;
+    this.#tasks.push({ kind: kind.name, argsJson, hasEach, dueAtMs, maxQueued, maxQueuedBytes });
   }
 
   finish(): readonly NewTask[] {

@@ -22,6 +22,13 @@ import { CronTimes, findDialectProblem } from './cron.js';
 
 const changeKinds = ['ADDED', 'UPDATED', 'REMOVED'] as const;
 
+export interface EachOption {
+  readonly space: Space;
+  readonly filter?: ProjectFunction | undefined;
+  /** For how long a row is retried after an error of its own. */
+  readonly retryForMs: number;
+}
+
 export interface TaskKind extends DatabaseUser, QueueLimits {
   readonly root: 'Task';
   /** An object that is unique to the declaration. */
@@ -33,6 +40,8 @@ export interface TaskKind extends DatabaseUser, QueueLimits {
   readonly retryForMs: number;
   /** Set if changes of a space make the tasks. */
   readonly on: { readonly space: Space; readonly kinds: readonly (typeof changeKinds)[number][] } | undefined;
+  /** Set if the function runs for each row of a space. */
+  readonly each: EachOption | undefined;
   /** Set if a schedule makes the tasks. */
   readonly times: CronTimes | undefined;
 }
@@ -65,7 +74,7 @@ function buildSharedOptions(spaces: readonly Space[]) {
     cost: z.int().nonnegative().default(defaults.cost),
     timeoutMs: buildRangeSchema(1, hourMs).default(defaults.timeoutMs),
     concurrency: buildRangeSchema(1, 1_000).default(defaults.concurrency),
-    retryForMs: z.int().nonnegative().default(defaults.retryForMs),
+    retryForMs: z.int().nonnegative().optional(),
     maxQueued: z.int().positive().default(defaults.maxQueued),
     maxQueuedBytes: z.int().positive().optional(),
   };
@@ -84,7 +93,18 @@ function buildTaskSchema(spaces: readonly Space[]) {
   const kinds = z.array(buildChoiceSchema(changeKinds)).min(1, 'must not be empty');
   const on = z.strictObject({ space: buildSpaceSchema(spaces), kinds: kinds.default([...changeKinds]) });
   const args = z.record(nameSchema, buildShapeSchema('input', spaces));
-  return buildOptionsSchema({ ...buildSharedOptions(spaces), args: args.optional(), on: on.optional() })
+  const filter = buildFunctionSchema('must be a function that returns a filter');
+  const each = buildOptionsSchema({ space: buildSpaceSchema(spaces), filter: filter.optional() });
+  return buildOptionsSchema({
+    ...buildSharedOptions(spaces),
+    args: args.optional(),
+    on: on.optional(),
+    each: each.optional(),
+  })
+    .refine((options) => options.each === undefined || options.on === undefined, {
+      path: ['each'],
+      error: 'cannot be combined with on: let the change task enqueue a task with each',
+    })
     .refine((options) => options.args === undefined || options.on === undefined, {
       path: ['args'],
       error: 'cannot be combined with on: such a task gets the change',
@@ -109,7 +129,7 @@ function buildScheduleSchema(spaces: readonly Space[]) {
     timeZone: zone.default('UTC'),
   }).transform(({ cron, timeZone, ...options }, { issues }) => {
     try {
-      return { ...options, args: {}, on: undefined, times: new CronTimes(cron, timeZone) };
+      return { ...options, args: {}, on: undefined, each: undefined, times: new CronTimes(cron, timeZone) };
     } catch (error) {
       const reasons = [getErrorMessage(error), findDialectProblem(cron)].filter((text) => text !== null);
       const message = `${cronMessage}: ${reasons.join('; ')}`;
@@ -158,8 +178,14 @@ export function parseTaskKind(
   const recordingProblem = options.on === undefined ? null : explainUnrecorded(options.on.space, project);
   if (recordingProblem !== null) return [`${place}: ${name}: on ${recordingProblem}`];
 
+  const { each, retryForMs = defaults.retryForMs } = options;
+  // The rows of `each` are read long before their commit, so they need more protection than other reads.
+  const defaultIsolation = project.isolation ?? (each && 'serializable');
   const kind: TaskKind = {
     ...options,
+    each: each && { ...each, retryForMs: options.retryForMs ?? 0 },
+    // With `each`, the option is about single rows, and must not let a failover stop all the others.
+    retryForMs: each ? Math.max(retryForMs, defaults.retryForMs) : retryForMs,
     root: 'Task',
     name,
     place,
@@ -167,7 +193,7 @@ export function parseTaskKind(
     run: data.run,
     rows: 'all',
     // Without writes, a conflict would protect nothing, and only repeat the outside effects.
-    isolation: options.isolation ?? (options.writes.length > 0 ? project.isolation : 'none'),
+    isolation: options.isolation ?? (options.writes.length > 0 ? defaultIsolation : 'none'),
     readOwnWrites: options.readOwnWrites ?? project.readOwnWrites,
     maxQueuedBytes: options.maxQueuedBytes,
     writes: [...new Set(options.writes)],

@@ -29,6 +29,14 @@ export interface AdminArguments {
   summarize: Record<string, never>;
   list: StoredTaskSelection & { readonly limit: number };
   find: { readonly id: string };
+  start: {
+    readonly id: string;
+    readonly kind: string;
+    readonly args: string;
+    readonly has_each: boolean;
+    readonly is_schedule: boolean;
+  };
+  watch: { readonly id: string };
   find_unrecorded: { readonly hash: string | null; readonly spaces: readonly string[] };
   change_one: { readonly action: TaskAction; readonly id: string };
   change_batch: StoredTaskSelection & { readonly action: TaskAction; readonly began_at?: number };
@@ -52,18 +60,29 @@ const kindSummarySchema = z.object({
   unrecorded_space: z.string().optional(),
 });
 
+export const rowCountsSchema = z.object({
+  done: z.number(),
+  failed: z.number(),
+  retried: z.number(),
+  total: z.number().optional(),
+});
+
 const storedTaskSchema = taskPositionSchema.extend({
   attempts: z.number(),
   created_at: z.number(),
   bucket: z.number(),
   failure: z.object({ code: z.string(), message: z.string() }).nullish(),
+  counts: rowCountsSchema.optional(),
+  row_id: z.string().optional(),
 });
 export type StoredTask = z.infer<typeof storedTaskSchema>;
 
 const taskListSchema = z.object({ tasks: z.array(storedTaskSchema), buckets });
 
 /** The records that canceled tasks leave on other shards: records/tasks/forwarding.lua. */
-const forwarded = z.array(z.object({ id: z.string(), attempt: z.number(), bucket: z.number() }));
+const forwarded = z.array(
+  z.object({ id: z.string(), attempt: z.number(), batch: z.number().optional(), bucket: z.number() }),
+);
 
 /** A kind that follows the changes of a space: records/tasks/followers.lua. */
 const followerSchema = z.object({
@@ -79,6 +98,12 @@ export const adminReplySchemas = {
   summarize: z.object({ kinds: z.array(kindSummarySchema), is_paused: z.boolean(), buckets }),
   list: taskListSchema,
   find: taskListSchema,
+  start: z.object({ is_full: z.boolean() }),
+  watch: z.object({
+    has_succeeded: z.boolean(),
+    task: storedTaskSchema.optional(),
+    counts: rowCountsSchema.optional(),
+  }),
   find_unrecorded: z.object({ spaces: z.array(z.string()) }),
   change_one: z.object({
     outcome: z.enum(['changed', 'missing', 'running', 'blocked', 'no_input']),

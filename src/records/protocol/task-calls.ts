@@ -2,9 +2,9 @@ import { z } from 'zod';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
-import type { NewTask, QueueLimits, TaskCompletion } from '../query/tasks.js';
+import type { NewTask, QueueLimits, TaskCompletion, TaskProgress } from '../query/tasks.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
-import { type AdminArguments, adminReplySchemas } from './task-admin-calls.js';
+import { type AdminArguments, adminReplySchemas, rowCountsSchema } from './task-admin-calls.js';
 
 /* The requests about the queue of tasks, which go through `records.write`: records/tasks/calls.lua. */
 
@@ -16,15 +16,19 @@ export const encodeQueueLimits = ({ maxQueued, maxQueuedBytes }: QueueLimits) =>
 const encodeNewTask = (task: NewTask) => ({
   kind: task.kind,
   args: task.argsJson,
+  // Older nodes refuse this key, and `batch`.
+  ...(task.hasEach && { has_each: true }),
   ...(task.dueAtMs !== undefined && { due_at: task.dueAtMs }),
   ...encodeQueueLimits(task),
 });
 
-const encodeCompletion = ({ id, attempt, depth, isForwarded }: TaskCompletion) => ({
+const encodeCompletion = ({ id, attempt, depth, isForwarded, batch, progress }: TaskCompletion) => ({
   id,
   attempt,
   depth,
   is_forwarded: isForwarded,
+  ...(batch !== undefined && { batch }),
+  ...(progress && { progress }),
 });
 
 /** Builds the key `tasks` of a write. */
@@ -33,11 +37,22 @@ export const encodeWriteTasks = (enqueued: readonly NewTask[], completion: TaskC
   ...(completion && { completed: encodeCompletion(completion) }),
 });
 
+const progressSchema = z.object({ version: z.number(), position: z.string(), counts: rowCountsSchema });
+
+/** The row of a task with `each` that has become a task of its own. */
+const taskRowSchema = z.object({ id: z.string(), key: z.string() });
+
 /** Where an attempt has sent its writes: records/tasks/forwarding.lua. */
-const forwardingSchema = z.object({ attempt: z.number(), bucket: z.number(), is_applied: z.boolean() });
+const forwardingSchema = z.object({
+  attempt: z.number(),
+  bucket: z.number(),
+  is_applied: z.boolean(),
+  batch: z.number().optional(),
+  progress: progressSchema.optional(),
+});
 export type Forwarding = z.infer<typeof forwardingSchema>;
 
-/** A task has one of `args`, `at` and `change`, or none if the node could not keep or convert its change. */
+/** A task has one of `args`, `each`, `at` and `change`, or none if the node could not keep or convert its change. */
 const claimedTaskSchema = z.object({
   id: z.string(),
   kind: z.string(),
@@ -47,6 +62,15 @@ const claimedTaskSchema = z.object({
   forwarded: forwardingSchema.nullish(),
   /** JSON. */
   args: z.string().optional(),
+  /** `EachPayload` in records/tasks/progress.lua. */
+  each: z
+    .object({
+      args: z.string(),
+      progress: progressSchema.optional(),
+      earlier_attempts: z.number().optional(),
+      row: taskRowSchema.optional(),
+    })
+    .optional(),
   /** The time of a schedule, in milliseconds. */
   at: z.number().optional(),
   change: z
@@ -57,6 +81,8 @@ const claimedTaskSchema = z.object({
       before: listSchema.nullish(),
       after: listSchema.nullish(),
       columns: columnsSchema,
+      subject: z.string().nullish(),
+      operation: z.string().nullish(),
       /** True if `erase` has left only the primary key of the rows. */
       is_erased: z.boolean().optional(),
     })
@@ -80,6 +106,24 @@ export interface TaskFailure {
   readonly message: string;
 }
 
+interface SetAsideRow {
+  readonly id: string;
+  readonly row: z.infer<typeof taskRowSchema>;
+  readonly failure: TaskFailure;
+  readonly retry_for_ms: number;
+}
+
+export interface AdvanceRequest extends AttemptId {
+  readonly progress: TaskProgress;
+  readonly set_aside: readonly SetAsideRow[];
+  readonly next: 'continue' | 'yield' | 'complete';
+}
+
+interface ForwardingRecord extends AttemptId {
+  readonly bucket: number;
+  readonly batch?: number | undefined;
+}
+
 interface QueueArguments extends AdminArguments {
   wait: KindsRequest;
   claim: KindsRequest & { readonly claim_id: string };
@@ -92,8 +136,9 @@ interface QueueArguments extends AdminArguments {
     readonly at?: number;
   };
   note_forwarding: AttemptId & { readonly forwarded: Forwarding };
-  resolve: AttemptId & { readonly bucket: number };
-  forget: AttemptId & { readonly bucket: number };
+  resolve: ForwardingRecord;
+  forget: ForwardingRecord;
+  advance: AdvanceRequest;
   finish: { readonly id: string };
 }
 
@@ -106,6 +151,7 @@ const replySchemas = {
   note_forwarding: z.object({ has_lease: z.boolean() }),
   resolve: z.object({ is_applied: z.boolean() }),
   forget: z.object({}),
+  advance: z.object({ has_lease: z.boolean(), is_full: z.boolean().default(false) }),
   finish: z.object({}),
   ...adminReplySchemas,
 } satisfies Record<keyof QueueArguments, z.ZodType>;

@@ -13,8 +13,26 @@ export interface NewTask extends QueueLimits {
   /** The name under which the project exports the task. */
   readonly kind: string;
   readonly argsJson: string;
+  readonly hasEach: boolean;
   /** Milliseconds since 1970. Undefined for a task that is due at once. */
   readonly dueAtMs: number | undefined;
+}
+
+/** The rows of a task with `each`. `failed` and `retried` rows have become tasks of their own. */
+export interface RowCounts {
+  readonly done: number;
+  readonly failed: number;
+  readonly retried: number;
+  /** The matching rows at the start, unless counting them was too expensive. */
+  readonly total?: number | undefined;
+}
+
+/** How far a task with `each` has come: src/tasks/each/position.ts. */
+export interface TaskProgress {
+  /** Counts from 1. A node accepts only the next version. */
+  readonly version: number;
+  readonly position: string;
+  readonly counts: RowCounts;
 }
 
 export interface TaskCompletion {
@@ -25,6 +43,9 @@ export interface TaskCompletion {
   /** The bucket to which the write goes: that of the task, or the one to which the task has been forwarded. */
   readonly bucket: number;
   readonly isForwarded: boolean;
+  /** Set if the write completes only some rows of a task with `each`. Counts the writes of the attempt. */
+  readonly batch?: number;
+  readonly progress?: TaskProgress;
 }
 
 /** A kind of task has reached its limit. Nothing was applied, and the request can be repeated. */

@@ -36,7 +36,8 @@ const comparePositions = (a: TaskPosition, b: TaskPosition): number =>
   a.due_at - b.due_at ||
   compareStrings(a.id, b.id);
 
-function decodeTask({ id, kind, state, attempts, created_at, due_at, failure }: StoredTask): ListedTask {
+function decodeTask(task: StoredTask): ListedTask {
+  const { id, kind, state, attempts, created_at, due_at, failure, counts, row_id } = task;
   const time = new Date(due_at).toISOString();
   return {
     id,
@@ -47,6 +48,8 @@ function decodeTask({ id, kind, state, attempts, created_at, due_at, failure }: 
     dueAt: state === 'waiting' ? time : null,
     keptUntil: state === 'failed' ? time : null,
     error: failure ?? null,
+    ...(counts && { progress: counts }),
+    ...(row_id !== undefined && { rowId: row_id }),
   };
 }
 

@@ -36,6 +36,26 @@ export interface TaskSelection {
   readonly state?: TaskState | undefined;
 }
 
+/** The rows of a task with `each`: `RowCounts` in src/records/query/tasks.ts. */
+export interface RowProgress {
+  readonly done: number;
+  readonly failed: number;
+  readonly retried: number;
+  readonly total?: number | undefined;
+}
+
+const formatCount = (count: number): string => count.toLocaleString('en-US');
+
+/** Returns a text such as `1,200 of 20,000 rows done, 3 failed`. */
+export function describeProgress({ done, failed, retried, total }: RowProgress): string {
+  // Rows can have begun to match since they were counted.
+  const shown = total === undefined ? [done] : [done, Math.max(total, done + failed + retried)];
+  const parts = [`${shown.map(formatCount).join(' of ')} ${shown.at(-1) === 1 ? 'row' : 'rows'} done`];
+  if (failed > 0) parts.push(`${formatCount(failed)} failed`);
+  if (retried > 0) parts.push(`${formatCount(retried)} left to retries`);
+  return parts.join(', ');
+}
+
 export interface ListedTask {
   readonly id: string;
   readonly kind: string;
@@ -50,6 +70,10 @@ export interface ListedTask {
   readonly keptUntil: string | null;
   /** Why the last attempt has failed. The message can quote arguments and rows. */
   readonly error: { readonly code: string; readonly message: string } | null;
+  /** Set for a task with `each` that has begun. */
+  readonly progress?: RowProgress;
+  /** Set for a row that a task with `each` has set aside. */
+  readonly rowId?: string;
 }
 
 export interface TaskPage {
@@ -67,8 +91,8 @@ export interface BulkResult {
   readonly isComplete: boolean;
 }
 
-/** A task without the message of its error, which can quote arguments and rows. */
-export interface ConsoleTask extends Omit<ListedTask, 'error'> {
+/** A task without the id of its row, and without the message of its error, which can quote arguments and rows. */
+export interface ConsoleTask extends Omit<ListedTask, 'error' | 'rowId'> {
   readonly errorCode: string | null;
 }
 

@@ -74,6 +74,17 @@ test('a task with on gets the decimals of the row before and after a change', as
   ]);
 });
 
+test('a task with on gets the author of a change in its third argument, or null', async () => {
+  await lua(`box.space.offers:insert({2, require('decimal').new(1)}) box.space.offers:delete(2)`);
+  const calls = await probe.waitForCalls('onOffer', 3);
+  expect(calls).toMatchObject([
+    { subject: expect.any(String), operation: 'updateOffer' },
+    { subject: expect.any(String), operation: 'removeOffer' },
+    { subject: null, operation: null },
+  ]);
+  expect(Object.keys(calls[0]?.input ?? {})).toEqual(['kind', 'at', 'before', 'after']);
+});
+
 test('a failing task is given up when retryForMs has passed since its first attempt', async () => {
   await gateway.ask('mutation { askForNote(text: "fail") }');
   await waitForFailure('waiting');

@@ -53,6 +53,24 @@ export const countUp = task({ on: { space: 'counters', kinds: ['UPDATED'] }, wri
 export const nightly = schedule({ cron: '0 3 * * *', timeZone: 'Europe/Berlin' }, (input, _db, run) => probe('nightly', input, run));
 `;
 
+/** Follows `operations`. With `reads`, each row depends on the row before it, and so has a commit of its own. */
+export const eachOperations = `
+export const payAll = task({ args: { reads: t.boolean }, each: { space: 'accounts' }, writes: ['accounts'], isolation: 'none' }, async ({ row, args }, db, run) => {
+  if (args.reads) await db.accounts.find({ first: 1 });
+  await probe('payAll', row, run);
+  db.accounts.update(row.id, {}, { increment: { balance: 1000 } });
+});
+export const askToPayAll = mutation({ args: { reads: t.boolean, note: t.optional(t.id) }, returns: t.boolean, writes: ['notes'] }, ({ reads, note }, db) => {
+  if (note != null) db.notes.add({ id: note, text: 'asked' });
+  payAll.enqueue(db, { reads });
+  return true;
+});
+`;
+
+/** A query for the number of accounts that `payAll` has paid this often. */
+export const countPaidAccounts = (times: number) =>
+  `{ accounts(filter: { balance: { gte: ${times * 1000}, lt: ${(times + 1) * 1000} } }) { totalCount } }`;
+
 /** Lua that lists the stored tasks of a kind. */
 export const listTasks = `local tasks = {}
   for _, task in box.space['records.tasks'].index.queue:pairs((...)) do

@@ -3,23 +3,36 @@ import { asObject } from '../../../src/base/json.js';
 import { hashToBucket } from '../../../src/shards/hash.js';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 import { bucketCount, useShardedCluster } from '../../support/sharded-cluster.js';
 import { createGate, TaskProbe } from '../../support/task-probe.js';
-import { operations, setClockOffset, spaces } from './project.js';
+import { countPaidAccounts, eachOperations, operations, setClockOffset, spaces } from './project.js';
 
 /* docs/tasks.md, "Shards". The bucket of an id is `id % 30 + 1`, and shard-a begins with the buckets 1 to 15. */
 
 const sharded = { sharding_key: ['id'] };
 const cluster = useShardedCluster({
-  spaces: { ...spaces, accounts: { ...spaces.accounts, ...sharded }, notes: { ...spaces.notes, ...sharded } },
+  spaces: {
+    ...spaces,
+    accounts: { ...spaces.accounts, ...sharded },
+    notes: { ...spaces.notes, ...sharded },
+    pages: {
+      fields: fieldsOf('tenant:string slug:string views:integer'),
+      key: ['tenant', 'slug'],
+      sharding_key: ['tenant'],
+    },
+  },
 });
+const pageOperations = `
+export const viewAll = task({ each: { space: 'pages' }, writes: ['pages'] }, ({ row }, db) => db.pages.update(row.id, { views: row.views + 1 }));
+export const askToViewAll = mutation({ returns: t.boolean, writes: [] }, (args, db) => viewAll.enqueue(db, args), () => true);`;
 let gateway: TestGateway;
 let probe = TaskProbe.install();
 
 const openGateway = () => startGateway(cluster().nodes, { RATE_LIMIT: '0', STOP_TIMEOUT_MS: '100' });
 beforeAll(async () => {
-  await writeOperations(cluster().nodes.definition.path, operations);
+  await writeOperations(cluster().nodes.definition.path, operations + eachOperations + pageOperations);
   gateway = await openGateway();
 });
 beforeEach(() => {
@@ -103,6 +116,51 @@ test('tasks move with their bucket, and the changes of a row stay in order', asy
     expect(
       await cluster().evaluate(shard, `return box.space['records.task_kinds']:get('deposit').bytes`),
     ).toBe(0);
+});
+
+test('each writes every row once while the buckets of its rows and of its task move', async () => {
+  const readBucket = `local task = box.space['records.tasks'].index.queue:min('payAll') return task and task.bucket_id`;
+  probe.behave = async ({ input }) => {
+    if (input['id'] === 12) await cluster().moveBucket(11, 'shard-b');
+    if (input['id'] !== 25) return;
+    const bucket = Number(await cluster().evaluate('shard-a', readBucket));
+    await cluster().moveBucket(bucket, 'shard-b');
+  };
+  // The note puts the task on shard-a, outside the home bucket.
+  const key = ['a', 'b', 'c', 'd', 'e', 'f'].find((candidate) => hashToBucket(candidate, bucketCount) > 22);
+  await gateway.ask(`mutation { askToPayAll(reads: false, note: 42, idempotencyKey: "${key}") }`);
+  await probe.waitForCalls('payAll', 30);
+  await waitUntilDone();
+  expect(await gateway.ask(countPaidAccounts(1))).toEqual({ accounts: { totalCount: 30 } });
+  expect(probe.listCalls('payAll')).toHaveLength(30);
+});
+
+test('each does not repeat a batch on another shard whose progress was not stored', async () => {
+  const refuseProgress = `rawset(_G, 'refuse', function(_, task)
+      local forwarded = task ~= nil and task.kind == 'payAll' and task.attempt == 1 and task.forwarded or nil
+      if forwarded ~= nil and forwarded.progress.version == task.payload.each.progress.version then
+        error('refused by the test')
+      end
+    end)
+    box.space['records.tasks']:on_replace(refuse)`;
+  for (const shard of cluster().shards) await cluster().evaluate(shard, refuseProgress);
+  await gateway.ask('mutation { askToPayAll(reads: false) }');
+  await waitUntilDone();
+  for (const shard of cluster().shards)
+    await cluster().evaluate(shard, `box.space['records.tasks']:on_replace(nil, refuse)`);
+  expect(await gateway.ask(countPaidAccounts(2))).toEqual({ accounts: { totalCount: 30 } });
+});
+
+test('a serializable each verifies each row on its own shard', async () => {
+  for (const tenant of 'abcdefgh')
+    await gateway.ask(
+      `mutation { addPage(input: { tenant: "${tenant}", slug: "home", views: 0 }) { bookmark } }`,
+    );
+  await gateway.ask('mutation { askToViewAll }');
+  await waitUntilDone();
+  expect(await gateway.ask('{ pages(filter: { views: { eq: 1 } }) { totalCount } }')).toEqual({
+    pages: { totalCount: 8 },
+  });
 });
 
 test('a new shard receives buckets while no gateway runs, and its changes get their tasks later', async () => {

@@ -6,7 +6,15 @@ import { useCluster, withSettings } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 import { waitForLinks } from '../../support/replication.js';
 import { createGate, TaskProbe } from '../../support/task-probe.js';
-import { listTasks, operations, setClockOffset, spaces, storedTasksSchema } from './project.js';
+import {
+  countPaidAccounts,
+  eachOperations,
+  listTasks,
+  operations,
+  setClockOffset,
+  spaces,
+  storedTasksSchema,
+} from './project.js';
 
 /* docs/tasks.md, on three nodes with two gateways. */
 
@@ -41,7 +49,7 @@ async function advanceClock(ms: number): Promise<void> {
 }
 
 beforeAll(async () => {
-  await writeOperations(cluster().definition.path, operations);
+  await writeOperations(cluster().definition.path, operations + eachOperations);
   await startGateways();
 });
 beforeEach(() => {
@@ -175,7 +183,7 @@ describe('an enqueued task', () => {
     await waitUntilDone('double');
     expect(await readTasks('deposit')).toHaveLength(1);
 
-    await writeOperations(cluster().definition.path, operations);
+    await writeOperations(cluster().definition.path, operations + eachOperations);
     await startGateways();
     await waitUntilDone('deposit');
     expect(await readBalance(7)).toBe(1);
@@ -279,8 +287,12 @@ test('tasks apply their writes once through a failover', async () => {
   await waitForLinks(cluster());
   await askForDeposits('account: 8, count: 200');
   await probe.waitForCalls('deposit', 20);
+  await gateway.ask('mutation { askToPayAll(reads: true) }');
+  await probe.waitForCalls('payAll', 2);
   await cluster().kill(await cluster().waitForLeader());
   await waitUntilDone('deposit');
-  expect(await readBalance(8)).toBe(200);
+  await waitUntilDone('payAll');
+  expect(await readBalance(8)).toBe(1200);
+  expect(await gateway.ask(countPaidAccounts(1))).toEqual({ accounts: { totalCount: 30 } });
   expect(await lua(`return box.space['records.task_kinds']:get('deposit').rows`)).toBe(0);
 });

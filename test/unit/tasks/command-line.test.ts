@@ -25,6 +25,9 @@ test.each([
 });
 
 test.each([
+  ['tasks run', 'run needs the name of one task'],
+  ['tasks run payroll --args [1]', '--args must be a JSON object'],
+  ['tasks list --args {}', '--args is not for list'],
   ['tasks remove', 'is no action'],
   ['tasks cancel', 'needs either ids, or --kind or --state'],
   ['tasks cancel a --kind mail', 'needs either ids, or --kind or --state'],

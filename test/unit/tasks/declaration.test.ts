@@ -27,6 +27,9 @@ function declare(declaration: object, name?: string): TaskKind {
 test.each([
   ['Task', { on: { space: 'note' } }, 'send.on.space: must be one of notes, not note'],
   ['Task', { on: { space: 'notes' }, args: { id: t.id } }, 'send.args: cannot be combined with on'],
+  ['Task', { on: { space: 'notes' }, each: { space: 'notes' } }, 'send.each: cannot be combined with on'],
+  ['Task', { each: { space: 'notes', filter: {} } }, 'send.each.filter: must be a function'],
+  ['Task', { each: { space: 'notes', where: {} } }, 'has no option where: use space, filter'],
   ['Task', { timeoutMs: 0 }, 'send.timeoutMs: must be a whole number from 1 to 3600000'],
   ['Task', { retries: 3 }, 'has no option retries: use writes'],
   ['Schedule', {}, "send.cron: must be a cron expression, such as '0 3 * * *'"],

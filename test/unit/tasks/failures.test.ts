@@ -1,6 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { describeFailure } from '../../../src/tasks/failures.js';
+import {
+  BytesExceededError,
+  TooManyDependentsError,
+  WorkLimitError,
+} from '../../../src/records/model/errors.js';
+import { TaskQueueFullError } from '../../../src/records/query/tasks.js';
+import { decideRetryTime, describeFailure } from '../../../src/tasks/failures.js';
 
 const createError = (properties: object) => Object.assign(new Error('Failed'), properties);
 
@@ -13,6 +19,16 @@ test.each([
   ['Text', 'Error', 'Text'],
 ])('the failure of a task that throws %j has its message', (thrown, code, message) => {
   expect(describeFailure(thrown)).toEqual({ code, message });
+});
+
+test.each([
+  [new WorkLimitError('send', 'would change more than 1000 rows'), 0],
+  [new BytesExceededError('rowBytes', 1), 0],
+  [new TooManyDependentsError('dependentRows', 1), 0],
+  [new TaskQueueFullError('send'), 500],
+  [createError({ message: 'The rate limit of another service', code: 'LIMIT_EXCEEDED' }), 500],
+])('after "%s", a task is retried for %d ms', (error, retryForMs) => {
+  expect(decideRetryTime(error, 500)).toBe(retryForMs);
 });
 
 test('any thrown value gives a failure that a node can store', () => {

@@ -120,7 +120,7 @@ function withCarts(target: BenchTarget, { cluster }: TargetOptions): BenchTarget
 }
 
 /** Several inputs make a transaction. */
-function requestOf(name: string, ...inputs: readonly object[]): CheckedRequest {
+export function requestOf(name: string, ...inputs: readonly object[]): CheckedRequest {
   const type = `${name.charAt(0).toUpperCase()}${name.slice(1)}`;
   const variables = Object.fromEntries(inputs.map((input, index) => [`m${index}`, input]));
   const aliases = Object.keys(variables);

@@ -1,4 +1,4 @@
-import type { ConsoleTask } from '../../../../src/tasks/admin/model.js';
+import { type ConsoleTask, describeProgress, type RowProgress } from '../../../../src/tasks/admin/model.js';
 import { formatCount, formatTime } from '../../state/format.js';
 import { Button } from '../button.js';
 
@@ -43,8 +43,18 @@ function describeTime({ state, dueAt, keptUntil }: ConsoleTask): string {
   return state === 'waiting' ? 'After an earlier task' : '–';
 }
 
+function Progress({ progress }: { readonly progress: RowProgress }) {
+  const { done, failed, retried, total = 0 } = progress;
+  return (
+    <div class="task-progress">
+      {total > 0 && <progress aria-label="Rows" max={total} value={done + failed + retried} />}
+      {describeProgress(progress)}
+    </div>
+  );
+}
+
 function TaskRow({ task, isBusy, onRetry, onCancel }: Actions & { readonly task: ConsoleTask }) {
-  const { id, kind, state, attempts, dueAt, errorCode } = task;
+  const { id, kind, state, attempts, dueAt, errorCode, progress } = task;
   const hasFailedBefore = errorCode !== null;
   const canRetry = state === 'failed' || (dueAt !== null && hasFailedBefore);
   return (
@@ -52,6 +62,7 @@ function TaskRow({ task, isBusy, onRetry, onCancel }: Actions & { readonly task:
       <th scope="row">
         {kind}
         <code class="muted">{id}</code>
+        {progress && <Progress progress={progress} />}
       </th>
       <td class={state}>{state}</td>
       <td data-label="Attempts">{formatCount(attempts)}</td>

@@ -1,5 +1,6 @@
--- What operators do with tasks: retry, cancel, pause and resume. All functions run in the open transaction, and work without the
--- spaces of tasks.
+-- What operators do with tasks: start, retry, cancel, pause and resume. All functions run in the open transaction, and all but start()
+-- work without the spaces of tasks.
+local buckets = require('records.catalog.buckets')
 local pause = require('records.tasks.pause')
 local queue = require('records.tasks.queue')
 local selection = require('records.tasks.selection')
@@ -35,8 +36,26 @@ local function apply(action, task, reply)
     end
     queue.remove(task)
     if task.forwarded ~= nil then
-        table.insert(reply.forwarded, {id = task.id, attempt = task.forwarded.attempt, bucket = task.forwarded.bucket})
+        local forwarded = task.forwarded
+        table.insert(reply.forwarded, {id = task.id, attempt = forwarded.attempt, batch = forwarded.batch, bucket = forwarded.bucket})
     end
+end
+
+-- Adds the task of `tasks run` to the home bucket, unless an earlier request with this id has done so.
+---@param request EnqueuedTask|{id: string, is_schedule: boolean}
+function admin.start(request)
+    local stored = storage.tasks():get(request.id)
+    if stored ~= nil then
+        -- The change makes the reply wait until a majority has the task.
+        storage.tasks():replace(stored)
+        return {is_full = false}
+    elseif queue.is_full(request.kind, request) then
+        return {is_full = true}
+    end
+    local payload = request.is_schedule and {at = task_clock.now()} or queue.build_payload(request)
+    payload.is_watched = true
+    queue.add({id = request.id, kind = request.kind, payload = payload, bucket = buckets.HOME})
+    return {is_full = false}
 end
 
 -- Retries or cancels one task.

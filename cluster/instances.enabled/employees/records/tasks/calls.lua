@@ -12,6 +12,7 @@ local leadership = require('replicaset.leadership')
 local leases = require('records.tasks.leases')
 local long_writes = require('records.storage.long_writes')
 local ownership = require('records.catalog.ownership')
+local progress = require('records.tasks.progress')
 local readiness = require('replicaset.readiness')
 local schedules = require('records.tasks.schedules')
 local storage = require('records.tasks.storage')
@@ -35,6 +36,8 @@ local TRANSACTIONS = {
     resolve = forwarding.resolve,
     forget = forwarding.forget,
     finish = forwarding.finish,
+    advance = progress.advance,
+    start = admin.start,
     change_one = admin.change_one,
     change_batch = admin.change_batch,
     set_pause = admin.set_pause,
@@ -46,6 +49,7 @@ local READS = {
     summarize = inspection.summarize,
     list = inspection.list,
     find = inspection.find,
+    watch = inspection.watch,
     find_unrecorded = inspection.find_unrecorded,
     list_followers = followers.list,
 }
@@ -100,6 +104,9 @@ local function serve(request)
     end
 
     if READS[request.queue] ~= nil then
+        if request.bucket ~= nil and not storage.has_bucket(request.bucket) then
+            return buckets.wrong_bucket()
+        end
         local reply = READS[request.queue](request.arguments)
         reply.status = 'ok'
         return reply

@@ -72,6 +72,9 @@ function carried_rows.erase_rows(space, keys)
         end
         clear_values(payload.change, function(number) return not is_key[number] end)
         payload.change.is_erased = true
+        -- The author can be the erased person, and the change log has lost it too.
+        payload.change.subject = nil
+        payload.change.operation = nil
         store_erased(task, payload)
         -- The tasks of a bucket that has left stay here for a minute, and the next shard counts them.
         return storage.has_bucket(task.bucket_id)

@@ -27,6 +27,8 @@ local AT = 3
 local KIND = 4
 local PREVIOUS = 5
 local ROW = 6
+local SUBJECT = 8
+local OPERATION = 9
 local DEPTH = 10
 
 -- The cursor of a kind on a new shard.
@@ -155,7 +157,10 @@ end
 local function add_task(subscription, entry, leaving_bucket)
     local space = subscription.space
     local at = math.floor(tonumber(entry[AT]) / 1000)
-    local change = {space = space.name, kind = classify(entry), at = at, before = entry[PREVIOUS], after = entry[ROW]}
+    local change = {
+        space = space.name, kind = classify(entry), at = at, before = entry[PREVIOUS], after = entry[ROW],
+        subject = entry[SUBJECT], operation = entry[OPERATION],
+    }
     local task = {
         kind = subscription.kind.name,
         payload = {change = change},

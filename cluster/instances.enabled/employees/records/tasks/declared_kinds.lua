@@ -8,6 +8,7 @@ local declared_kinds = {}
 ---@field name string
 ---@field concurrency integer
 ---@field retry_for_ms number
+---@field has_each boolean?
 ---@field on {space: string, kinds: table<string, boolean>, age_ms: number}? `age_ms` is the time since the gateway has loaded the kind.
 
 ---@class KindsRequest

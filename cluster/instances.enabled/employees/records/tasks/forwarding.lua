@@ -8,10 +8,10 @@
 --   forget    the record is no longer needed
 --   finish    the task is removed
 --
--- So a record lasts as long as its task. All functions run in the open transaction.
+-- So a record lasts as long as its task. A task with `each` confirms each batch by storing its progress, and has no `finish`.
+-- All functions run in the open transaction.
 local queue = require('records.tasks.queue')
 local storage = require('records.tasks.storage')
-local task_clock = require('records.tasks.clock')
 
 local forwarding = {}
 
@@ -19,21 +19,26 @@ local forwarding = {}
 ---@field attempt integer
 ---@field bucket integer
 ---@field is_applied boolean
-
--- Longer than the deadline of any write, after which a node refuses that write anyway.
-local KEEP_FENCE_MS = 15 * 60 * 1000
+---@field batch integer? Tells the writes of one attempt at a task with `each` apart.
+---@field progress Progress? What that task has reached if the batch is applied.
 
 local function get_record_id(attempt)
+    if attempt.batch ~= nil then
+        return ('%s/%d/%d'):format(attempt.id, attempt.attempt, attempt.batch)
+    end
     return ('%s/%d'):format(attempt.id, attempt.attempt)
 end
 
 local function store_record(attempt, state, bucket)
-    local now = task_clock.now()
-    storage.tasks():replace(storage.tasks():frommap({
-        id = get_record_id(attempt), kind = '', state = state, due_at = now + KEEP_FENCE_MS, attempt = attempt.attempt, created_at = now,
-        first_run_at = 0, depth = 0, lane = '', sequence = 0, size = 0, payload = {}, claim_id = '', failure = box.NULL,
-        forwarded = box.NULL, bucket_id = bucket,
-    }))
+    queue.store_record({id = get_record_id(attempt), state = state, attempt = attempt.attempt, bucket = bucket})
+end
+
+-- True for a late duplicate of a request, which must not replace the note of a later batch.
+---@param task Task
+---@param given Forwarding
+local function is_outdated(task, given)
+    local noted = task.forwarded
+    return given.batch ~= nil and noted ~= nil and noted.attempt == given.attempt and noted.batch > given.batch
 end
 
 -- For the transaction of the writes. Returns false if the attempt is fenced.
@@ -49,7 +54,7 @@ end
 ---@param request {id: string, attempt: integer, forwarded: Forwarding}
 function forwarding.note(request)
     local task = queue.find_leased(request)
-    if task ~= nil then
+    if task ~= nil and not is_outdated(task, request.forwarded) then
         storage.tasks():update(task.id, {{'=', 'forwarded', request.forwarded}})
     end
     return {has_lease = task ~= nil}
@@ -74,8 +79,8 @@ end
 ---@param request {id: string}
 function forwarding.finish(request)
     local task = storage.tasks():get(request.id)
-    if task ~= nil then
-        queue.remove(task)
+    if task ~= nil and task.kind ~= '' then
+        queue.complete(task)
     end
     return {}
 end

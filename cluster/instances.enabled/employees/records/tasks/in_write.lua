@@ -2,6 +2,7 @@
 -- happen in the transaction of the write, so all of it is committed, or nothing.
 local buckets = require('records.catalog.buckets')
 local forwarding = require('records.tasks.forwarding')
+local progress = require('records.tasks.progress')
 local queue = require('records.tasks.queue')
 local task_clock = require('records.tasks.clock')
 local validation = require('records.values.validation')
@@ -12,20 +13,23 @@ local in_write = {}
 ---@field kind string
 ---@field args string JSON.
 ---@field due_at number?
+---@field has_each boolean?
 
 ---@class CompletedTask
 ---@field id string
 ---@field attempt integer
 ---@field depth integer
 ---@field is_forwarded boolean True if the task is on another shard: tasks/forwarding.lua.
+---@field batch integer? Set, like `progress`, if the write completes only some rows of a task with `each`.
+---@field progress Progress?
 
 ---@class WriteTasks The key `tasks` of a write.
 ---@field enqueued EnqueuedTask[]
 ---@field completed CompletedTask?
 
 local TASKS = validation.set({'enqueued', 'completed'})
-local ENQUEUED = validation.set({'kind', 'args', 'due_at', 'max_rows', 'max_bytes'})
-local COMPLETED = validation.set({'id', 'attempt', 'depth', 'is_forwarded'})
+local ENQUEUED = validation.set({'kind', 'args', 'due_at', 'max_rows', 'max_bytes', 'has_each'})
+local COMPLETED = validation.set({'id', 'attempt', 'depth', 'is_forwarded', 'batch', 'progress'})
 
 -- A task that waits for this long begins a new chain: a loop through such tasks does no harm, and can be a daily routine.
 local NEW_CHAIN_DELAY_MS = 60 * 1000
@@ -46,10 +50,17 @@ local function complete(completed, bucket)
         return forwarding.record_applied(completed, bucket)
     end
     local task = queue.find_leased(completed)
-    if task ~= nil then
-        queue.remove(task)
+    if task == nil then
+        return false
+    elseif completed.progress == nil then
+        queue.complete(task)
+        return true
     end
-    return task ~= nil
+    local is_next = progress.is_next(task, completed.progress)
+    if is_next then
+        progress.store(task, completed.progress)
+    end
+    return is_next
 end
 
 -- Returns a rejection, or nil. `bucket` is that of the write; nil stands for the home bucket.
@@ -69,7 +80,7 @@ function in_write.apply(tasks, bucket)
         local is_delayed = task.due_at ~= nil and task.due_at >= task_clock.now() + NEW_CHAIN_DELAY_MS
         local continues_chain = completed ~= nil and not is_delayed
         local depth = continues_chain and completed.depth or 0
-        queue.add({kind = task.kind, payload = {args = task.args}, due_at = task.due_at, depth = depth, bucket = bucket})
+        queue.add({kind = task.kind, payload = queue.build_payload(task), due_at = task.due_at, depth = depth, bucket = bucket})
     end
     return nil
 end

@@ -52,6 +52,12 @@ local function describe_task(task)
     description.created_at = task.created_at
     description.bucket = task.bucket_id
     description.failure = task.failure
+    local each = task.payload.each
+    if each ~= nil then
+        description.attempts = task.attempt - (each.earlier_attempts or 0)
+        description.counts = each.progress and each.progress.counts
+        description.row_id = each.row and each.row.id
+    end
     return description
 end
 
@@ -83,6 +89,18 @@ function inspection.find(request)
         tasks[1] = describe_task(task)
     end
     return {tasks = tasks, buckets = selection.describe_buckets()}
+end
+
+-- Returns {task} while a task of `tasks run` exists, and {has_succeeded, counts} after its end.
+---@param request {id: string}
+function inspection.watch(request)
+    local task = storage.tasks() and storage.tasks():get(request.id)
+    if task == nil then
+        return {has_succeeded = false}
+    elseif task.kind == '' then
+        return {has_succeeded = true, counts = task.payload.counts}
+    end
+    return {has_succeeded = false, task = describe_task(task)}
 end
 
 local function is_recorded(declared_name, catalog)

@@ -24,6 +24,9 @@ local MAX_CLAIMED_BYTES = 2 ^ 20
 local MAX_EXAMINED = 20000
 
 local LEASE_LOST = {code = 'LEASE_LOST', message = 'The gateway has died or frozen while it ran the task'}
+local EACH_MISSING = {code = 'EACH_MISSING', message = 'This task was stored with each, but a gateway declares it without'}
+-- How long such a task waits for another gateway, as during a release.
+local POSTPONEMENT_MS = 2000
 
 -- Lists the first tasks of a kind in a state, by their `due_at`. Leaves out those of other shards.
 ---@return Task[]
@@ -107,7 +110,7 @@ local function encode_task(task, catalog)
     local payload = task.payload
     return {
         id = task.id, kind = task.kind, attempt = task.attempt, depth = task.depth, bucket = task.bucket_id, forwarded = task.forwarded,
-        args = payload.args, at = payload.at, change = payload.change and encode_change(payload.change, catalog),
+        args = payload.args, at = payload.at, change = payload.change and encode_change(payload.change, catalog), each = payload.each,
     }
 end
 
@@ -169,7 +172,11 @@ local function claim_kind(kind, claim_id, claimed)
             break
         end
         bytes = bytes + task.size
-        table.insert(claimed, begin_attempt(task, claim_id))
+        if kind.has_each or task.payload.each == nil then
+            table.insert(claimed, begin_attempt(task, claim_id))
+        else
+            storage.tasks():update(task.id, {{'=', 'due_at', now + POSTPONEMENT_MS}, {'=', 'failure', EACH_MISSING}})
+        end
     end
 end
 

@@ -26,11 +26,27 @@ function losses.report(kind_name, topic, failure)
     queue.add({kind = kind_name, payload = {}, lane = lane, bucket = storage.find_any_bucket(), failure = failure})
 end
 
+-- Returns the rows and the bytes that the failed tasks of a kind may have.
+---@param limits TaskLimits
+local function get_failed_limits(limits)
+    return math.max(limits.max_rows, MIN_FAILED.rows), math.max(queue.get_max_bytes(limits), MIN_FAILED.bytes)
+end
+
+-- True if a kind would stay within its limits even if all of its tasks failed.
+---@param limits TaskLimits
+function losses.can_keep_all(kind_name, limits)
+    local counts = storage.read_kind(kind_name)
+    local max_rows, max_bytes = get_failed_limits(limits)
+    return counts.rows <= max_rows and counts.bytes <= max_bytes
+end
+
 ---@param kind DeclaredKind
 local function has_too_many_failed(kind)
     local counts = storage.read_kind(kind.name)
-    return counts.failed > math.max(kind.max_rows, MIN_FAILED.rows)
-        or storage.get_failed_bytes(counts) > math.max(queue.get_max_bytes(kind), MIN_FAILED.bytes)
+    local max_rows, max_bytes = get_failed_limits(kind)
+    -- A task with `each` stops itself after the batch that passes the limit. That batch must not displace earlier rows.
+    local factor = kind.has_each and 2 or 1
+    return counts.failed > factor * max_rows or storage.get_failed_bytes(counts) > factor * max_bytes
 end
 
 -- Removes the oldest failed tasks of a kind that are beyond its limits.

@@ -46,6 +46,9 @@ function named_ids.collect(space)
         local payload = task.payload
         if payload.args ~= nil then
             collect_from_arguments(keys, space, payload.args)
+        elseif payload.each ~= nil then
+            collect_from_arguments(keys, space, payload.each.args)
+            collect_from_arguments(keys, space, payload.each.row and payload.each.row.id or '')
         elseif payload.change ~= nil then
             collect_from_references(keys, space, payload.change)
         end

@@ -12,6 +12,7 @@
 --   blocked   waiting   the head of the lane is removed, or becomes failed              advance_lane()
 --   waiting   running   a gateway claims the task                                       leases.lua
 --   running   (gone)    the attempt commits, together with its writes                   in_write.lua, forwarding.lua
+--   running   waiting   a task with `each` yields, and keeps its progress               progress.lua
 --   running   waiting   the attempt fails or its lease ends, and a retry is allowed     fail()
 --   running   failed    the attempt fails or its lease ends, and no retry is allowed    fail()
 --   failed    waiting   an operator retries the task                                    restart()
@@ -40,6 +41,8 @@ local queue = {}
 
 -- Long enough to look at a failure after a holiday.
 local KEEP_FAILED_MS = 14 * 86400 * 1000
+-- Longer than the deadline of any write, after which a node refuses that write anyway.
+local KEEP_FENCE_MS = 15 * 60 * 1000
 local FIRST_BACKOFF_MS = 1000
 local MAX_BACKOFF_MS = 3600 * 1000
 -- The memory of a task without its payload, including its index entries.
@@ -104,6 +107,7 @@ local function advance_lane(task)
 end
 
 ---@class NewTask
+---@field id string? The default is a random UUID.
 ---@field kind string
 ---@field payload table
 ---@field bucket integer
@@ -111,6 +115,14 @@ end
 ---@field depth integer?
 ---@field lane string?
 ---@field failure TaskFailure? Set for a task that must not run.
+
+---@param enqueued EnqueuedTask
+function queue.build_payload(enqueued)
+    if enqueued.has_each then
+        return {each = {args = enqueued.args}}
+    end
+    return {args = enqueued.args}
+end
 
 -- Adds a task, whatever the limits of its kind.
 ---@param new NewTask
@@ -135,7 +147,7 @@ function queue.add(new)
     local claim_id = ''
     local forwarded = box.NULL
     storage.tasks():insert({
-        uuid.str(), new.kind, state, due_at, attempt, now, first_run_at, new.depth or 0, new.lane or '', sequence,
+        new.id or uuid.str(), new.kind, state, due_at, attempt, now, first_run_at, new.depth or 0, new.lane or '', sequence,
         queue.measure(new.payload), new.payload, claim_id, new.failure or box.NULL, forwarded, bucket,
     })
 end
@@ -145,6 +157,28 @@ end
 function queue.remove(task)
     storage.tasks():delete(task.id)
     advance_lane(task)
+end
+
+-- Removes a task that has succeeded. A task of `tasks run` leaves a record, by which the command tells success from cancellation.
+---@param task Task
+function queue.complete(task)
+    queue.remove(task)
+    local payload = task.payload
+    if payload.is_watched then
+        local progress = payload.each and payload.each.progress
+        queue.store_record({id = task.id, state = 'fenced', bucket = task.bucket_id, payload = {counts = progress and progress.counts}})
+    end
+end
+
+-- Stores a row without a kind. In the state 'fenced', it expires.
+---@param record {id: string, state: 'applied'|'fenced', bucket: integer, attempt: integer?, payload: table?}
+function queue.store_record(record)
+    local now = task_clock.now()
+    storage.tasks():replace(storage.tasks():frommap({
+        id = record.id, kind = '', state = record.state, due_at = now + KEEP_FENCE_MS, attempt = record.attempt or 0, created_at = now,
+        first_run_at = 0, depth = 0, lane = '', sequence = 0, size = 0, payload = record.payload or {}, claim_id = '', failure = box.NULL,
+        forwarded = box.NULL, bucket_id = record.bucket,
+    }))
 end
 
 -- Returns the task if this attempt still has its lease, and nil otherwise.

@@ -12,6 +12,7 @@ local storage = {
 }
 
 -- Rows with the kind '' are not tasks, but record the fate of one attempt that writes on this shard: tasks/forwarding.lua.
+-- Such a row can also record a success: queue.complete().
 
 ---@class Task A row of TASKS. Times are milliseconds since 1970, by tasks/clock.lua.
 ---@field id string
@@ -25,7 +26,7 @@ local storage = {
 ---@field lane string For the task of a change, identifies the row; for a report (tasks/losses.lua), its topic. Otherwise ''.
 ---@field sequence integer The order among the blocked tasks of a lane.
 ---@field size integer The bytes that count for the limit of its kind.
----@field payload table {args}, {at} of a schedule, {change}, or nothing for the report of a gap.
+---@field payload table {args}, {at} of a schedule, {change}, {each}, or nothing for the report of a gap. `tasks run` adds `is_watched`.
 ---@field claim_id string The request that has begun the last attempt.
 ---@field failure TaskFailure? Why the last attempt has failed.
 ---@field forwarded Forwarding? Set if an attempt has sent its writes to another shard.

@@ -1,0 +1,107 @@
+import type { QueuedWork } from '../../extensions/database/database.js';
+import type { Space } from '../../records/model/space.js';
+import type { Read } from '../../records/query/read.js';
+import { getNewRowValues, maxSequenceSteps, type WriteStep } from '../../records/query/write.js';
+import { findBucketForRead, findBucketForStep } from '../../records/store/sharded/row-buckets.js';
+import type { BucketRouter } from '../../shards/bucket-router.js';
+import { createReadOfRow } from './row-call.js';
+import type { KeyedRow } from './row-source.js';
+import { WrittenRows } from './written-rows.js';
+
+/** What the function has asked for, for one row. */
+export interface RowWork extends KeyedRow {
+  readonly work: QueuedWork;
+}
+
+/** A quarter of what the rows of one write may have. */
+export const maxBatchBytes = 512 * 1024;
+
+const countParts = ({ steps, reads = [], enqueued }: QueuedWork): number =>
+  steps.length + reads.length + enqueued.length;
+
+const listValues = (step: WriteStep) =>
+  step.kind === 'update' ? Object.values(step.changes) : (getNewRowValues(step) ?? []);
+
+/** Only strings can be large. */
+function estimateBytes({ steps, enqueued }: QueuedWork): number {
+  let bytes = 0;
+  for (const step of steps) {
+    for (const value of listValues(step)) bytes += typeof value === 'string' ? value.length : 0;
+  }
+  for (const { argsJson } of enqueued) bytes += argsJson.length;
+  return bytes;
+}
+
+/** The rows whose writes wait for a shared commit. */
+export class Batch {
+  readonly rows: RowWork[] = [];
+  readonly #written: WrittenRows;
+  #parts = 0;
+  #bytes = 0;
+  #hasFixedTime = false;
+
+  constructor(spaces: readonly Space[]) {
+    this.#written = new WrittenRows(spaces);
+  }
+
+  hasRoomFor(work: QueuedWork): boolean {
+    // A transaction has one time, and code that has read its own writes has seen a time of its own.
+    if (this.#hasFixedTime && work.transaction?.nowMs !== undefined) return false;
+    return this.#parts + countParts(work) <= maxSequenceSteps && this.#bytes < maxBatchBytes;
+  }
+
+  add(row: RowWork): void {
+    const { work } = row;
+    this.rows.push(row);
+    this.#written.add(work.steps);
+    this.#parts += countParts(work);
+    this.#bytes += estimateBytes(work);
+    this.#hasFixedTime ||= work.transaction?.nowMs !== undefined;
+  }
+
+  canAffect(read: Read): boolean {
+    return this.#written.canAffect(read);
+  }
+}
+
+/** Joins the work of rows into one transaction, in which the reads of each row follow the steps of the rows before it. */
+export function joinWork(rows: readonly RowWork[]): QueuedWork {
+  const [first] = rows;
+  if (first === undefined) throw new RangeError('A batch without rows');
+  if (rows.length === 1) return first.work;
+
+  const steps: WriteStep[] = [];
+  const reads = [];
+  const idIssuers = new Map<number, string>();
+  let nowMs: number | undefined;
+  for (const { work } of rows) {
+    const offset = steps.length;
+    for (const read of work.reads ?? []) reads.push({ ...read, stepCount: offset + read.stepCount });
+    for (const [index, issuer] of work.transaction?.idIssuers ?? []) idIssuers.set(offset + index, issuer);
+    nowMs ??= work.transaction?.nowMs;
+    steps.push(...work.steps);
+  }
+  const enqueued = rows.flatMap(({ work }) => work.enqueued);
+  return { spaces: first.work.spaces, steps, reads, enqueued, transaction: { nowMs, idIssuers } };
+}
+
+/** Groups the rows of a space by the shard that they probably write. After a wrong guess, the leader refuses the group. */
+export function groupByShard(
+  rows: readonly RowWork[],
+  space: Space,
+  router: BucketRouter,
+): readonly (readonly RowWork[])[] {
+  const { bucketCount, map } = router;
+  const groups = new Map<unknown, RowWork[]>();
+  for (const entry of rows) {
+    const stepBuckets = entry.work.steps.map((step) => findBucketForStep(step, bucketCount));
+    const bucket =
+      stepBuckets.find((known) => known !== null) ??
+      findBucketForRead(createReadOfRow(space, entry.row), bucketCount);
+    const shard = bucket === null ? null : map.findOwner(bucket);
+    const group = groups.get(shard) ?? [];
+    group.push(entry);
+    groups.set(shard, group);
+  }
+  return [...groups.values()];
+}

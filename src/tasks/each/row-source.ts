@@ -1,0 +1,174 @@
+import { z } from 'zod';
+import { isObject } from '../../base/json.js';
+import { checkFilter } from '../../extensions/database/inputs.js';
+import type { EachOption } from '../../extensions/tasks/task-kind.js';
+import {
+  BytesExceededError,
+  FilterTooExpensiveError,
+  ScanUnfinishedError,
+  TooManyRelatedRowsError,
+} from '../../records/model/errors.js';
+import { Row } from '../../records/model/row.js';
+import type { Space } from '../../records/model/space.js';
+import { createIdFilter, everyRow, intersectFilters, type RowFilter } from '../../records/query/filter.js';
+import type { Input } from '../../records/query/inputs.js';
+import {
+  formatSortKey,
+  getPrimaryKeyOrder,
+  parseSortKey,
+  type RowSortKey,
+} from '../../records/query/order.js';
+import { parseFilter } from '../../records/query/parse-filter.js';
+import { leaderMode, repeatableMode } from '../../records/query/read-mode.js';
+import { createFirstRowsRead, type Read } from '../../records/query/read.js';
+import type { Store } from '../../records/store/store.js';
+import type { AttemptContext } from '../task-call.js';
+
+/** The primary key of a row as JSON. The gateway cannot order such keys: only the nodes know their collations. */
+export type RowKey = string;
+
+export interface KeyedRow {
+  readonly key: RowKey;
+  readonly row: Row;
+}
+
+/** The rows after one key, up to and including another. */
+interface KeyRange {
+  readonly after: RowKey | null;
+  readonly last: RowKey;
+}
+
+/** All matching rows from the beginning of a range up to and including `end`. */
+interface RowPage {
+  readonly rows: readonly KeyedRow[];
+  readonly end: RowKey;
+}
+
+/** A batch has at most the rows of one page. The leader commits this many in a few milliseconds. */
+const maxPageRows = 200;
+/** Far below the 12,000 rows that a complex filter may examine in one read. */
+const windowRows = 1_000;
+
+const keySchema = z.array(z.union([z.string(), z.number(), z.boolean(), z.null()]));
+
+const isTooExpensive = (error: unknown): boolean =>
+  error instanceof FilterTooExpensiveError ||
+  error instanceof ScanUnfinishedError ||
+  error instanceof TooManyRelatedRowsError;
+
+/** Reads the rows of a task with `each` from the leaders. All methods reject like `Store.read`. */
+export class RowSource {
+  readonly space: Space;
+  readonly args: Input;
+  readonly #context: AttemptContext;
+  readonly #filter: RowFilter;
+  #pageRows = maxPageRows;
+  /** True if matching rows are so rare that a page can exceed the limit of examined rows. */
+  #needsWindows = false;
+
+  /** Calls the project's `filter`. Throws its error, or like `db.find` for an invalid filter. */
+  constructor(context: AttemptContext, { space, filter }: EachOption, args: Input) {
+    const given = filter === undefined ? {} : filter(args);
+    // A promise has no keys, and so would match all rows.
+    if (!isObject(given) || given instanceof Promise)
+      throw new TypeError(`each.filter of ${context.kind.name} must return a filter, and cannot be async`);
+
+    this.space = space;
+    this.args = args;
+    this.#context = context;
+    this.#filter = parseFilter(space, checkFilter(space, given, context.spaces), context.spaces);
+  }
+
+  /** Resolves to the highest key of the space, or to null if it has no rows. */
+  async findLastKey(): Promise<RowKey | null> {
+    const [row] = await this.#readRows({ fields: this.space.key, descending: true });
+    return row === undefined ? null : this.#formatKey(row);
+  }
+
+  /** Resolves to undefined if counting the matching rows is too expensive. */
+  async count(): Promise<number | undefined> {
+    try {
+      return await this.#openStore().read({
+        kind: 'count',
+        space: this.space,
+        filter: this.#filter,
+        mode: leaderMode,
+      });
+    } catch (error) {
+      if (isTooExpensive(error)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Resolves to null if the row is gone, or no longer matches. */
+  async readRow(key: RowKey): Promise<KeyedRow | null> {
+    const filter = intersectFilters([createIdFilter(this.space, this.#parseKey(key)), this.#filter]);
+    const [row] = await this.#readRows({ filter });
+    return row === undefined ? null : { key, row };
+  }
+
+  async readPage(range: KeyRange): Promise<RowPage> {
+    try {
+      return await this.#readFirstRows(this.#needsWindows ? await this.#findWindow(range) : range);
+    } catch (error) {
+      if (error instanceof BytesExceededError && this.#pageRows > 1)
+        this.#pageRows = Math.ceil(this.#pageRows / 8);
+      else if (isTooExpensive(error) && !this.#needsWindows) this.#needsWindows = true;
+      else throw error;
+      return this.readPage(range);
+    }
+  }
+
+  async #readFirstRows(range: KeyRange): Promise<RowPage> {
+    const found = await this.#readRows({
+      ...this.#toBounds(range),
+      filter: this.#filter,
+      limit: this.#pageRows,
+    });
+    const rows = found.map((row) => ({ key: this.#formatKey(row), row }));
+    const endOfFullPage = rows[this.#pageRows - 1];
+    if (endOfFullPage !== undefined) return { rows, end: endOfFullPage.key };
+
+    // The bounds of a read are exclusive.
+    const lastRow = await this.readRow(range.last);
+    return { rows: lastRow === null ? rows : [...rows, lastRow], end: range.last };
+  }
+
+  /** Shortens a range to its first `windowRows` rows, matching or not. */
+  async #findWindow(range: KeyRange): Promise<KeyRange> {
+    const rows = await this.#readRows({
+      ...this.#toBounds(range),
+      fields: this.space.key,
+      limit: windowRows,
+    });
+    const lastRow = rows[windowRows - 1];
+    return lastRow === undefined ? range : { after: range.after, last: this.#formatKey(lastRow) };
+  }
+
+  async #readRows(parts: Partial<Read<'page'>>): Promise<readonly Row[]> {
+    const needsDigests = this.#context.kind.isolation === 'serializable' && parts.fields === undefined;
+    const mode = needsDigests ? repeatableMode : leaderMode;
+    const firstRow = createFirstRowsRead({ space: this.space, filter: everyRow, mode }, 1);
+    const page = await this.#openStore().read<'page'>({ ...firstRow, omitsPosition: true, ...parts });
+    return page.rows;
+  }
+
+  #openStore(): Store {
+    const { openStore, clock, requestTimeoutMs } = this.#context;
+    return openStore(clock.now() + requestTimeoutMs);
+  }
+
+  #toBounds({ after, last }: KeyRange) {
+    return { after: after === null ? null : this.#parseKey(after), before: this.#parseKey(last) };
+  }
+
+  #formatKey(row: Row): RowKey {
+    return JSON.stringify(formatSortKey(this.space.key.map((field) => Row.idPart(row, field))));
+  }
+
+  #parseKey(key: RowKey): RowSortKey {
+    const parts = keySchema.parse(JSON.parse(key));
+    // Another program can have stored a key that a client could not give.
+    return parseSortKey(parts, getPrimaryKeyOrder(this.space)) ?? parts;
+  }
+}

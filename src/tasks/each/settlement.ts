@@ -1,0 +1,155 @@
+import { RecordError } from '../../records/model/errors.js';
+import { formatId } from '../../records/model/ids.js';
+import { readRowId } from '../../records/model/row.js';
+import { ReadsChangedError, type Read } from '../../records/query/read.js';
+import { TaskQueueFullError } from '../../records/query/tasks.js';
+import { AttemptAbortedError, decideRowRetryTime, describeFailure } from '../failures.js';
+import type { AttemptContext } from '../task-call.js';
+import { Batch, groupByShard, joinWork, maxBatchBytes, type RowWork } from './batch.js';
+import type { Position } from './position.js';
+import type { ProgressWriter } from './progress-writer.js';
+import { deriveRowTaskId } from './row-call.js';
+import type { KeyedRow, RowKey, RowSource } from './row-source.js';
+
+/** A row that has become a task of its own, with this id. */
+export interface RowFailure {
+  readonly id: string;
+  readonly outcome: 'retried' | 'failed';
+  readonly error: unknown;
+}
+
+export interface TraversalScope {
+  readonly context: AttemptContext;
+  readonly source: RowSource;
+  readonly position: Position;
+  readonly writer: ProgressWriter;
+  readonly onFailure: (failure: RowFailure) => void;
+}
+
+interface FailedRow extends KeyedRow {
+  readonly error: unknown;
+}
+
+/** A row with more conflicts is set aside, so that the other rows go on. */
+const maxConflicts = 10;
+
+/** Commits the writes of rows in batches, and sets failed rows aside. traversal.ts explains the states of a row. */
+export class Settlement {
+  readonly #scope: TraversalScope;
+  readonly #failed: FailedRow[] = [];
+  readonly #failedCalls = new Map<RowKey, number>();
+  #batch: Batch;
+  /** The flush in flight. A rejected flush stays, so that it ends the attempt even if the project's code has caught the error. */
+  #flushing: Promise<void> | undefined;
+
+  constructor(scope: TraversalScope) {
+    this.#scope = scope;
+    this.#batch = new Batch(scope.context.spaces);
+  }
+
+  countFailedCalls(key: RowKey): number {
+    return this.#failedCalls.get(key) ?? 0;
+  }
+
+  /** Returns a promise if a read must wait for the writes of earlier rows. */
+  prepareRead(read: Read): Promise<void> | undefined {
+    return this.#batch.canAffect(read) ? this.flush() : this.#flushing;
+  }
+
+  /** Rejects like `flush`. */
+  async addWork(row: RowWork): Promise<void> {
+    await this.#flushing;
+    const { steps, enqueued, reads = [] } = row.work;
+    // A single read was true at its time, so without writes there is nothing to verify.
+    const needsCommit = steps.length > 0 || enqueued.length > 0 || reads.length > 1;
+    if (!needsCommit) return this.#scope.position.settle({ done: [row.key] });
+
+    if (!this.#batch.hasRoomFor(row.work)) await this.flush();
+    this.#batch.add(row);
+  }
+
+  /** Rejects like `flush`. */
+  async addFailure(row: FailedRow): Promise<void> {
+    await this.#flushing;
+    this.#noteFailure(row);
+  }
+
+  /** Settles all added rows, except those that get another call. Rejects if the attempt must end. */
+  flush(): Promise<void> {
+    this.#flushing ??= this.#settleAll().then(() => {
+      this.#flushing = undefined;
+    });
+    return this.#flushing;
+  }
+
+  async #settleAll(): Promise<void> {
+    const { context, source } = this.#scope;
+    const { router } = context.queue;
+    const { rows } = this.#batch;
+    this.#batch = new Batch(context.spaces);
+    const groups = router === null ? [rows] : groupByShard(rows, source.space, router);
+    for (const group of groups) await this.#commit(group);
+
+    // The task of each row gets a copy of the arguments.
+    const rowsPerCall = Math.ceil(maxBatchBytes / (context.task.each?.args.length ?? 1));
+    while (this.#failed.length > 0) await this.#setAside(this.#failed.splice(0, rowsPerCall));
+  }
+
+  /** Halves a refused batch until the refusal is that of one row. That needs no further call of the function. */
+  async #commit(rows: readonly RowWork[]): Promise<void> {
+    const { position, writer } = this.#scope;
+    const [first] = rows;
+    if (first === undefined) return;
+
+    const settled = { done: rows.map(({ key }) => key) };
+    const refusal = await writer.commit(joinWork(rows), position.encodeWith(settled));
+    if (refusal === null) return position.settle(settled);
+    if (rows.length === 1) return this.#handleRefusal({ ...first, ...refusal });
+
+    const middle = Math.ceil(rows.length / 2);
+    await this.#commit(rows.slice(0, middle));
+    await this.#commit(rows.slice(middle));
+  }
+
+  async #handleRefusal(row: FailedRow): Promise<void> {
+    const { source, position } = this.#scope;
+    // The following rows would meet the same full queue, so the whole task waits.
+    if (row.error instanceof TaskQueueFullError) throw row.error;
+
+    const isGone = row.error instanceof RecordError && (await source.readRow(row.key)) === null;
+    if (isGone) position.open.delete(row.key);
+    else this.#noteFailure(row);
+  }
+
+  #noteFailure(row: FailedRow): void {
+    const calls = this.countFailedCalls(row.key) + 1;
+    if (calls < this.#decideMaxCalls(row.error)) this.#failedCalls.set(row.key, calls);
+    else this.#failed.push(row);
+  }
+
+  #decideMaxCalls(error: unknown): number {
+    if (error instanceof ReadsChangedError) return maxConflicts;
+    // The time can have passed in a failover, or in the commit of earlier rows.
+    const isTimeout = error instanceof AttemptAbortedError;
+    // A dry run lacks the writes of the batch, such as a referenced row.
+    const canNeedBatch = error instanceof RecordError && this.#batch.rows.length > 0;
+    return isTimeout || canNeedBatch ? 2 : 1;
+  }
+
+  async #setAside(rows: readonly FailedRow[]): Promise<void> {
+    const { context, source, position, writer, onFailure } = this.#scope;
+    const settled: Record<RowFailure['outcome'], RowKey[]> = { failed: [], retried: [] };
+    const tasks = [];
+    for (const { key, row, error } of rows) {
+      const id = deriveRowTaskId(context.task.id, key);
+      const retryForMs = decideRowRetryTime(error, context.kind);
+      const outcome = retryForMs === 0 ? 'failed' : 'retried';
+      const rowId = formatId(readRowId(source.space, row));
+      tasks.push({ id, row: { id: rowId, key }, failure: describeFailure(error), retry_for_ms: retryForMs });
+      settled[outcome].push(key);
+      onFailure({ id, outcome, error });
+    }
+    await writer.advance(position.encodeWith(settled), { set_aside: tasks });
+    position.settle(settled);
+  }
+}

@@ -1,0 +1,93 @@
+import type { Clock } from '../base/clock.js';
+import type { TaskRun } from '../extensions/api.js';
+import { type QueuedWork, UnitOfWork } from '../extensions/database/database.js';
+import { PlainRows } from '../extensions/database/plain-rows.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
+import type { Space } from '../records/model/space.js';
+import type { ClaimedTask } from '../records/protocol/task-calls.js';
+import type { Input } from '../records/query/inputs.js';
+import type { ReadLog } from '../records/query/read.js';
+import type { TaskCompletion } from '../records/query/tasks.js';
+import type { Store } from '../records/store/store.js';
+import { createTimeoutError } from './failures.js';
+import type { TaskQueue } from './queue.js';
+
+export interface AttemptScope {
+  readonly queue: TaskQueue;
+  readonly spaces: readonly Space[];
+  /** Opens a store without rules, whose calls end at this time. */
+  readonly openStore: (deadlineAt: number) => Store;
+  readonly clock: Clock;
+  readonly requestTimeoutMs: number;
+}
+
+export interface AttemptContext extends AttemptScope {
+  readonly task: ClaimedTask;
+  readonly kind: TaskKind;
+  /** Aborts when the attempt has lost its task, or the gateway stops. */
+  readonly signal: AbortSignal;
+}
+
+interface TaskCall {
+  readonly buildInput: (store: Store) => Input;
+  readonly run: Omit<TaskRun, 'signal'>;
+  readonly log: ReadLog;
+}
+
+/** Calls the function of a task once, and resolves to its writes. Rejects with its error, or with the reason why it was given up. */
+export async function callTask(context: AttemptContext, call: TaskCall): Promise<QueuedWork> {
+  const { kind, task, spaces, openStore, clock, signal } = context;
+  const { timeoutMs } = kind;
+  signal.throwIfAborted();
+
+  const store = openStore(clock.now() + timeoutMs);
+  const commit = { log: call.log, start: { bucket: task.bucket } };
+  const input = call.buildInput(store);
+  const work = new UnitOfWork(kind, input, { spaces, store, plainRows: new PlainRows(store), commit });
+
+  const aborted = new AbortController();
+  const run = {
+    ...call.run,
+    // A signal is created at its first use, which takes longer than a simple row of `each`.
+    get signal() {
+      return aborted.signal;
+    },
+  };
+  let rejectCall: (reason: unknown) => void;
+  const giveUp = (reason: unknown) => {
+    rejectCall(reason);
+    aborted.abort(reason);
+  };
+  const passAbort = () => giveUp(signal.reason);
+  const timeOut = () => giveUp(createTimeoutError(kind));
+
+  const timer = setTimeout(timeOut, timeoutMs);
+  signal.addEventListener('abort', passAbort);
+  try {
+    await new Promise((resolve, reject) => {
+      rejectCall = reject;
+      work.run((db) => kind.run(input, db, run)).then(resolve, reject);
+    });
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', passAbort);
+  }
+  return work.finish();
+}
+
+/** Commits writes together with the completion of the task, or with its progress. Rejects like `Store.write`. */
+export async function commitTask(
+  { task, kind, openStore, clock, requestTimeoutMs }: AttemptContext,
+  work: QueuedWork,
+  completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
+): Promise<void> {
+  const { id, attempt, depth } = task;
+  const { name } = kind;
+  // The key has spaces, which the keys of clients cannot have.
+  const keyParts = ['task', id, attempt];
+  if (completion.batch !== undefined) keyParts.push(completion.batch);
+
+  const origin = { kind: 'operation', name, args: {}, hasFailed: false } as const;
+  const write = { ...work, origin, completes: { id, attempt, depth, ...completion } };
+  await openStore(clock.now() + requestTimeoutMs).write(write, keyParts.join(' '), name);
+}
