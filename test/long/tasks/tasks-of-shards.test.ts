@@ -127,7 +127,7 @@ test('each writes every row once while the buckets of its rows and of its task m
     await cluster().moveBucket(bucket, 'shard-b');
   };
   // The note puts the task on shard-a, outside the home bucket.
-  const key = ['a', 'b', 'c', 'd', 'e', 'f'].find((candidate) => hashToBucket(candidate, bucketCount) > 22);
+  const key = 'ghijklmnopqrstuvwxyz'.split('').find((candidate) => hashToBucket(candidate, bucketCount) > 22);
   await gateway.ask(`mutation { askToPayAll(reads: false, note: 42, idempotencyKey: "${key}") }`);
   await probe.waitForCalls('payAll', 30);
   await waitUntilDone();
