@@ -41,8 +41,8 @@ export interface CustomOperation {
   readonly permissions: readonly string[];
   /** With `all`, the operation bypasses the caller's row-level rules. Undefined acts like `visible`. */
   readonly rows?: 'all' | 'visible' | undefined;
-  /** The limit for the total cost of the reads in one call. */
-  readonly cost: number;
+  /** The limit for the total cost of the reads in one call. Without it, their rows are limited: database/read-budget.ts. */
+  readonly cost?: number | undefined;
   /** The isolation that a mutation declares, or else the project's default. Undefined if neither is declared. */
   readonly isolation?: Isolation | undefined;
   /** True if the reads of `run` see its earlier writes. */
@@ -88,10 +88,8 @@ export function copyFieldsToRenamedTypes(
   return [...operations, ...missingCopies];
 }
 
-/** The most rows that `db.find` returns and that a computed field gets at once. Equals the size of the largest page. */
+/** The most rows that a computed field gets at once, and the default `max` of a list. Equals the size of the largest page. */
 export const maxRowsPerCall = 200;
-/** The default limit for the reads of one call: enough for twenty `db.find`, or one `db.count` and ten `db.find`. */
-export const defaultCost = 200;
 
 /** Matches an identifier that GraphQL does not reserve: no leading `__`, and not `true`, `false` or `null`. */
 const graphqlNamePattern = /^(?!__|(true|false|null)$)[A-Za-z_]\w*$/;
@@ -169,7 +167,7 @@ function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly 
     returns: buildShapeSchema('object', spaces),
     permission: permissionsSchema.optional(),
     rows: buildChoiceSchema(['all', 'visible']).optional(),
-    cost: z.int().nonnegative().default(defaultCost),
+    cost: z.int().nonnegative().optional(),
     isolation: isolation.optional(),
     writes: isMutation
       ? z.array(buildWritableSpaceSchema(spaces), 'must list the spaces that the mutation changes')

@@ -9,6 +9,7 @@ import {
 import { semanticNonNull } from '../records/api/rows.js';
 import { fieldScalars } from '../records/values/field-types.js';
 import { createComputedFieldResolver } from './computed-fields.js';
+import { requestBudget } from './database/read-budget.js';
 import {
   getOperationCoordinate,
   maxRowsPerCall,
@@ -90,7 +91,7 @@ function buildOperationMember(operation: CustomOperation, turns: TurnQueue): Sch
 const assumedRowsPerCall = maxRowsPerCall / 2;
 
 /** Returns the cost of resolving an operation once. The declared `cost` is the limit for the reads of one call. */
-function estimateWork({ root, cost }: CustomOperation): number {
+function estimateWork({ root, cost = requestBudget.freeCost }: CustomOperation): number {
   // A computed field is resolved for each row, and many rows share the reads of one call.
   if (root === 'Field') return Math.ceil(cost / assumedRowsPerCall);
   // A mutation makes one more database call, for its writes.

@@ -28,7 +28,7 @@ type Optional<T> = { readonly [Key in keyof T]?: T[Key] | undefined };
 interface Reads<Name extends SpaceName> {
   /** Resolves to the row with this id, or to null if no such row exists. */
   get(id: Id<Name>): Promise<Row<Name> | null>;
-  /** Resolves to the matching rows. Without `first`, rejects if more than 200 rows match. */
+  /** Resolves to the matching rows. Without `first`, rejects if more than 1,000 rows match. */
   find(
     options?: Optional<{
       /**
@@ -47,7 +47,7 @@ interface Reads<Name extends SpaceName> {
         /** True to begin with the highest value. */
         readonly descending?: boolean | undefined;
       }[];
-      /** The maximum number of rows. */
+      /** The maximum number of rows: 1 to 1,000. */
       first: number;
       /** The last row of the previous page. */
       after: Row<Name>;

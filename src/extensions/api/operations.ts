@@ -43,8 +43,8 @@ interface Declaration<Args extends Types, Result> {
   /** With `all`, the function bypasses the caller's row-level rules, and `permission` is required. Default: `visible`. */
   readonly rows?: 'all' | 'visible';
   /**
-   * The limit for the total cost of the reads in one call; 200 by default. `get` costs 1, `find` 10, and `count` and
-   * `groups` 100 each. A read with nested filters costs more.
+   * The limit for the total cost of the reads in one call. By default, the rows that they examine and return are limited instead.
+   * `get` costs 1, `find` 10, and `count` and `groups` 100 each. A read with nested filters costs more.
    */
   readonly cost?: number;
 }

@@ -38,7 +38,7 @@ interface RouteDeclaration<Path extends string, Written extends SpaceName> {
   readonly writes?: readonly Written[];
   /** With `serializable`, the handler is repeated if what it has read has changed. The default is in config.yaml. */
   readonly isolation?: 'serializable' | 'none';
-  /** The limit for the total cost of the reads in one call; 200 by default. */
+  /** The limit for the total cost of the reads in one call. By default, the rows that they examine and return are limited instead. */
   readonly cost?: number;
 }
 

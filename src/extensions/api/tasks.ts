@@ -23,7 +23,7 @@ interface TaskOptions<
   readonly writes?: readonly Written[];
   /** With `serializable`, an attempt fails if what it has read has changed. The default is in config.yaml. */
   readonly isolation?: 'serializable' | 'none';
-  /** The limit for the total cost of the reads in one attempt; 2,000 by default. */
+  /** The limit for the total cost of the reads in one attempt. By default, the rows that they examine and return are limited instead. */
   readonly cost?: number;
   /** The time limit of one attempt: 30 seconds by default, and at most an hour. */
   readonly timeoutMs?: number;

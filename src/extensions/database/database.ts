@@ -2,8 +2,6 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { BadInputError } from '../../base/errors.js';
 import { LazyPromise } from '../../base/lazy-promise.js';
 import { waitForMicrotasks } from '../../base/microtasks.js';
-import { callCost } from '../../records/api/feature.js';
-import { countCost } from '../../records/api/lists.js';
 import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.js';
 import { formatId } from '../../records/model/ids.js';
 import { findSpace, hasSerialIds, type Space } from '../../records/model/space.js';
@@ -21,7 +19,8 @@ import type { DatabaseUser, ProjectFunction } from '../declaration.js';
 import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments, type Method } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
-import { createReadLimitError, createReadMethods, type DatabaseContext } from './reads.js';
+import { ReadBudget } from './read-budget.js';
+import { createReadMethods, type DatabaseContext } from './reads.js';
 import { markAsReported } from './refused-writes.js';
 import { createWriteMethods, type ParentStep } from './writes.js';
 
@@ -34,7 +33,7 @@ interface WorkContext extends DatabaseContext {
 }
 
 /**
- * Provides the `db` object for one run of custom code. Reads run at once, up to the cost that the operation declares. Writes are only
+ * Provides the `db` object for one run of custom code. Reads run at once, within a `ReadBudget`. Writes are only
  * queued, as steps that each change one row. The caller takes them from `finish`, and commits them in one transaction.
  */
 export class UnitOfWork {
@@ -47,7 +46,7 @@ export class UnitOfWork {
   /** The values that the operation has passed to `db` for each step, at the index of that step. */
   readonly #passedRows: PassedRow[] = [];
   readonly #enqueuedTasks: EnqueuedTasks;
-  #spentCost = 0;
+  readonly #budget: ReadBudget;
   #callsInFlight = 0;
 
   constructor(operation: DatabaseUser, args: Input, context: WorkContext) {
@@ -57,7 +56,13 @@ export class UnitOfWork {
     this.#inputPaths = new InputPaths(operation.args, args);
     this.#enqueuedTasks = new EnqueuedTasks(operation);
 
-    const { transaction, store } = context.store.begin({
+    // Aliases and batches of computed fields run at the same time, so they share their limits. A run that commits can be repeated.
+    this.#budget = new ReadBudget(
+      operation,
+      commit === undefined ? context.store.shareRowTotals() : undefined,
+    );
+    const meteredStore = operation.cost === undefined ? context.store.withMeter(this.#budget) : context.store;
+    const { transaction, store } = meteredStore.begin({
       ...(commit ?? { log: createReadLog(), start: { idempotencyKey: randomUUID() } }),
       spaces: operation.writes,
       isSerializable: operation.isolation === 'serializable',
@@ -66,7 +71,7 @@ export class UnitOfWork {
       onStaleRead: (space) => warnOfStaleRead(operation, space),
     });
     this.#transaction = transaction;
-    this.db = this.#createDatabase(commit === undefined ? context : { ...context, store });
+    this.db = this.#createDatabase({ ...context, store: commit === undefined ? meteredStore : store });
   }
 
   /**
@@ -143,18 +148,7 @@ export class UnitOfWork {
 
   /** Charges the cost of a read, and starts the read. */
   #runRead<T>(cost: number, start: () => Promise<T>): Promise<T> {
-    const { name, cost: maxCost } = this.#operation;
-    this.#spentCost += cost;
-    if (this.#spentCost > maxCost) {
-      const fix = `read less, or declare a higher cost; get costs 1, find ${callCost}, count and groups ${countCost}`;
-      throw createReadLimitError(
-        `The reads of ${name} cost more than ${maxCost}: ${fix}`,
-        'readCost',
-        maxCost,
-      );
-    }
-
-    return this.#track(start());
+    return this.#track(this.#budget.run(cost, start));
   }
 
   /** Counts a call as in flight until it settles. */

@@ -1,6 +1,4 @@
-import { GraphQLError } from 'graphql';
-import { callCost } from '../../records/api/feature.js';
-import { countCost } from '../../records/api/lists.js';
+import { BadInputError } from '../../base/errors.js';
 import { readConnection } from '../../records/api/connection.js';
 import { parsePageRequest } from '../../records/api/page.js';
 import { toPresentName } from '../../records/model/former-names.js';
@@ -19,14 +17,16 @@ import { readSortKey, findSortName, type OrderBy } from '../../records/query/ord
 import { parseFilter } from '../../records/query/parse-filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead } from '../../records/query/read.js';
+import { maxSequenceSteps } from '../../records/query/write.js';
 import { utcOffsets } from '../../records/values/periods.js';
 import type { CustomCallContext } from '../call.js';
-import { maxRowsPerCall, type DatabaseUser } from '../declaration.js';
+import type { DatabaseUser } from '../declaration.js';
 import { fromPlainRow, toPlainGroupKey } from '../values.js';
 import type { InputPaths } from './input-paths.js';
 import { assertKnownKeys, checkFilter, parsePassedId, pickByGraphqlName } from './inputs.js';
 import { createLostFieldGuard } from './lost-fields.js';
 import { addFormerProperties, withPresentProperties } from './plain-rows.js';
+import { createReadLimitError, readCosts } from './read-budget.js';
 
 /*
  * The methods with which a project's custom operation reads a space, such as `db.users.find`. All of them read from the leader, and
@@ -37,7 +37,7 @@ export type DatabaseContext = Pick<CustomCallContext, 'spaces' | 'store' | 'plai
 
 interface ReadScope {
   readonly operation: DatabaseUser;
-  /** Adds the cost of a read to the operation's total, and starts the read. Throws if the total exceeds the declared `cost`. */
+  /** Charges a read, and starts it. Throws and rejects like `ReadBudget.run`. */
   readonly runRead: <T>(cost: number, start: () => Promise<T>) => Promise<T>;
   readonly inputPaths: InputPaths;
 }
@@ -64,7 +64,8 @@ interface GroupsOptions {
   readonly sum?: readonly string[];
 }
 
-const singleRowCost = 1;
+/** One `find` can return all rows that a transaction can write. */
+const maxFoundRows = maxSequenceSteps;
 
 /** Creates `get`, `find`, `count` and `groups` for one space. */
 export function createReadMethods(
@@ -75,7 +76,7 @@ export function createReadMethods(
   const { spaces, store, plainRows } = context;
   return {
     get(givenId: unknown) {
-      return runRead(singleRowCost, async () => {
+      return runRead(readCosts.get, async () => {
         const passedRow = { space, values: { id: givenId } };
         const id = inputPaths.rewriteErrorPaths(passedRow, () => parsePassedId(space, givenId));
         const row = await store.read(createRowRead(space, id, leaderMode));
@@ -86,12 +87,12 @@ export function createReadMethods(
     },
 
     find(options: FindOptions = {}) {
-      const cost = callCost + computeFilterArgumentCost(options.filter, space, spaces);
+      const cost = readCosts.find + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => findRows(space, options, context));
     },
 
     count(givenFilter: Input = {}) {
-      const cost = countCost + computeFilterArgumentCost(givenFilter, space, spaces);
+      const cost = readCosts.count + computeFilterArgumentCost(givenFilter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
         checkFilter(space, givenFilter, spaces);
@@ -101,7 +102,7 @@ export function createReadMethods(
     },
 
     groups(options: GroupsOptions = {}) {
-      const cost = countCost + computeFilterArgumentCost(options.filter, space, spaces);
+      const cost = readCosts.groups + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
         return readGroups(space, options, context);
@@ -136,23 +137,24 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
   const { filter = {}, orderBy = 'id', descending = false, thenBy = [], first, after, offset = 0 } = options;
   if (!Number.isInteger(offset) || (offset > 0 && after != null))
     throw new TypeError('offset must be an integer, and cannot be combined with after');
+  const size = first ?? maxFoundRows;
+  if (size < 1 || size > maxFoundRows) throw new BadInputError('first', `must be from 1 to ${maxFoundRows}`);
 
   const graphqlArgs = {
     filter: checkFilter(space, filter, spaces),
-    first: first ?? maxRowsPerCall,
     offset,
     orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
   };
   const request = parsePageRequest(space, graphqlArgs, context);
   const afterRow = after == null ? null : fromPlainRow(space, withPresentProperties(space, after));
   const afterKey = afterRow === null ? null : readSortKey(afterRow, request.scope.order);
-  const page = await readConnection({ ...request, after: afterKey }, store, leaderMode);
+  const page = await readConnection({ ...request, size, after: afterKey }, store, leaderMode);
 
   // Without `first`, the operation expects all matching rows, and would take a truncated list for complete.
   const expectsAllRows = first == null;
   if (expectsAllRows && (await page.pageInfo.hasNextPage())) {
-    const message = `More than ${maxRowsPerCall} ${space.names.many} match`;
-    throw createReadLimitError(message, 'foundRows', maxRowsPerCall);
+    const message = `More than ${maxFoundRows} ${space.names.many} match: narrow the filter, or read pages with first and after`;
+    throw createReadLimitError(message, 'foundRows', maxFoundRows);
   }
   return plainRows.toPlain(space, page.nodes, store);
 }
@@ -230,7 +232,3 @@ function toPlainGroup(space: Space, group: RowGroup, grouping: RowGrouping) {
     sum: addFormerProperties(space, Object.fromEntries(sumEntries)),
   };
 }
-
-/** Creates the error that a client gets if an operation reads too much. `limit` is the name of the exceeded limit. */
-export const createReadLimitError = (message: string, limit: string, max: number): Error =>
-  new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });

@@ -5,7 +5,6 @@ import {
   buildChoiceSchema,
   buildFunctionSchema,
   buildWritableSpaceSchema,
-  defaultCost,
   describeProblems,
   isolationLevels,
   listDefaultPermissions,
@@ -71,7 +70,7 @@ function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) 
     callerHeaders: z.array(headerNameSchema, "must be a list, such as ['x-api-key']").default([]),
     permission: permissionsSchema.optional(),
     rows: buildChoiceSchema(['all', 'visible']).optional(),
-    cost: z.int().nonnegative().default(defaultCost),
+    cost: z.int().nonnegative().optional(),
     isolation: buildChoiceSchema(isolationLevels).optional(),
     readOwnWrites: z.boolean('must be true or false').optional(),
     writes: z

@@ -39,8 +39,6 @@ export interface TaskKind extends DatabaseUser, QueueLimits {
 
 const hourMs = 3_600_000;
 const defaults = {
-  /** Ten times that of a mutation, because no client waits. */
-  cost: 2_000,
   /** Enough for a slow web service. */
   timeoutMs: 30_000,
   /** Few enough for the rate limits of mail services. */
@@ -62,7 +60,7 @@ function buildSharedOptions(spaces: readonly Space[]) {
       .default([]),
     isolation: buildChoiceSchema(isolationLevels).optional(),
     readOwnWrites: z.boolean('must be true or false').optional(),
-    cost: z.int().nonnegative().default(defaults.cost),
+    cost: z.int().nonnegative().optional(),
     timeoutMs: buildRangeSchema(1, hourMs).default(defaults.timeoutMs),
     concurrency: buildRangeSchema(1, 1_000).default(defaults.concurrency),
     retryForMs: z.int().nonnegative().default(defaults.retryForMs),

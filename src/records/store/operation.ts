@@ -5,6 +5,21 @@ import type { LogEndStamp } from '../query/position.js';
 import type { ExaminedRowsTally, RowReadable } from '../query/read.js';
 import { GroupBudget } from './group-budget.js';
 
+/** Counts the rows that nodes examine for some reads, and can stop those reads. */
+export interface ReadMeter {
+  /** False while the reads are too few to be limited. */
+  readonly isEnforced: boolean;
+  /** Once set, no further request is sent, not even for the rest of a scan. */
+  readonly error: Error | null;
+  addExamined(rows: number): void;
+}
+
+/** The rows that custom code has read so far. */
+export interface RowTotals {
+  examined: number;
+  returned: number;
+}
+
 /** The deadline, limits and observers of one GraphQL operation. All reads of the operation share this object. */
 export interface StoreOperation extends ReplicaSetRequestOptions {
   /** The caller (`Identity.subject`), set by the `Store`. Each caller has its own queue of reads, so that callers share the nodes fairly. */
@@ -12,13 +27,15 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
   /** The latest counters of examined rows. A further read of the operation shares a counter if it differs only in its id or parent. */
   recentTallies?: ExaminedRowsTally[];
   /** The total size of the large pages and rows read so far. If defined, the size of the response must be checked. */
-  bytes?: number;
+  bytes?: number | undefined;
   /**
    * The memory budget for aggregations. Copies of an operation share the budget only if it was set before they
    * were made.
    */
   groupBudget?: GroupBudget;
   readonly observer?: ReadObserver | undefined;
+  readonly meter?: Omit<ReadMeter, 'isEnforced'>;
+  rowTotals?: RowTotals;
   /** Serves all reads of custom code that can write. */
   readonly transaction?: RowReadable;
   /** Receives the ends of the change logs from each reply to a read whose mode has `logs`. Set by live queries. */

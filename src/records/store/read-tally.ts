@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
-import type { ObservedRead, ReadDescription, ReadObserver } from '../../observability/operation-observer.js';
+import type { ObservedRead, ReadDescription } from '../../observability/operation-observer.js';
 import { formatIndexDeclaration } from '../model/errors.js';
 import type { Space } from '../model/space.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
@@ -13,12 +13,12 @@ const maxRecentTallies = 16;
 
 /**
  * Counts the rows that the nodes examine for one read, over all of its calls, shards and joined spaces, for
- * metrics and logs. Concurrent reads that differ only in their parent or id share one tally, as they share a request.
+ * metrics, logs and budgets. Concurrent reads that differ only in their parent or id share one tally, as they share a request.
  */
 export class ReadTally implements ExaminedRowsTally, ObservedRead {
   rowsExamined = 0;
   readonly #read: Read;
-  readonly #observer: ReadObserver;
+  readonly #operation: StoreOperation;
   readonly #clock: Clock;
   readonly #startedAt: number;
   #unfinishedReads = 1;
@@ -27,16 +27,16 @@ export class ReadTally implements ExaminedRowsTally, ObservedRead {
   /** The plan of the reply that has examined the most rows. */
   #plan: { readonly text: string; readonly rows: number } | null = null;
 
-  private constructor(read: Read, observer: ReadObserver, clock: Clock) {
+  private constructor(read: Read, operation: StoreOperation, clock: Clock) {
     this.#read = read;
-    this.#observer = observer;
+    this.#operation = operation;
     this.#clock = clock;
     this.#startedAt = clock.now();
   }
 
-  /** Returns the tally for a read, whose `end` must be called. Null if the operation has no observer. */
+  /** Returns the tally for a read, whose `end` must be called. Null if the operation has neither an observer nor a meter. */
   static begin(read: Read, operation: StoreOperation, clock: Clock): ReadTally | null {
-    if (operation.observer === undefined) return null;
+    if (operation.observer === undefined && operation.meter === undefined) return null;
     operation.recentTallies ??= [];
     for (const tally of operation.recentTallies) {
       if (tally instanceof ReadTally && tally.#unfinishedReads > 0 && areAlike(tally.#read, read)) {
@@ -45,7 +45,7 @@ export class ReadTally implements ExaminedRowsTally, ObservedRead {
       }
     }
 
-    const tally = new ReadTally(read, operation.observer, clock);
+    const tally = new ReadTally(read, operation, clock);
     if (operation.recentTallies.length === maxRecentTallies) operation.recentTallies.shift();
     operation.recentTallies.push(tally);
     return tally;
@@ -54,14 +54,16 @@ export class ReadTally implements ExaminedRowsTally, ObservedRead {
   /** Ends one read. The last read reports the tally. */
   readonly end = (): void => {
     this.#unfinishedReads -= 1;
-    if (this.#unfinishedReads === 0) this.#observer.reportRead(this, this.#clock.now() - this.#startedAt);
+    if (this.#unfinishedReads === 0)
+      this.#operation.observer?.reportRead(this, this.#clock.now() - this.#startedAt);
   };
 
   add({ name }: Space, rows: number, { missing_index: missingIndex, plan }: ReadExplanation): void {
     this.rowsExamined += rows;
     this.#missingIndex ??= missingIndex;
     if (plan !== undefined && rows >= (this.#plan?.rows ?? 0)) this.#plan = { text: plan, rows };
-    this.#observer.reportExamined(name, rows);
+    this.#operation.observer?.reportExamined(name, rows);
+    this.#operation.meter?.addExamined(rows);
   }
 
   describe(): ReadDescription {

@@ -39,6 +39,7 @@ export class ShardReader {
     operation: StoreOperation,
   ): Promise<RepliesByKind[Kind]>;
   read(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
+    if (operation.meter?.error) return Promise.reject(operation.meter.error);
     const { view } = this.#replicaSet;
     const isBatched = step.merge === undefined && canReadBatches(view, read.mode);
     const reader = isBatched ? this.#batches : this.#fallback;

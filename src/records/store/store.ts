@@ -19,7 +19,8 @@ import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
 import { FieldMask, maskLike, unmaskRow, type MaskedRow, type MaskedWritten } from './masks.js';
-import type { StoreOperation } from './operation.js';
+import { meterOperation, meterServices } from './metered-reads.js';
+import type { ReadMeter, RowTotals, StoreOperation } from './operation.js';
 import type { StoreCluster } from './reader.js';
 import { testRow, type RowTestScope } from './row-tests.js';
 import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
@@ -116,6 +117,18 @@ export class Store {
       ...this.#operation,
       deadlineAt: Math.min(deadlineAt, this.#services.clock.now() + ms),
     });
+  }
+
+  /** Returns a store whose reads a meter counts, and can stop. */
+  withMeter(meter: ReadMeter): Store {
+    const services = meterServices(this.#services, meter);
+    return new Store(services, this.#caller, this.#access, meterOperation(this.#operation, meter));
+  }
+
+  /** Returns the same counters to all custom code of this operation. */
+  shareRowTotals(): RowTotals {
+    this.#operation.rowTotals ??= { examined: 0, returned: 0 };
+    return this.#operation.rowTotals;
   }
 
   /** Begins a transaction, and returns it with a store whose reads belong to it, including those that evaluate field rules. */

@@ -34,7 +34,7 @@ const cluster = useCluster({
     };
     spaces.numbers = {
       fields: [{ ...id }, { name: 'value', type: 'unsigned' }],
-      rows: Array.from({ length: 201 }, (_, index) => [index + 1, 0]),
+      rows: Array.from({ length: 1_001 }, (_, index) => [index + 1, 0]),
     };
     spaces.employees.fields.push({
       name: 'team_id',
@@ -143,7 +143,7 @@ test('find takes relations and thenBy', async () => {
 });
 
 test('find skips rows', async () => {
-  expect(await ask('{ numbersFrom(offset: 199) { id } }')).toEqual([{ id: '200' }, { id: '201' }]);
+  expect(await ask('{ numbersFrom(offset: 999) { id } }')).toEqual([{ id: '1000' }, { id: '1001' }]);
   expect(await ask('{ numbersFrom(offset: -1) { id } }')).toMatchObject({
     code: 'BAD_USER_INPUT',
     field: 'offset',
@@ -160,7 +160,7 @@ test('groups have their keys, counts and exact sums', async () => {
       { by: { position: 'Developer', teamId: null }, count: 1, sum: { salary: '6000' } },
       { by: { position: 'Manager', teamId: null }, count: 1, sum: { salary: '5000' } },
     ],
-    [{ by: {}, count: 201, sum: {} }],
+    [{ by: {}, count: 1_001, sum: {} }],
     [],
   ]);
 });

@@ -34,6 +34,8 @@ interface SentRead {
   /** The stamp of each reply so far, which says where the change logs ended. */
   readonly stamps: readonly ShardStamp[];
   readonly usage: ResultUsage;
+  /** Like the bytes, the examined rows are charged only if the query uses the result. */
+  readonly work: { examinedRows: number };
 }
 
 /** The parts of a read's result that the query depends on. */
@@ -114,6 +116,7 @@ export class LiveRun {
     this.#usedReads.set(key, sentRead);
     try {
       const result = await sentRead.result;
+      operation.meter?.addExamined(sentRead.work.examinedRows);
       const limitError = chargeResponseBytes(operation, sentRead.operation.bytes ?? 0);
       if (limitError !== null) throw limitError;
       return result;
@@ -176,7 +179,9 @@ export class LiveRun {
       stamps.push(shardStamp);
       this.#stampTracker.add(shardStamp);
     };
+    const work = { examinedRows: 0 };
     const operation: StoreOperation = {
+      meter: { error: null, addExamined: (rows) => (work.examinedRows += rows) },
       deadlineAt,
       onStamp,
       onScan: this.#markAsLong,
@@ -193,7 +198,7 @@ export class LiveRun {
       .then((untracked) => trackUsage(untracked, { space: read.space, usage }));
     // Avoids an unhandled rejection if the execution never asks for a prefetched read.
     result.catch(() => {});
-    return { watchedRead, result, operation, stamps, usage };
+    return { watchedRead, result, operation, stamps, usage, work };
   }
 }
 

@@ -93,7 +93,7 @@ const mistakes = {
 };
 
 export const fail = mutation(
-  { args: { how: t.string }, returns: t.boolean, writes: ['teams'] },
+  { args: { how: t.string }, returns: t.boolean, writes: ['teams'], cost: 200 },
   ({ how }, db) => {
     db.teams.add({ title: 'Failed' });
     return mistakes[how](db);

@@ -217,7 +217,7 @@ local function try_cheap_plans(query, compiled, try)
         outcome = try({method = 'buckets', filter = compiled})
     end
     if outcome == nil and query.offset == nil and paths.count_fixed_columns(path) > 0 then
-        outcome = try(plan_scan(compiled, path, TRIAL_STEPS + 2 * (query.limit or 0)))
+        outcome = try(plan_scan(compiled, path, TRIAL_STEPS + 2 * (query.expected_rows or query.limit or 0)))
     end
     return outcome
 end

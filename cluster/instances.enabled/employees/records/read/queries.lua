@@ -35,6 +35,7 @@ local queries = {}
 ---@field after any[]? Only rows after this key are read.
 ---@field before any[]? Only rows before this key are read.
 ---@field limit integer?
+---@field expected_rows integer? The size of the page to plan for, if not `limit`.
 ---@field offset integer?
 ---@field groups Aggregation?
 ---@field each {field: table, values: any[], plan: Plan?}? Makes this the query for the lists of many parents.

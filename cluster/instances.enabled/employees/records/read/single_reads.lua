@@ -249,6 +249,9 @@ end
 ---@field bytes integer
 
 local PARSED_KINDS = {row = 'rows', page = 'page', count = 'count', groups = 'count'}
+-- Custom code asks for 1,001 rows if it wants all matches, which are mostly few. A trial scan for so many rows would use up a fifth of
+-- what a transaction may examine. So a page is planned for at most the rows of a GraphQL page.
+local MAX_EXPECTED_ROWS = 201
 
 -- Returns nil if the read exceeds a limit.
 local function read_within(query, max_rows)
@@ -256,6 +259,7 @@ local function read_within(query, max_rows)
         local reply = read_rows(query)
         return reply.rows and {rows = reply.rows, columns = reply.columns, examined = #query.request.ids, bytes = reply.bytes or 0}
     end
+    query.expected_rows = query.limit and math.min(query.limit, MAX_EXPECTED_ROWS)
     local answer = answer_at_once(query, {rows = max_rows, seconds = LONG.seconds, bytes = LONG.bytes})
     if answer.exceeded ~= nil and answer.is_slowed then
         error(SLOWED, 0)

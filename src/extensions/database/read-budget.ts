@@ -1,0 +1,96 @@
+import { GraphQLError } from 'graphql';
+import type { ReadMeter, RowTotals } from '../../records/store/operation.js';
+import type { DatabaseUser } from '../declaration.js';
+
+/** The cost of each method of `db`, without that of its filter. */
+export const readCosts = { get: 1, find: 10, count: 100, groups: 100 } as const;
+
+/** The limits for code that declares no `cost`. */
+interface DefaultBudget {
+  /** Reads up to this total cost pass with any number of rows, so that a few scans work on a space of any size. */
+  readonly freeCost: number;
+  readonly examinedRows: number;
+  readonly returnedRows: number;
+}
+
+/** Either number of rows is about a second of work: for a node, and for the gateway. */
+export const requestBudget: DefaultBudget = { freeCost: 200, examinedRows: 1_000_000, returnedRows: 50_000 };
+/** No client waits for a task, but its rows must fit into the memory of the gateway. */
+const taskBudget: DefaultBudget = { freeCost: 2_000, examinedRows: 10_000_000, returnedRows: 200_000 };
+
+type BudgetOwner = Pick<DatabaseUser, 'name' | 'root' | 'cost'>;
+
+/** Limits the reads of one run of custom code: by its declared `cost`, or else by the rows that they examine and return. */
+export class ReadBudget implements ReadMeter {
+  readonly #owner: BudgetOwner;
+  readonly #limits: DefaultBudget;
+  readonly #totals: RowTotals;
+  #spentCost = 0;
+  #error: Error | null = null;
+
+  /** Runs with the same `totals` share the limits of rows. */
+  constructor(owner: BudgetOwner, totals: RowTotals = { examined: 0, returned: 0 }) {
+    this.#owner = owner;
+    this.#limits = owner.root === 'Task' ? taskBudget : requestBudget;
+    this.#totals = totals;
+  }
+
+  get isEnforced(): boolean {
+    return this.#spentCost > this.#limits.freeCost;
+  }
+
+  get error(): Error | null {
+    return this.#error;
+  }
+
+  addExamined(rows: number): void {
+    this.#totals.examined += rows;
+    this.#checkRows();
+  }
+
+  /** Charges a read, and starts it synchronously. Throws if it exceeds a declared `cost`, and rejects if it exceeds a limit of rows. */
+  run<T>(cost: number, start: () => Promise<T>): Promise<T> {
+    const { name, cost: maxCost } = this.#owner;
+    this.#spentCost += cost;
+    if (maxCost === undefined) return this.#runAndCountRows(start);
+    if (this.#spentCost <= maxCost) return start();
+
+    const prices = `get costs ${readCosts.get}, find ${readCosts.find}, count and groups ${readCosts.count}`;
+    const message = `The reads of ${name} cost more than ${maxCost}: read less, or raise or remove the option cost; ${prices}`;
+    throw createReadLimitError(message, 'readCost', maxCost);
+  }
+
+  #runAndCountRows<T>(start: () => Promise<T>): Promise<T> {
+    // Each read counts as one row in advance, which limits the reads that wait, and those that find nothing.
+    this.#addReturned(1);
+    if (this.#error !== null) return Promise.reject(this.#error);
+
+    return start().then((result) => {
+      if (Array.isArray(result) && result.length > 1) this.#addReturned(result.length - 1);
+      if (this.#error !== null) throw this.#error;
+      return result;
+    });
+  }
+
+  #addReturned(rows: number): void {
+    this.#totals.returned += rows;
+    this.#checkRows();
+  }
+
+  #checkRows(): void {
+    if (!this.isEnforced || this.#error !== null) return;
+    const { name } = this.#owner;
+    const { examinedRows, returnedRows } = this.#limits;
+    if (this.#totals.examined > examinedRows) {
+      const message = `The reads of ${name} examine more than ${examinedRows} rows: index the fields of their filters, read less, or declare a cost`;
+      this.#error = createReadLimitError(message, 'examinedRows', examinedRows);
+    } else if (this.#totals.returned > returnedRows) {
+      const message = `The reads of ${name} return more than ${returnedRows} rows: aggregate with groups, use a task with each, or declare a cost`;
+      this.#error = createReadLimitError(message, 'returnedRows', returnedRows);
+    }
+  }
+}
+
+/** Creates the error that a client gets if an operation reads too much. `limit` is the name of the exceeded limit. */
+export const createReadLimitError = (message: string, limit: string, max: number): Error =>
+  new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
