@@ -2,7 +2,8 @@ import type { ReadObserver } from '../../observability/operation-observer.js';
 import type { ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import { BytesExceededError } from '../model/errors.js';
 import type { LogEndStamp } from '../query/position.js';
-import type { ExaminedRowsTally, RowReadable } from '../query/read.js';
+import type { ExaminedRowsTally, Read, ReadKind, ReadResults } from '../query/read.js';
+import type { WriteStep } from '../query/write.js';
 import { GroupBudget } from './group-budget.js';
 
 /** Counts the rows that nodes examine for some reads, and can stop those reads. */
@@ -37,7 +38,12 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
   readonly meter?: Omit<ReadMeter, 'isEnforced'>;
   rowTotals?: RowTotals;
   /** Serves all reads of custom code that can write. */
-  readonly transaction?: RowReadable;
+  readonly transaction?: {
+    readonly steps: readonly WriteStep[];
+    read<Kind extends ReadKind>(read: Read<Kind>, stepCount?: number): Promise<ReadResults[Kind]>;
+  };
+  /** The number of the transaction's steps that reads follow. By default, all so far. */
+  readonly stepCount?: number;
   /** Receives the ends of the change logs from each reply to a read whose mode has `logs`. Set by live queries. */
   readonly onStamp?: (shard: string, stamp: LogEndStamp) => void;
   /** Called when a read has proved expensive, and continues as a long scan. Set by live queries. */

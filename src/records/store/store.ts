@@ -143,6 +143,13 @@ export class Store {
     return { transaction, store: this.during(Object.assign({ transaction }, this.#operation)) };
   }
 
+  /** Returns a store whose reads do not see the steps that its transaction gets from now on. */
+  withoutLaterWrites(): Store {
+    const { transaction } = this.#operation;
+    if (transaction === undefined) return this;
+    return this.during({ ...this.#operation, stepCount: transaction.steps.length });
+  }
+
   /** Returns a store that bypasses the rules of the caller. Its errors can reach the caller, so they still name no hidden row. */
   withAllRows(): Store {
     const access = this.#access;
@@ -196,7 +203,9 @@ export class Store {
     read: Read<Kind>,
     operation: StoreOperation,
   ): Promise<ReadResults[Kind]> {
-    return operation.transaction?.read(read) ?? this.#services.reader.read(read, operation);
+    return (
+      operation.transaction?.read(read, operation.stepCount) ?? this.#services.reader.read(read, operation)
+    );
   }
 
   /** True if a rule can hide a field of the space from the caller. */

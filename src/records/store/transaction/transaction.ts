@@ -136,10 +136,9 @@ export class StoreTransaction {
     };
   }
 
-  /** Serves a read that already has the rule of the caller. */
-  read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
-  async read(read: Read): Promise<ReadResults[ReadKind]> {
-    const stepCount = this.steps.length;
+  /** Serves a read that already has the rule of the caller. The read follows `stepCount` steps: by default, all so far. */
+  read<Kind extends ReadKind>(read: Read<Kind>, stepCount?: number): Promise<ReadResults[Kind]>;
+  async read(read: Read, stepCount = this.steps.length): Promise<ReadResults[ReadKind]> {
     if (this.#options.readsOwnWrites) {
       if (this.#failure !== null) throw this.#failure.error;
       const result = await this.#readAfter(read, stepCount);
