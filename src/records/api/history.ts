@@ -10,7 +10,6 @@ import type { HistoryCursor } from '../query/history.js';
 import type { VisiblePastChange } from '../store/changes/history.js';
 import { defineChangeKind } from './changes.js';
 import type { ListSizeEstimate, SpaceFeature } from './feature.js';
-import { countCost } from './lists.js';
 
 interface HistoryArgs {
   readonly id?: string | null;
@@ -23,6 +22,8 @@ interface HistoryArgs {
 
 const defaultPageSize = 20;
 const maxPageSize = 200;
+/** A page can take several calls, which scan the change log. */
+const historyCost = 100;
 
 const nameHistoryQuery = ({ names }: Space): string => `${names.one}History`;
 
@@ -42,7 +43,7 @@ export const historyFeature: SpaceFeature = (space, { names }) => {
       [`Query.${queryName}`]: {
         wantedName,
         requires: [toReadPermission(space.name), historyPermission],
-        cost: { work: countCost, nestedListSizes: { nodes: pageSize } },
+        cost: { work: historyCost, nestedListSizes: { nodes: pageSize } },
         notLive: `subscribe to ${space.names.changed}`,
         resolve: (_source, args: HistoryArgs, context: RecordContext) =>
           readHistoryPage(space, args, context),

@@ -16,8 +16,11 @@ import { recordRootReadMode, type ReadArgs } from './read-options.js';
 import { printDescription, listReadCaveats } from './sdl.js';
 import { parseConnectionSelection } from './selections.js';
 
-/** The cost of a count toward the limit of an operation. Counting takes several calls, until all candidate rows are scanned. */
-export const countCost = 100;
+/**
+ * The cost of a count toward the limit of an operation. A count can scan all candidate rows, so it costs more than a page. The default
+ * limit must still allow 100 rows with two filtered counts each.
+ */
+export const countCost = 50;
 
 const pageInfo = /* GraphQL */ `
   type PageInfo {

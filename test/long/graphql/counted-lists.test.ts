@@ -117,7 +117,7 @@ test('the message names the list that costs most, by its aliases', async () => {
 
 test('no read is sent after the limit is reached, also not for rows that were within it', async () => {
   // The albums of three artists fit.
-  const gateway = await start(11 + 4 * 12 + 6 * 115);
+  const gateway = await start(11 + 4 * 12 + 6 * 65);
   let sent = 0;
   // As the router, which sends no call whose signal is aborted.
   gateway.replicaSet.beforeCall = ({ signal }) => {
@@ -127,7 +127,7 @@ test('no read is sent after the limit is reached, also not for rows that were wi
   const { body } = await gateway.post(
     '{ artists { nodes { albums { nodes { artist { name } tracks { totalCount nodes { name } } } } } } }',
   );
-  expect(body).toEqual({ data: null, errors: [exceeded(749, 'artists.nodes.albums')] });
+  expect(body).toEqual({ data: null, errors: [exceeded(449, 'artists.nodes.albums')] });
   await new Promise((resolve) => setImmediate(resolve));
   expect(sent).toBe(2);
 });

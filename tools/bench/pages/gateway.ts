@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { asObject } from '../../../src/base/json.js';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { writeOperations } from '../../testkit/private-config.js';
 import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
 import { type BenchTarget, startGateway } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
@@ -17,6 +18,11 @@ export interface LoadedGateway {
   readonly tokens: Tokens;
   /** The environment with which another gateway serves the same nodes and tokens. */
   readonly settings: Readonly<Record<string, string>>;
+}
+
+interface GatewayOptions extends ClusterOptions {
+  /** The source of custom operations. */
+  readonly operations?: string;
 }
 
 /** Enough for ten times the organizations. A node takes only what it needs. */
@@ -53,7 +59,7 @@ const advanceCommentIds = 'box.sequence.comment_ids:set(box.space.comments:len()
 
 export async function startLoadedGateway(
   tables: readonly Table[],
-  { tarantool, directory, releases }: ClusterOptions,
+  { tarantool, directory, releases, operations }: GatewayOptions,
   { terminal, signal }: Output,
 ): Promise<LoadedGateway> {
   const declaration = await readFile(join(packageRoot, 'tools/bench/pages/spaces.yaml'), 'utf8');
@@ -67,6 +73,7 @@ export async function startLoadedGateway(
   );
   releases.push(() => cluster.stop());
   await terminal.showProgress('Adding the rows', insertTables(cluster, tables, signal));
+  if (operations !== undefined) await writeOperations(cluster.configPath, operations);
 
   const tokens = new Tokens();
   const settings = {

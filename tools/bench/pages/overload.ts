@@ -33,6 +33,12 @@ const heavyConnections = 200;
 const lightConnections = 8;
 const lightPauseMs = 40;
 
+/** Custom code without a `cost`, whose scans only the limit of examined rows stops. */
+const operations = `import { query, t } from 'employee-gateway';
+export const scans = query({ args: { text: t.string }, returns: t.json, permission: [] }, ({ text }, db) =>
+  Promise.all(Array.from({ length: 200 }, (_, index) => db.reviews.count({ body: { contains: text + index } }))),
+);`;
+
 /** The variables differ between requests, because the gateway sends equal reads once. */
 const expensiveReads = [
   {
@@ -59,6 +65,22 @@ const expensiveReads = [
     }`,
     pickVariables: (random: RandomValues) => ({ text: random.words(1) }),
   },
+  {
+    // Nearly as many counts as the default MAX_COST allows.
+    name: 'most counts',
+    query: `query($text: String!) {
+      issues(first: 150) { nodes {
+        a: comments(filter: { body: { ne: $text } }) { totalCount }
+        b: comments(filter: { body: { contains: $text } }) { totalCount }
+      } }
+    }`,
+    pickVariables: (random: RandomValues) => ({ text: random.words(1) }),
+  },
+  {
+    name: 'scans of custom code',
+    query: 'query($text: String!) { scans(text: $text) }',
+    pickVariables: (random: RandomValues) => ({ text: random.words(2) }),
+  },
 ];
 
 /** Times reads by id and writes while one user sends expensive reads, and repeats each refused read at once. Resolves to the report. */
@@ -67,7 +89,7 @@ export async function measureOverload(
   options: ClusterOptions,
   output: Output,
 ): Promise<string> {
-  const gateway = await startLoadedGateway(generateTables(usualOrgCount), options, output);
+  const gateway = await startLoadedGateway(generateTables(usualOrgCount), { ...options, operations }, output);
   const others = await startOtherUsers(gateway, options);
   const heavyTarget = createTarget(
     gateway.target,

@@ -53,10 +53,10 @@ describe('the cost of an operation', () => {
       10 + 1 + 3 * 2,
       '{ employees(first: 3) { ...P } } fragment P on EmployeeConnection { ... { nodes { id } } }',
     ],
-    [10 + 1 + 100 + 1, '{ employees { totalCount } }'],
+    [10 + 1 + 50 + 1, '{ employees { totalCount } }'],
     // Without `by` there is one group.
-    [10 + 1 + 100 + 2, '{ employees { groups { count } } }'],
-    [10 + 1 + 100 + 2_000 * 2, '{ employees { groups(by: [NAME]) { count } } }'],
+    [10 + 1 + 50 + 2, '{ employees { groups { count } } }'],
+    [10 + 1 + 50 + 2_000 * 2, '{ employees { groups(by: [NAME]) { count } } }'],
     // Each list of a relation is a page of its own; a single row is a value.
     [
       10 + 1 + 2 * (1 + 10 + 1 + 3 * (1 + 1 + 1)),
