@@ -49,10 +49,10 @@ function readPlainValue(row: Row, field: SpaceField): unknown {
 }
 
 /**
- * Converts the stored value that the rows of a group have in common to a plain value.
+ * Converts a key, a minimum or a maximum of a group to a plain value.
  * @throws InvalidStoredValueError
  */
-export function toPlainGroupKey(field: SpaceField, value: unknown): unknown {
+export function toPlainGroupValue(field: SpaceField, value: unknown): unknown {
   if (value === null) return null;
   // The conversion needs a row, so this builds a row that has only this field.
   const rowValues: unknown[] = [];

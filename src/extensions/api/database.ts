@@ -24,6 +24,32 @@ type Id<Name extends SpaceName> = Row<Name> extends { readonly id: infer T } ? T
 /** Like `Partial`, but each property can also be set to undefined. */
 type Optional<T> = { readonly [Key in keyof T]?: T[Key] | undefined };
 
+/** A name that a field already has gets an underscore. */
+type UnusedName<Name extends string, Fields> = Name extends keyof Fields ? `${Name}_` : Name;
+
+/** The days, months or years of the dates and times of a row, which are among its strings. */
+type PeriodValues<Fields, Suffix extends string, Value> = {
+  readonly [
+    Key in keyof Fields & string as string extends Fields[Key] ? UnusedName<`${Key}${Suffix}`, Fields> : never
+  ]: Value | Extract<Fields[Key], null>;
+};
+
+type Periods<Fields> = PeriodValues<Fields, 'Day' | 'Month', string> & PeriodValues<Fields, 'Year', number>;
+
+/** The property `Kind` of a group, which exists only if it was requested for some fields. */
+type Totals<Kind extends string, Fields, Requested extends keyof Fields> = [Requested] extends [never]
+  ? unknown
+  : Record<Kind, { [Key in Requested]: Fields[Key] | null }>;
+
+/** One value by which groups are sorted. */
+type GroupOrder<Fields> =
+  | Record<'count', true>
+  | Record<'by', keyof Fields | keyof Periods<Fields>>
+  | Record<'sum', keyof Fields>
+  | Record<'average', keyof Fields>
+  | Record<'min', keyof Fields>
+  | Record<'max', keyof Fields>;
+
 /** The methods of `db` that read one space. */
 interface Reads<Name extends SpaceName> {
   /** Resolves to the row with this id, or to null if no such row exists. */
@@ -57,28 +83,54 @@ interface Reads<Name extends SpaceName> {
   ): Promise<Row<Name>[]>;
   /** Resolves to the number of matching rows. The filter works as in `find`. */
   count(filter?: SpaceType<Name, 'filter'>): Promise<number>;
-  /**
-   * Groups the matching rows by the fields in `by`, and sorts the groups by these fields. Without `by`, all rows form one
-   * group. Sums are exact strings, or numbers for a `Float`.
-   */
-  groups<By extends keyof Row<Name> = never, Sum extends keyof Row<Name> = never>(
+  /** Groups the matching rows by the values in `by`. Without `by`, all rows form one group. */
+  groups<
+    By extends keyof Row<Name> | keyof Periods<Row<Name>> = never,
+    Sum extends keyof Row<Name> = never,
+    Average extends keyof Row<Name> = never,
+    Min extends keyof Row<Name> = never,
+    Max extends keyof Row<Name> = never,
+  >(
     options?: Optional<{
       /** The conditions that rows must match, as in `find`. */
       filter: SpaceType<Name, 'filter'>;
-      /** The fields whose values define a group. */
+      /** The fields whose values define a group. For a date or time `hiredAt`, also `hiredAtDay`, `hiredAtMonth` or `hiredAtYear`. */
       by: readonly By[];
+      /** The time zone of days, months and years, such as `Europe/Berlin` or `+05:30`. The default is UTC. */
+      timeZone: string;
       /** The numeric fields to add up in each group. */
       sum: readonly Sum[];
+      /** The numeric fields to average in each group. */
+      average: readonly Average[];
+      /** The fields whose lowest value each group gets. */
+      min: readonly Min[];
+      /** The fields whose highest value each group gets. */
+      max: readonly Max[];
+      /** The value to sort by, such as `{ sum: 'salary' }`. By default, and to break ties, groups are sorted by the values in `by`. */
+      orderBy: GroupOrder<Row<Name>>;
+      /** True to begin with the highest value. */
+      descending: boolean;
+      /** Orders the groups that have equal values, by up to three more values. */
+      thenBy: readonly (GroupOrder<Row<Name>> & {
+        /** True to begin with the highest value. */
+        readonly descending?: boolean | undefined;
+      })[];
+      /** The maximum number of groups: 1 to 2,000. By default, all groups are returned. */
+      first: number;
+      /** The number of groups to skip. */
+      offset: number;
     }>,
   ): Promise<
-    {
+    ({
       /** The values that the rows of this group share. */
-      by: Pick<Row<Name>, By>;
+      by: Pick<Row<Name> & Periods<Row<Name>>, By>;
       /** The number of rows in this group. */
       count: number;
-      /** The sum of each requested field. */
+      /** The sum of each requested field: an exact string, or a number for a `Float`. */
       sum: Record<Sum, string | number | null>;
-    }[]
+    } & Totals<'average', Row<Name>, Average> &
+      Totals<'min', Row<Name>, Min> &
+      Totals<'max', Row<Name>, Max>)[]
   >;
 }
 

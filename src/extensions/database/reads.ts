@@ -4,28 +4,19 @@ import { parsePageRequest } from '../../records/api/page.js';
 import { toPresentName } from '../../records/model/former-names.js';
 import { findRulePath, type Space } from '../../records/model/space.js';
 import { computeFilterArgumentCost } from '../../records/query/filter-cost.js';
-import { selectTopGroups, parseGroupOrder } from '../../records/query/group-order.js';
-import {
-  listGroupKeys,
-  parseGroupKeys,
-  listFieldsForTotal,
-  type RowGroup,
-  type RowGrouping,
-} from '../../records/query/grouping.js';
 import type { Input } from '../../records/query/inputs.js';
 import { readSortKey, findSortName, type OrderBy } from '../../records/query/order.js';
 import { parseFilter } from '../../records/query/parse-filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead } from '../../records/query/read.js';
 import { maxSequenceSteps } from '../../records/query/write.js';
-import { utcOffsets } from '../../records/values/periods.js';
 import type { CustomCallContext } from '../call.js';
 import type { DatabaseUser } from '../declaration.js';
-import { fromPlainRow, toPlainGroupKey } from '../values.js';
+import { fromPlainRow } from '../values.js';
+import { readGroups, type GroupsOptions } from './groups.js';
 import type { InputPaths } from './input-paths.js';
-import { assertKnownKeys, checkFilter, parsePassedId, pickByGraphqlName } from './inputs.js';
-import { createLostFieldGuard } from './lost-fields.js';
-import { addFormerProperties, withPresentProperties } from './plain-rows.js';
+import { assertKnownKeys, checkFilter, parsePassedId } from './inputs.js';
+import { withPresentProperties } from './plain-rows.js';
 import { createReadLimitError, readCosts } from './read-budget.js';
 
 /*
@@ -56,12 +47,6 @@ interface FindOptions {
   /** The last row of the previous page. */
   readonly after?: Input;
   readonly offset?: number;
-}
-
-interface GroupsOptions {
-  readonly filter?: Input;
-  readonly by?: readonly string[];
-  readonly sum?: readonly string[];
 }
 
 /** One `find` can return all rows that a transaction can write. */
@@ -183,52 +168,4 @@ function findOrderName(space: Space, fieldName: string): string {
   if (name === null)
     throw new TypeError(`${space.name} cannot be ordered by ${fieldName}, whose type is ${field.type}`);
   return name;
-}
-
-async function readGroups(
-  space: Space,
-  options: GroupsOptions,
-  { spaces, store }: DatabaseContext,
-): Promise<Input[]> {
-  assertKnownKeys(options, ['filter', 'by', 'sum'], 'option of groups');
-  const checkedFilter = checkFilter(space, options.filter ?? {}, spaces);
-  const filter = parseFilter(space, checkedFilter, spaces);
-  const grouping = parseGroupingOptions(space, options);
-
-  const groups = await store.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
-  const defaultOrder = parseGroupOrder(space, null, grouping.by);
-  const sortedGroups = selectTopGroups(groups, { order: defaultOrder, grouping, limit: groups.length });
-  const guard = createLostFieldGuard(space, store);
-  return sortedGroups.map((group) => {
-    const { by, count, sum } = toPlainGroup(space, group, grouping);
-    return { by: guard(by), count, sum: guard(sum) };
-  });
-}
-
-/** Resolves the field names in `by` and `sum`. Unlike the GraphQL API, `db` has no grouping by month or day, no minimum and no maximum. */
-function parseGroupingOptions(space: Space, options: GroupsOptions) {
-  const toPresentNames = (names: readonly string[] = []) => names.map((name) => toPresentName(space, name));
-
-  const availableKeys = listGroupKeys(space).filter(({ period }) => period === null);
-  const chosenKeys = pickByGraphqlName(toPresentNames(options.by), availableKeys, 'field to group by');
-  const chosenKeyNames = chosenKeys.map(({ name }) => name);
-  const by = parseGroupKeys(chosenKeyNames, availableKeys);
-
-  const summableFields = listFieldsForTotal(space, 'sum');
-  const sum = pickByGraphqlName(toPresentNames(options.sum), summableFields, 'number');
-  return { by, sum, min: [], max: [], offsets: utcOffsets };
-}
-
-/** Converts a group, whose keys and sums are lists in the order of `grouping`, to objects with the names of the fields. */
-function toPlainGroup(space: Space, group: RowGroup, grouping: RowGrouping) {
-  const keyEntries = grouping.by.map(({ field }, index) => [
-    field.graphqlName,
-    toPlainGroupKey(field, group.by[index]),
-  ]);
-  const sumEntries = grouping.sum.map((field, index) => [field.graphqlName, group.sum[index]]);
-  return {
-    by: addFormerProperties(space, Object.fromEntries(keyEntries)),
-    count: group.count,
-    sum: addFormerProperties(space, Object.fromEntries(sumEntries)),
-  };
 }

@@ -325,7 +325,7 @@ function chooseSumScalar(field: SpaceField): GraphQLLeafType {
   return isInt(field) ? bigIntScalar : decimalScalar;
 }
 
-const chooseAverageScalar = (field: SpaceField): GraphQLLeafType =>
+export const chooseAverageScalar = (field: SpaceField): GraphQLLeafType =>
   isFloat(field.type) || isInt(field) ? GraphQLFloat : decimalScalar;
 
 function createSumOverflowError({ graphqlName }: SpaceField): GraphQLError {

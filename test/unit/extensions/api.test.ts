@@ -33,7 +33,7 @@ test('the generated types give the compiler the fields of the spaces', async () 
   expectTypeOf<keyof Database['employees']>().toEqualTypeOf<'get' | 'find' | 'count' | 'groups'>();
 });
 
-const checkedFile = `import { mutation, route, t, task, type Database } from 'employee-gateway';
+const checkedFile = `import { mutation, route, t, task, type Database, type Row } from 'employee-gateway';
 declare const both: Database<'users' | 'teams'>;
 declare const name: string | undefined;
 export const one: Database<'users'> = both;
@@ -48,6 +48,13 @@ none.users.find({ filter: { ...(name != null && { name: { eq: name } }) }, first
 export const names: Promise<string[]> = none.users.groups({ by: ['name'] }).then((all) => all.map(({ by }) => by.name));
 // @ts-expect-error
 none.users.groups().then(([group]) => group?.by.name);
+export const years: Promise<{ by: { bornOnYear: number | null }; max: { name: string | null } }[]> =
+  none.users.groups({ by: ['bornOnYear'], max: ['name'], orderBy: { count: true }, thenBy: [{ min: 'name', descending: true }] });
+// @ts-expect-error
+none.users.groups({ max: ['name'] }).then(([group]) => group?.min);
+// @ts-expect-error
+none.users.groups({ by: ['idYear'] });
+export const groupBy = <Key extends keyof Row<'users'>>(key: Key): Promise<{ by: Pick<Row<'users'>, Key> }[]> => none.users.groups({ by: [key] });
 one.users.add({ id: name?.length, name: '' });
 one.users.update(1, { name }, { expected: { name } });
 one.users.remove(1, { expected: { name } });
@@ -89,6 +96,7 @@ test.each([false, true])(
     const fields = [
       { name: 'id', type: 'unsigned' },
       { name: 'name', type: 'string' },
+      { name: 'born_on', type: 'date', is_nullable: true },
     ];
     const declared = declare({ users: { fields }, teams: { fields } });
     await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared, readOwnWrites });

@@ -1,0 +1,27 @@
+import { expect, test, vi } from 'vitest';
+import { ReadBudget } from '../../../src/extensions/database/read-budget.js';
+
+test.each([
+  ['Query', 200, 1_000_000],
+  ['Field', 200, 1_000_000],
+  ['Route', 200, 1_000_000],
+  ['Task', 2_000, 10_000_000],
+] as const)('a %s reads any number of rows for a cost of %d, and then stops', async (root, cost, max) => {
+  const budget = new ReadBudget({ root, name: 'report' });
+  const rows = await budget.run(cost, async () => {
+    budget.addExamined(1e9);
+    return Array.from({ length: 300_000 });
+  });
+  expect(rows.length).toBe(300_000);
+
+  const start = vi.fn<() => Promise<null>>();
+  await expect(budget.run(1, start)).rejects.toMatchObject({ extensions: { limit: 'examinedRows', max } });
+  expect(start).not.toHaveBeenCalled();
+});
+
+test('reads that find nothing are limited too', async () => {
+  const budget = new ReadBudget({ root: 'Query', name: 'report' });
+  const findNothing = () => budget.run(10, async () => []);
+  await Promise.all(Array.from({ length: 50_000 }, findNothing));
+  await expect(findNothing()).rejects.toMatchObject({ extensions: { limit: 'returnedRows' } });
+});
