@@ -19,7 +19,8 @@ import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
 import { FieldMask, maskLike, unmaskRow, type MaskedRow, type MaskedWritten } from './masks.js';
-import type { StoreOperation } from './operation.js';
+import { meterOperation, meterServices } from './metered-reads.js';
+import type { ReadMeter, RowTotals, StoreOperation } from './operation.js';
 import type { StoreCluster } from './reader.js';
 import { testRow, type RowTestScope } from './row-tests.js';
 import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
@@ -118,6 +119,18 @@ export class Store {
     });
   }
 
+  /** Returns a store whose reads a meter counts, and can stop. */
+  withMeter(meter: ReadMeter): Store {
+    const services = meterServices(this.#services, meter);
+    return new Store(services, this.#caller, this.#access, meterOperation(this.#operation, meter));
+  }
+
+  /** Returns the same counters to all custom code of this operation. */
+  shareRowTotals(): RowTotals {
+    this.#operation.rowTotals ??= { examined: 0, returned: 0 };
+    return this.#operation.rowTotals;
+  }
+
   /** Begins a transaction, and returns it with a store whose reads belong to it, including those that evaluate field rules. */
   begin(options: TransactionOptions): { readonly transaction: StoreTransaction; readonly store: Store } {
     const transaction = new StoreTransaction(options, {
@@ -128,6 +141,13 @@ export class Store {
       operation: options.isSerializable || options.readsOwnWrites ? { ...this.#operation } : this.#operation,
     });
     return { transaction, store: this.during(Object.assign({ transaction }, this.#operation)) };
+  }
+
+  /** Returns a store whose reads do not see the steps that its transaction gets from now on. */
+  withoutLaterWrites(): Store {
+    const { transaction } = this.#operation;
+    if (transaction === undefined) return this;
+    return this.during({ ...this.#operation, stepCount: transaction.steps.length });
   }
 
   /** Returns a store that bypasses the rules of the caller. Its errors can reach the caller, so they still name no hidden row. */
@@ -183,7 +203,9 @@ export class Store {
     read: Read<Kind>,
     operation: StoreOperation,
   ): Promise<ReadResults[Kind]> {
-    return operation.transaction?.read(read) ?? this.#services.reader.read(read, operation);
+    return (
+      operation.transaction?.read(read, operation.stepCount) ?? this.#services.reader.read(read, operation)
+    );
   }
 
   /** True if a rule can hide a field of the space from the caller. */
