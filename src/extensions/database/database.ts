@@ -63,7 +63,8 @@ export class UnitOfWork {
     );
     const meteredStore = operation.cost === undefined ? context.store.withMeter(this.#budget) : context.store;
     const { transaction, store } = meteredStore.begin({
-      ...(commit ?? { log: createReadLog(), start: { idempotencyKey: randomUUID() } }),
+      log: commit?.log ?? createReadLog(),
+      start: commit?.start ?? { idempotencyKey: randomUUID() },
       spaces: operation.writes,
       isSerializable: operation.isolation === 'serializable',
       readsOwnWrites: this.#readsOwnWrites,
@@ -113,7 +114,7 @@ export class UnitOfWork {
     const { place, name } = this.#operation;
     const calls = this.#readsOwnWrites ? 'reads, and each callback that awaits a write' : 'reads';
     if (this.#callsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its ${calls}`);
-    return { ...this.#transaction.toWrite(), enqueued: this.#enqueuedTasks.finish() };
+    return Object.assign(this.#transaction.toWrite(), { enqueued: this.#enqueuedTasks.finish() });
   }
 
   /** Returns what the leader needs to check that a failure of the code holds. It applies the steps only for the reads that follow them. */
@@ -122,28 +123,37 @@ export class UnitOfWork {
     return { ...write, steps: this.#readsOwnWrites ? write.steps : [], enqueued: [] };
   }
 
+  /** The methods of a space are created at its first use. Creating those of all spaces takes longer than a simple run. */
   #createDatabase(context: DatabaseContext): object {
+    const db: Record<string | symbol, object | null> = {};
+    db[enqueueKey] = this.#enqueuedTasks.add.bind(this.#enqueuedTasks);
+    for (const space of context.spaces) {
+      for (const name of listSpaceNames(space)) db[name] = null;
+    }
+    return new Proxy(db, {
+      get: (_db, key) => {
+        if (db[key] === null) db[key] = this.#createMethods(String(key), context);
+        return db[key];
+      },
+    });
+  }
+
+  #createMethods(name: string, context: DatabaseContext): object {
     const { spaces } = context;
     const operation = this.#operation;
     const readScope = { operation, runRead: this.#runRead.bind(this), inputPaths: this.#inputPaths };
     const queue = { spaces, addStep: this.#addStep.bind(this) };
 
-    const spaceNames = new Set(spaces.flatMap(listSpaceNames));
-    const entries = [...spaceNames].map((name) => {
-      // A renamed space can be in `spaces` under both of its names. If `writes` lists it under one name, both names use that entry.
-      const writableSpace = operation.writes.find((candidate) => isNameOfSpace(name, candidate));
-      const space = writableSpace ?? findSpace(name, spaces);
+    // A renamed space can be in `spaces` under both of its names. If `writes` lists it under one name, both names use that entry.
+    const writableSpace = operation.writes.find((candidate) => isNameOfSpace(name, candidate));
+    const space = writableSpace ?? findSpace(name, spaces);
 
-      const readMethods = createReadMethods(space, context, readScope);
-      const newId = () => this.#transaction.drawRandomId(space, () => generateRandomId(space));
-      const methods = refuseExtraArguments(space, Object.assign(readMethods, { newId }));
-      const writeMethods = refuseExtraArguments(space, createWriteMethods(space, queue));
-      for (const [verb, method] of Object.entries(writeMethods))
-        methods[verb] = this.#write.bind(this, method);
-      return [name, methods];
-    });
-    const enqueue = this.#enqueuedTasks.add.bind(this.#enqueuedTasks);
-    return Object.fromEntries([...entries, [enqueueKey, enqueue]]);
+    const readMethods = createReadMethods(space, context, readScope);
+    const newId = () => this.#transaction.drawRandomId(space, () => generateRandomId(space));
+    const methods = refuseExtraArguments(space, Object.assign(readMethods, { newId }));
+    const writeMethods = refuseExtraArguments(space, createWriteMethods(space, queue));
+    for (const [verb, method] of Object.entries(writeMethods)) methods[verb] = this.#write.bind(this, method);
+    return methods;
   }
 
   /** Charges the cost of a read, and starts the read. */

@@ -130,10 +130,8 @@ export class StoreTransaction {
     const write = { spaces, inputAt, reads, steps: [...this.steps] };
     if (!readsOwnWrites) return write;
     const { nowMs, idIssuers } = this.#dryRuns.fixedValues;
-    return {
-      ...write,
-      transaction: { nowMs, idIssuers: new Map(idIssuers), readRows: this.#readRows.list() },
-    };
+    const transaction = { nowMs, idIssuers: new Map(idIssuers), readRows: this.#readRows.list() };
+    return Object.assign(write, { transaction });
   }
 
   /** Serves a read that already has the rule of the caller. The read follows `stepCount` steps: by default, all so far. */
