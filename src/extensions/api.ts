@@ -15,7 +15,7 @@ export type {
 export type { Caller, Operation, PluginContext } from './api/operations.js';
 export { field, mutation, OperationError, query } from './api/operations.js';
 export { route } from './api/routes.js';
-export type { Change, ChangeTaskRun, Task, TaskRun } from './api/tasks.js';
+export type { Change, Task, TaskRun } from './api/tasks.js';
 export { schedule, task } from './api/tasks.js';
 export type { Type } from './api/types.js';
 export { t } from './api/types.js';

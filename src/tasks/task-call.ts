@@ -46,13 +46,11 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
   const work = new UnitOfWork(kind, input, { spaces, store, plainRows: new PlainRows(store), commit });
 
   const aborted = new AbortController();
-  const run = {
-    ...call.run,
-    // A signal is created at its first use, which takes longer than a simple row of `each`.
-    get signal() {
-      return aborted.signal;
-    },
-  };
+  // Node.js creates a signal at its first use, which takes longer than a simple row of `each`.
+  const run = new Proxy(
+    { signal: null, ...call.run },
+    { get: (target, key) => (key === 'signal' ? aborted.signal : Reflect.get(target, key)) },
+  );
   let rejectCall: (reason: unknown) => void;
   const giveUp = (reason: unknown) => {
     rejectCall(reason);

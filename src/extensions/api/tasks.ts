@@ -102,6 +102,37 @@ type TaskFunction<Input, Written extends SpaceName, ReadsOwnWrites extends boole
   run: Run,
 ) => unknown;
 
+// This overload must be the first. Trying another would widen an enum value in the result of `filter` to a string.
+/** Declares a task that calls its function for each matching row of a space. The writes for each row are applied exactly once. */
+export function task<
+  Name extends SpaceName,
+  Args extends Types = {},
+  Written extends SpaceName = never,
+  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+  const Filter extends SpaceType<Name, 'filter'> = SpaceType<Name, 'filter'>,
+>(
+  declaration: TaskOptions<Written, ReadsOwnWrites> & {
+    /** The types of the arguments by name, such as `{ month: t.string }`. */
+    readonly args?: Args;
+    /** The rows, which are visited by primary key, up to the last key at the start of the task. */
+    readonly each: {
+      /** The space of the rows. */
+      readonly space: Name;
+      /** Returns a filter as for `find`; all rows by default. It is called repeatedly, and should depend only on the arguments. */
+      readonly filter?: (args: Values<Args>) => Filter;
+    };
+  },
+  run: TaskFunction<
+    {
+      /** The row of this call. */
+      readonly row: Row<Name>;
+      /** The arguments of the task. */
+      readonly args: Values<Args>;
+    },
+    Written,
+    ReadsOwnWrites
+  >,
+): Task<Values<Args>>;
 /** Declares a task that runs once for each change of a space, in the order of the changes for each row. */
 export function task<
   Name extends SpaceName,
@@ -120,35 +151,6 @@ export function task<
   },
   run: TaskFunction<Change<Name, Kind>, Written, ReadsOwnWrites, ChangeTaskRun>,
 ): Operation;
-/** Declares a task that calls its function for each matching row of a space. The writes for each row are applied exactly once. */
-export function task<
-  Name extends SpaceName,
-  Args extends Types = {},
-  Written extends SpaceName = never,
-  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
->(
-  declaration: TaskOptions<Written, ReadsOwnWrites> & {
-    /** The types of the arguments by name, such as `{ month: t.string }`. */
-    readonly args?: Args;
-    /** The rows, which are visited by primary key, up to the last key at the start of the task. */
-    readonly each: {
-      /** The space of the rows. */
-      readonly space: Name;
-      /** Returns a filter as for `find`; all rows by default. It is called repeatedly, and should depend only on the arguments. */
-      readonly filter?: (args: Values<Args>) => SpaceType<Name, 'filter'>;
-    };
-  },
-  run: TaskFunction<
-    {
-      /** The row of this call. */
-      readonly row: Row<Name>;
-      /** The arguments of the task. */
-      readonly args: Values<Args>;
-    },
-    Written,
-    ReadsOwnWrites
-  >,
-): Task<Values<Args>>;
 /** Declares a task that runs after the commit that has enqueued it, until it succeeds. Its writes are applied exactly once. */
 export function task<
   Args extends Types = {},

@@ -1,6 +1,10 @@
 import type { QueuedWork } from '../../extensions/database/database.js';
+import type { TaskKind } from '../../extensions/tasks/task-kind.js';
+import { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
-import type { Read } from '../../records/query/read.js';
+import { digestReadResult } from '../../records/protocol/repeated-reads.js';
+import { leaderMode } from '../../records/query/read-mode.js';
+import { createFirstRowsRead, type PlacedRead, type Read, type SeenRead } from '../../records/query/read.js';
 import { getNewRowValues, maxSequenceSteps, type WriteStep } from '../../records/query/write.js';
 import { findBucketForRead, findBucketForStep } from '../../records/store/sharded/row-buckets.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
@@ -64,19 +68,34 @@ export class Batch {
   }
 }
 
+/** Returns one read that verifies all rows, in place of the first read of each (row-call.ts). Null if there is no such read. */
+function joinReadsOfRows(rows: readonly RowWork[], { each, isolation }: TaskKind): SeenRead | null {
+  if (each === undefined || isolation !== 'serializable') return null;
+  const { space } = each;
+  // A read is verified in one bucket.
+  if (space.key.length > 1 || space.shardingKey !== null) return null;
+
+  const [field] = space.key;
+  const filter = { [field.name]: { in: rows.map(({ row }) => Row.idPart(row, field)) } };
+  const read = createFirstRowsRead({ space, filter, mode: leaderMode }, rows.length);
+  return { read, stepCount: 0, result: rows.map(({ row }) => digestReadResult(row)).join('') };
+}
+
 /** Joins the work of rows into one transaction, in which the reads of each row follow the steps of the rows before it. */
-export function joinWork(rows: readonly RowWork[]): QueuedWork {
+export function joinWork(rows: readonly RowWork[], kind: TaskKind): QueuedWork {
   const [first] = rows;
   if (first === undefined) throw new RangeError('A batch without rows');
   if (rows.length === 1) return first.work;
 
   const steps: WriteStep[] = [];
-  const reads = [];
+  const readOfRows = joinReadsOfRows(rows, kind);
+  const reads: PlacedRead[] = readOfRows === null ? [] : [readOfRows];
   const idIssuers = new Map<number, string>();
   let nowMs: number | undefined;
   for (const { work } of rows) {
     const offset = steps.length;
-    for (const read of work.reads ?? []) reads.push({ ...read, stepCount: offset + read.stepCount });
+    const otherReads = work.reads?.slice(readOfRows === null ? 0 : 1) ?? [];
+    for (const read of otherReads) reads.push({ ...read, stepCount: offset + read.stepCount });
     for (const [index, issuer] of work.transaction?.idIssuers ?? []) idIssuers.set(offset + index, issuer);
     nowMs ??= work.transaction?.nowMs;
     steps.push(...work.steps);

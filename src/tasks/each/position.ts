@@ -20,7 +20,7 @@ export class Position {
   /** Null if the space was empty. */
   readonly last: RowKey | null;
   after: RowKey | null;
-  /** The rows up to `after` that are not settled. They are from one page. */
+  /** The rows up to `after` that are not settled. They are from at most two pages. */
   readonly open: Set<RowKey>;
   readonly #spaceName: string;
   #counts: RowCounts;

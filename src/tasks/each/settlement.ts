@@ -39,26 +39,36 @@ export class Settlement {
   readonly #failed: FailedRow[] = [];
   readonly #failedCalls = new Map<RowKey, number>();
   #batch: Batch;
-  /** The flush in flight. A rejected flush stays, so that it ends the attempt even if the project's code has caught the error. */
-  #flushing: Promise<void> | undefined;
+  /** Each flush follows the last. So a rejection ends the attempt, even if the project's code has caught it. */
+  #lastFlush = Promise.resolve();
+  #isBroken = false;
 
   constructor(scope: TraversalScope) {
     this.#scope = scope;
     this.#batch = new Batch(scope.context.spaces);
   }
 
+  /** True if a flush has rejected. */
+  get isBroken(): boolean {
+    return this.#isBroken;
+  }
+
+  /** The rows that wait for the next flush. */
+  get batchedRows(): readonly RowWork[] {
+    return this.#batch.rows;
+  }
+
   countFailedCalls(key: RowKey): number {
     return this.#failedCalls.get(key) ?? 0;
   }
 
-  /** Returns a promise if a read must wait for the writes of earlier rows. */
-  prepareRead(read: Read): Promise<void> | undefined {
-    return this.#batch.canAffect(read) ? this.flush() : this.#flushing;
+  /** Resolves when a read would see the writes of all earlier rows. */
+  prepareRead(read: Read): Promise<void> {
+    return this.#batch.canAffect(read) ? this.flush() : this.#lastFlush;
   }
 
   /** Rejects like `flush`. */
   async addWork(row: RowWork): Promise<void> {
-    await this.#flushing;
     const { steps, enqueued, reads = [] } = row.work;
     // A single read was true at its time, so without writes there is nothing to verify.
     const needsCommit = steps.length > 0 || enqueued.length > 0 || reads.length > 1;
@@ -68,25 +78,28 @@ export class Settlement {
     this.#batch.add(row);
   }
 
-  /** Rejects like `flush`. */
-  async addFailure(row: FailedRow): Promise<void> {
-    await this.#flushing;
-    this.#noteFailure(row);
+  /** For an error of the function. */
+  addFailure(row: FailedRow): void {
+    // The time can have passed in a failover, or in the commit of earlier rows.
+    const isTimeout = row.error instanceof AttemptAbortedError;
+    // A dry run lacks the writes of the batch, such as a referenced row.
+    const canNeedBatch = row.error instanceof RecordError && this.#batch.rows.length > 0;
+    this.#noteFailure(row, isTimeout || canNeedBatch ? 2 : 1);
   }
 
-  /** Settles all added rows, except those that get another call. Rejects if the attempt must end. */
+  /** Settles all rows that were added so far, except those that get another call. Rejects if the attempt must end. */
   flush(): Promise<void> {
-    this.#flushing ??= this.#settleAll().then(() => {
-      this.#flushing = undefined;
-    });
-    return this.#flushing;
+    const { rows } = this.#batch;
+    this.#batch = new Batch(this.#scope.context.spaces);
+    this.#lastFlush = this.#lastFlush.then(() => this.#settle(rows));
+    // The caller can await the result later.
+    this.#lastFlush.catch(() => (this.#isBroken = true));
+    return this.#lastFlush;
   }
 
-  async #settleAll(): Promise<void> {
+  async #settle(rows: readonly RowWork[]): Promise<void> {
     const { context, source } = this.#scope;
     const { router } = context.queue;
-    const { rows } = this.#batch;
-    this.#batch = new Batch(context.spaces);
     const groups = router === null ? [rows] : groupByShard(rows, source.space, router);
     for (const group of groups) await this.#commit(group);
 
@@ -97,12 +110,12 @@ export class Settlement {
 
   /** Halves a refused batch until the refusal is that of one row. That needs no further call of the function. */
   async #commit(rows: readonly RowWork[]): Promise<void> {
-    const { position, writer } = this.#scope;
+    const { context, position, writer } = this.#scope;
     const [first] = rows;
     if (first === undefined) return;
 
     const settled = { done: rows.map(({ key }) => key) };
-    const refusal = await writer.commit(joinWork(rows), position.encodeWith(settled));
+    const refusal = await writer.commit(joinWork(rows, context.kind), position.encodeWith(settled));
     if (refusal === null) return position.settle(settled);
     if (rows.length === 1) return this.#handleRefusal({ ...first, ...refusal });
 
@@ -121,19 +134,11 @@ export class Settlement {
     else this.#noteFailure(row);
   }
 
-  #noteFailure(row: FailedRow): void {
+  #noteFailure(row: FailedRow, maxCalls = 1): void {
     const calls = this.countFailedCalls(row.key) + 1;
-    if (calls < this.#decideMaxCalls(row.error)) this.#failedCalls.set(row.key, calls);
+    const limit = row.error instanceof ReadsChangedError ? maxConflicts : maxCalls;
+    if (calls < limit) this.#failedCalls.set(row.key, calls);
     else this.#failed.push(row);
-  }
-
-  #decideMaxCalls(error: unknown): number {
-    if (error instanceof ReadsChangedError) return maxConflicts;
-    // The time can have passed in a failover, or in the commit of earlier rows.
-    const isTimeout = error instanceof AttemptAbortedError;
-    // A dry run lacks the writes of the batch, such as a referenced row.
-    const canNeedBatch = error instanceof RecordError && this.#batch.rows.length > 0;
-    return isTimeout || canNeedBatch ? 2 : 1;
   }
 
   async #setAside(rows: readonly FailedRow[]): Promise<void> {

@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import type { QueuedWork } from '../../extensions/database/database.js';
 import { readRowId } from '../../records/model/row.js';
 import { leaderMode } from '../../records/query/read-mode.js';
@@ -57,24 +57,36 @@ class Slice {
     const { position, context } = this.#scope;
     while (!position.isAtEnd && !this.#isOver) {
       context.signal.throwIfAborted();
-      const [openKey] = position.open;
-      await (openKey === undefined ? this.#visitPage() : this.#settleAlone(openKey));
+      const canGoOn =
+        position.after !== position.last && position.open.size === this.#settlement.batchedRows.length;
+      await (canGoOn ? this.#visitPage() : this.#settleOpenRows());
     }
+    await this.#settlement.flush();
   }
 
   get #isOver(): boolean {
     return this.#endsAt !== undefined && this.#scope.context.clock.now() >= this.#endsAt;
   }
 
+  /** The leader commits the batch of the previous page while the function runs for this page. */
   async #visitPage(): Promise<void> {
     const { position, source, context } = this.#scope;
     const { after, last } = position;
     if (last === null) return;
-    const page = await source.readPage({ after, last });
+    const page = await source.readPage({ after, last }).catch(async (error: unknown) => {
+      await this.#settlement.flush();
+      throw error;
+    });
     this.#endsAt ??= context.clock.now() + sliceMs;
 
     const { space } = source;
     const writtenSinceRead = new WrittenRows(context.spaces);
+    for (const { work } of this.#settlement.batchedRows) writtenSinceRead.add(work.steps);
+    const flushing = this.#settlement.flush();
+    // The write is sent within two turns of the event loop, for which a simple function leaves no room.
+    await nextTurn();
+    await nextTurn();
+
     for (const entry of page.rows) {
       position.after = entry.key;
       position.open.add(entry.key);
@@ -83,10 +95,17 @@ class Slice {
       );
       const work = await (isStale ? this.#readAndVisit(entry.key) : this.#visit(entry));
       writtenSinceRead.add(work?.steps ?? []);
-      if (this.#isOver) return this.#settlement.flush();
+      if (this.#isOver || this.#settlement.isBroken) return this.#settlement.flush();
     }
     position.after = page.end;
+    await flushing;
+  }
+
+  async #settleOpenRows(): Promise<void> {
     await this.#settlement.flush();
+    for (const key of this.#scope.position.open) {
+      if (!this.#isOver) await this.#settleAlone(key);
+    }
   }
 
   /** Commits right after the read, which leaves other writes the least time for a conflict. */
@@ -118,7 +137,7 @@ class Slice {
       work = await this.#call(entry);
     } catch (error) {
       if (isInterruption(error)) throw error;
-      await this.#settlement.addFailure({ ...entry, error });
+      this.#settlement.addFailure({ ...entry, error });
       return null;
     }
     await this.#settlement.addWork({ key: entry.key, row: entry.row, work });

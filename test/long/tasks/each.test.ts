@@ -113,6 +113,13 @@ test('each matching row up to the last at the start gets one call, in order, wit
   expect(await listPaid()).toEqual(matching);
   expect(probe.calls.map(({ input }) => input['id'])).toEqual(matching);
   expect(new Set(probe.calls.map(({ id }) => id)).size).toBe(matching.length);
+
+  const countCommits = `local times, count = {}, 0
+    for _, entry in require('records.changes.log').index():pairs('slips') do
+      if not times[tonumber(entry[3])] then times[tonumber(entry[3])], count = true, count + 1 end
+    end
+    return count`;
+  expect(await lua(countCommits)).toBeLessThan(10);
 });
 
 test('rows with a composite key can remove themselves', async () => {

@@ -77,6 +77,16 @@ mutation(hire, (_args, db) => (rename(db), db.users.add({ name: '' })));
 mutation(hire, () => 'no id');
 task({ writes: ['users'], readOwnWrites: true }, (_args, db): Promise<number> => db.users.add({ name: '' }));
 task({ writes: ['users'], readOwnWrites: false }, (_args, db): void => db.users.add({ name: '' }));
+task(
+  { args: { name: t.string }, each: { space: 'users', filter: ({ name }) => ({ name: { eq: name } }) }, writes: ['teams'] },
+  ({ row, args }, db) => db.teams.update(row.id, { name: row.name + args.name }),
+).enqueue(none, { name: '' });
+task({ each: { space: 'members', filter: () => ({ status: { eq: 'ACTIVE' } }) } }, ({ row }) => row.status.length);
+// @ts-expect-error
+task({ each: { space: 'users', filter: () => ({ status: { eq: 'ACTIVE' } }) } }, () => {});
+// @ts-expect-error
+task({ each: { space: 'users' } }, ({ row }) => row.title);
+task({ on: { space: 'users' } }, (_change, _db, { subject, operation }): string | null => subject ?? operation);
 task({ writes: ['users'] }, (_args, db): AddedByDefault => db.users.add({ name: '' }));
 route({ method: 'POST', path: '/', writes: ['users'] }, (_request, db) => Response.json(db.users.add({ name: '' }) satisfies AddedByDefault));
 `;
@@ -98,7 +108,8 @@ test.each([false, true])(
       { name: 'name', type: 'string' },
       { name: 'born_on', type: 'date', is_nullable: true },
     ];
-    const declared = declare({ users: { fields }, teams: { fields } });
+    const members = { fields: [...fields, { name: 'status', type: 'string', values: ['ACTIVE', 'LEFT'] }] };
+    const declared = declare({ users: { fields }, teams: { fields }, members });
     await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared, readOwnWrites });
     const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, ['-p', 'operations'], { cwd: folder });
     expect([String(tsc.stdout), tsc.status]).toEqual(['', 0]);
