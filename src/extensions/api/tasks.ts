@@ -109,6 +109,7 @@ export function task<
   Args extends Types = {},
   Written extends SpaceName = never,
   ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- `const` keeps the literal types of enum values.
   const Filter extends SpaceType<Name, 'filter'> = SpaceType<Name, 'filter'>,
 >(
   declaration: TaskOptions<Written, ReadsOwnWrites> & {

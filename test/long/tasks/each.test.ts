@@ -210,6 +210,8 @@ test('the next gateway continues with the same ids, unless it declares the task 
   probe.behave = ({ input }) => input['id'] === 250 && createGate().promise;
   await start('pay');
   await probe.waitForCalls('pay', 250);
+  const overview = await fetch(`${gateway.url}/tasks.json`);
+  expect(await overview.json()).toMatchObject({ tasks: [{ attempts: 1, progress: { total: 300 } }] });
   await gateway.stop();
 
   const claimWithoutEach = `local kind = {name = 'pay', concurrency = 1, retry_for_ms = 0, max_rows = 5}

@@ -63,8 +63,7 @@ export const payAll = task({ args: { reads: t.boolean }, each: { space: 'account
 export const askToPayAll = mutation({ args: { reads: t.boolean, note: t.optional(t.id) }, returns: t.boolean, writes: ['notes'] }, ({ reads, note }, db) => {
   if (note != null) db.notes.add({ id: note, text: 'asked' });
   payAll.enqueue(db, { reads });
-  return true;
-});
+}, () => true);
 `;
 
 /** A query for the number of accounts that `payAll` has paid this often. */
