@@ -196,7 +196,7 @@ function printSpaceEntry(space: Space, spaces: readonly Space[]): string[] {
 }
 
 function printNewRow(space: Space): string[] {
-  const writableFields = space.fields.filter(({ isUpdateTime }) => !isUpdateTime);
+  const writableFields = space.fields.filter(({ isSetOnUpdate }) => !isSetOnUpdate);
   const properties = writableFields.flatMap((field) => printNewRowProperty(space, field));
   return printObjectProperty('newRow', properties);
 }

@@ -54,7 +54,9 @@ function warnOfUnguardedFields(space: Space): readonly CheckVerdict[] {
   if (!space.hasMutations) return [];
 
   const fieldsGuardedByClaims = listFieldsComparedWithClaims(space);
-  const settableFields = space.fields.filter(({ writeRule }) => writeRule === null);
+  const settableFields = space.fields.filter(
+    ({ writeRule, isSetOnUpdate }) => writeRule === null && !isSetOnUpdate,
+  );
   const fix = 'give the field a write rule; write: true keeps the current behavior';
   return settableFields.flatMap(({ name, readRule, preset }) => {
     const field = `${space.name}.${name}`;

@@ -60,9 +60,9 @@ export const readLoggedValue = (row: Row | null, field: SpaceField): unknown =>
 export const listChangedFields = ({ fields }: Space, a: Row | null, b: Row | null): readonly SpaceField[] =>
   fields.filter((field) => !isDeepStrictEqual(readLoggedValue(a, field), readLoggedValue(b, field)));
 
-/** True if two rows have equal values, ignoring the timestamps that the leader sets at each update. */
+/** True if two rows have equal values, ignoring the fields that the leader sets at each update. */
 export const isSameRow = (space: Space, a: Row | null, b: Row | null): boolean =>
-  listChangedFields(space, a, b).every(({ isUpdateTime }) => isUpdateTime);
+  listChangedFields(space, a, b).every(({ isSetOnUpdate }) => isSetOnUpdate);
 
 /** Returns the rows that a row refers to, each as `SPACE ID`. */
 export function listReferencedRows({ fields }: Space, row: Row | null): readonly string[] {

@@ -43,7 +43,7 @@ export async function warnBeforeWriting(
   destination: ImportDestination,
 ): Promise<readonly string[]> {
   const leader = await waitForLeader(destination);
-  const warnings = [...warnOfUpdateTimes(check)];
+  const warnings = [...warnOfFieldsSetOnUpdate(check)];
   if (leader === null) return warnings;
 
   warnings.push(...warnOfOlderLeader(check, leader));
@@ -63,15 +63,15 @@ async function waitForLeader({ shards, job }: ImportDestination): Promise<NodeSt
   return findLeaderStatus(shard.replicaSet.view);
 }
 
-/** Warns of columns for fields that each update sets to the current time. */
-function warnOfUpdateTimes({ plan, counts }: ImportCheck): readonly string[] {
+/** Warns of columns for fields that each update sets. The command has no token, and so no claims. */
+function warnOfFieldsSetOnUpdate({ plan, counts }: ImportCheck): readonly string[] {
   if (counts.updated === 0) return [];
 
   const warnings: string[] = [];
   for (const [field, header] of plan.file.columns) {
-    if (field.isUpdateTime)
+    if (field.isSetOnUpdate)
       warnings.push(
-        `The column ${quoteExcerpt(header)} is skipped for stored rows: their update sets it to now`,
+        `The column ${quoteExcerpt(header)} is skipped for stored rows: their update sets it to ${field.updateClaim === null ? 'now' : 'null'}`,
       );
   }
   return warnings;

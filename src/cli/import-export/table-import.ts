@@ -50,7 +50,7 @@ export class TableImport implements TableImportParts {
     const options = {
       ...parseTableOptions(args, table),
       labels: listLabelTargets(job),
-      readsUpdateTimes: true,
+      readsFieldsSetOnUpdate: true,
     };
     this.#labels = new SiblingLabels({
       keyField: space.key[0],

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readRowId, type Row } from '../../records/model/row.js';
-import type { Write } from '../../records/query/write.js';
+import type { FieldValues, Write, WriteStep } from '../../records/query/write.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow, FileProblem } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
@@ -89,7 +89,8 @@ export class BatchWriter {
     }
 
     return rows.map((row, index) => {
-      if (lookups[index] === null && !this.#isReferencePass) return { row, step: plan.buildAddOrUpsert(row) };
+      if (lookups[index] === null && !this.#isReferencePass)
+        return { row, step: this.#buildAddOrUpsert(row) };
       return this.#decideAfterLookup(row, storedRows[index] ?? null);
     });
   }
@@ -112,7 +113,7 @@ export class BatchWriter {
     const idConflict = stored === null ? null : plan.findIdConflict(row, stored);
     if (idConflict !== null) return { problem: idConflict };
 
-    if (!this.#canOnlyUpdate(row)) return { row, step: plan.buildAddOrUpsert(row) };
+    if (!this.#canOnlyUpdate(row)) return { row, step: this.#buildAddOrUpsert(row) };
     if (stored === null) return { problem: plan.createNotFoundProblem(row) };
 
     const unresolvedFields =
@@ -125,11 +126,27 @@ export class BatchWriter {
 
     const changes = this.#isReferencePass
       ? plan.collectChanges(row, plan.listDeferredReferences(row))
-      : plan.collectChanges(row);
+      : { ...plan.collectChanges(row), ...this.#clearAuthors(row) };
     if (Object.keys(changes).length === 0) return 'nothingToChange';
 
     const step = plan.buildUpdate(row, readRowId(plan.space, stored), changes);
     return { row, step };
+  }
+
+  #buildAddOrUpsert(row: FileRow): WriteStep {
+    const step = this.#plan.buildAddOrUpsert(row);
+    if (step.kind === 'add' || Object.keys(step.changes).length > 0) return step;
+    return { ...step, changes: this.#clearAuthors(row) };
+  }
+
+  /**
+   * Returns the changes that clear the authors of a stored row with deferred references. These references can be its only change, and
+   * an operator's last pass leaves the fields with `on_update` unchanged.
+   */
+  #clearAuthors(row: FileRow): FieldValues {
+    if (!this.#run.isByOperator || this.#plan.listDeferredReferences(row).length === 0) return {};
+    const authorFields = this.#plan.space.fields.filter(({ updateClaim }) => updateClaim !== null);
+    return Object.fromEntries(authorFields.map(({ name }) => [name, null]));
   }
 
   /** Sends one transaction. Resolves to the number of rows that it has added; it has updated the other rows. */
@@ -146,7 +163,7 @@ export class BatchWriter {
 
     // Only an import from the command line (`isByOperator`) may move the id sequence past the ids in the file.
     const advancesIds = run.isByOperator && batch.pass === 'withIds';
-    // Such an import also takes the automatic update times from the file, and setting the references must not overwrite these times.
+    // Such an import also takes the fields with `on_update` from the file, and setting the references must not overwrite their values.
     const keepsTimes = run.isByOperator && this.#isReferencePass;
 
     const exemptions = { skipsTransitions: run.isByOperator, completesReferences: this.#isReferencePass };

@@ -212,8 +212,8 @@ export class Importer {
       ...options.read,
       format: this.#format,
       skipsInvalid: options.skipsInvalid,
-      // Only the command line may import the automatic update times (`on_update`), which no client can set.
-      readsUpdateTimes: this.#commandHooks !== undefined,
+      // Only the command line may import the fields with `on_update`, which no client can set.
+      readsFieldsSetOnUpdate: this.#commandHooks !== undefined,
     };
     const unresolvedLines = new UnresolvedLines(run?.unresolvedLines);
     this.#unresolvedLines = unresolvedLines;

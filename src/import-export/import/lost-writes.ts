@@ -96,7 +96,7 @@ async function describeLostLines(
     const deferredFields = plan.listDeferredReferences(row);
     const updatedFields = plan.space.fields.filter((field) => {
       if (deferredFields.includes(field)) return hasReached('references', row);
-      return !plan.isAlwaysAdded(row) && plan.canChange(field) && !field.isUpdateTime;
+      return !plan.isAlwaysAdded(row) && plan.canChange(field) && !field.isSetOnUpdate;
     });
     return !updatedFields.some((field) => changesStoredValue(row, { stored, hiddenFields: [] }, field));
   }

@@ -27,8 +27,8 @@ import {
 } from './row-file.js';
 
 export interface OpenOptions extends ContentOptions {
-  /** True to also read the automatic update times (fields with `on_update`), which no client can set. */
-  readonly readsUpdateTimes?: boolean;
+  /** True to also read the fields with `on_update`, which no client can set. */
+  readonly readsFieldsSetOnUpdate?: boolean;
   /** True if the import skips invalid rows. */
   readonly skipsInvalid?: boolean;
   /** The labels by which the file can give references. The caller must resolve the labels of the rows. */
@@ -46,10 +46,10 @@ interface MatchedFile {
 /** Detects the format, encoding, delimiter and header of a file, so that it can be read as rows of a space. Rejects with UnreadableFileError. */
 export async function openFile(space: Space, source: ByteSource, options: OpenOptions): Promise<RowFile> {
   const content = await openContent(source, options);
-  const updateTimeFields = space.fields.filter(
-    ({ isUpdateTime }) => isUpdateTime && options.readsUpdateTimes,
+  const automaticFields = space.fields.filter(
+    ({ isSetOnUpdate }) => isSetOnUpdate && options.readsFieldsSetOnUpdate,
   );
-  const headers = new HeaderMatcher(space, [...listInputFields(space), ...updateTimeFields], options.labels);
+  const headers = new HeaderMatcher(space, [...listInputFields(space), ...automaticFields], options.labels);
 
   const zone = options.timezone === undefined ? null : await loadTimeZoneOffsets(options.timezone);
   const ambiguities: Ambiguities = { cellCount: 0, unsettledColumns: new Set() };

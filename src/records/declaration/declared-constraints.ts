@@ -88,18 +88,20 @@ function listChecks({ space, declaration, report }: ConstraintContext): readonly
  * without being given, because no permission is checked then.
  */
 function findLeak({ fields }: Constraint): string | null {
-  const automaticField = fields.find(({ onRemove, isUpdateTime }) => onRemove === 'set_null' || isUpdateTime);
+  const automaticField = fields.find(
+    ({ onRemove, isSetOnUpdate }) => onRemove === 'set_null' || isSetOnUpdate,
+  );
   const hiddenField = fields.find((field) => field !== automaticField && canBeHidden(field));
   if (automaticField === undefined || hiddenField === undefined) return null;
 
-  const key = automaticField.isUpdateTime ? 'on_update' : 'on_remove: set_null';
+  const key = automaticField.isSetOnUpdate ? 'on_update' : 'on_remove: set_null';
   return `would reveal ${hiddenField.name}, which not every caller may read, because ${key} changes ${automaticField.name}`;
 }
 
 /** Returns the constraint, or a problem. So do the functions below. */
 function parseImmutable(field: SpaceField): Constraint | string {
   if (field.onRemove === 'set_null') return 'cannot be combined with on_remove: set_null';
-  if (field.isUpdateTime) return 'cannot be combined with on_update';
+  if (field.isSetOnUpdate) return 'cannot be combined with on_update';
   return { kind: 'immutable', name: `${field.name}.immutable`, fields: [field] };
 }
 

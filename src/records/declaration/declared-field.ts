@@ -124,7 +124,8 @@ function buildBaseField(
     description,
     default: null,
     defaultsToNow: keys.default === 'now' && isTimeType(type),
-    isUpdateTime: keys.on_update !== undefined,
+    isSetOnUpdate: keys.on_update !== undefined,
+    updateClaim: parseClaimName(keys.on_update),
     onRemove: onRemove === 'cascade' || onRemove === 'set_null' ? onRemove : 'restrict',
   };
 }
@@ -155,14 +156,19 @@ function parseAccess(
   const { permission: readPermission, ...otherConditions } = asObject(keys.read);
   const hasOnlyPermission = isPermission(readPermission) && Object.keys(otherConditions).length === 0;
   const isLongForm = hasOnlyPermission && keys.permission === undefined;
-  const { claim } = asObject(keys.default);
 
   return {
     permission: isLongForm ? readPermission : (keys.permission ?? null),
     readRule: 'read' in keys && !isLongForm ? `${path}.read` : null,
     writeRule: 'write' in keys ? `${path}.write` : null,
-    preset: typeof claim === 'string' && claim !== '' ? claim : null,
+    preset: parseClaimName(keys.default),
   };
+}
+
+/** Returns the name in `{ claim: name }`, or null for any other value. */
+function parseClaimName(value: unknown): string | null {
+  const { claim } = asObject(value);
+  return typeof claim === 'string' && claim !== '' ? claim : null;
 }
 
 function findTypeProblem(

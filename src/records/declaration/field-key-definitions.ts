@@ -89,9 +89,9 @@ export const fieldKeys = {
   },
   on_update: {
     type: 'any',
-    shape: oneOf(['now']),
+    shape: shapes.nowOrClaim,
     description:
-      'Each update sets this `datetime` field to the [current time](writes.md#times). Needs `default: now` or `is_nullable: true`.',
+      'Each update sets this field to the [current time](writes.md#times), or to a [claim of the caller](writes.md#authors). Needs `is_nullable: true`, or `default: now` for a time.',
   },
   pattern: {
     type: 'string',

@@ -3,6 +3,7 @@ import { findPatternProblem } from '../values/patterns.js';
 import {
   checkDeclaredKeys,
   identifierRule,
+  isNonEmptyMap,
   type CheckedMap,
   type DeclaredMap,
   type ReportProblem,
@@ -118,9 +119,11 @@ const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
     if (action === 'set_null' && !isNullable) return 'set_null needs is_nullable: true';
     return null;
   },
-  on_update({ type, isNullable }, keys) {
+  on_update(field, keys) {
+    if (isNonEmptyMap(keys.on_update)) return findUpdateClaimProblem(field, keys.on_update);
+    const { type, isNullable } = field;
     if (keys.on_update !== 'now' || type !== 'datetime')
-      return 'must be now, and is for the type datetime only';
+      return 'must be now for a datetime, or name a claim: { claim: sub }';
     if (keys.default == null && !isNullable) return 'needs default: now, or is_nullable: true';
     return null;
   },
@@ -134,6 +137,19 @@ const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
     return null;
   },
 };
+
+const authorTypes: ReadonlySet<string> = new Set(['string', 'unsigned', 'integer', 'uuid']);
+
+function findUpdateClaimProblem(field: SpaceField, onUpdate: DeclaredMap): string | null {
+  if (field.updateClaim === null || Object.keys(onUpdate).length > 1)
+    return 'must name one claim: { claim: sub }';
+  if (!authorTypes.has(field.type)) return 'a claim is for the types string, unsigned, integer and uuid only';
+  if (field.references !== null || field.isUnique)
+    return 'a claim is not for a reference or a unique field: a missing or repeated author would block updates';
+  if (!field.isNullable)
+    return 'a claim needs is_nullable: true, because a write without the claim stores null';
+  return null;
+}
 
 /** Reports each declared key whose value is invalid, or that does not suit the field. */
 export function checkKeysSuitField(

@@ -50,6 +50,20 @@ export const shapes = {
   optionalMap: { text: 'map', schema: { type: ['object', 'null'] } },
   booleanOrMap: { text: 'boolean or map', schema: { type: ['boolean', 'object', 'null'] } },
   booleanOrString: { text: 'boolean or string', schema: { type: ['boolean', 'string', 'null'] } },
+  nowOrClaim: {
+    text: '`now`, `{ claim: name }`',
+    schema: {
+      anyOf: [
+        { enum: ['now'] },
+        {
+          type: 'object',
+          properties: { claim: { type: 'string' } },
+          required: ['claim'],
+          additionalProperties: false,
+        },
+      ],
+    },
+  },
   positiveInteger: { text: 'positive integer', schema: { type: 'integer', minimum: 1 } },
   fieldNames: { text: 'list of field names', schema: strings },
   fieldNameLists: {

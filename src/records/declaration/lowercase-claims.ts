@@ -44,14 +44,15 @@ export function groupFieldsByClaim(spaces: readonly Space[]): ReadonlyMap<string
   return fieldsByClaim;
 }
 
-/** Reports each field with `lowercase: true` that a rule compares with `sub`, or that has `sub` as its default. */
+/** Reports each field with `lowercase: true` that a rule compares with `sub`, or that `default` or `on_update` fills with `sub`. */
 export function checkLowercaseClaims(allSpaces: readonly Space[], report: ReportProblem): void {
   const spaces = listDeclaredSpaces(allSpaces);
   const comparedFields = groupFieldsByClaim(spaces).get(subjectClaim) ?? new Set();
 
   for (const space of spaces) {
     for (const field of space.fields) {
-      const holdsSubject = field.preset === subjectClaim || comparedFields.has(field);
+      const holdsSubject =
+        [field.preset, field.updateClaim].includes(subjectClaim) || comparedFields.has(field);
       if (field.isLowercase && holdsSubject)
         report(
           `spaces.${space.name}.fields[${field.index}].lowercase`,

@@ -26,8 +26,8 @@ const isInteger = ({ type }: SpaceField): boolean => isIntegerType(type);
 
 function canBeLabel(field: SpaceField): boolean {
   if (!isFreeText(field) && !isInteger(field)) return false;
-  // A value from the writer's token (`preset`) and a foreign key describe something other than this row.
-  if (field.preset !== null || field.references !== null) return false;
+  // A value from the writer's token and a foreign key describe something other than this row.
+  if (field.preset !== null || field.updateClaim !== null || field.references !== null) return false;
   // An access rule would hide the label in some rows.
   if (field.readRule !== null) return false;
   return !addressPart.test(snakeCase(field.name));

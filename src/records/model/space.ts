@@ -57,8 +57,10 @@ export interface SpaceField extends Required<FieldLimits> {
   /** The constant default value. Null if there is no default, or with `defaultsToNow`. */
   readonly default: StoredValue;
   readonly defaultsToNow: boolean;
-  /** True if each update sets the field to the current time on the leader node. No client can set it. */
-  readonly isUpdateTime: boolean;
+  /** True if each update sets the field: to `updateClaim`, or else to the current time on the leader node. No client can set it. */
+  readonly isSetOnUpdate: boolean;
+  /** The claim of the caller's token that each update stores in the field. An update without that claim stores null. */
+  readonly updateClaim: string | null;
 }
 
 export const hasDefault = (field: SpaceField): boolean => field.default !== null || field.defaultsToNow;
@@ -212,7 +214,7 @@ export const isShardedById = (shardingKey: NonEmptyFields | null): boolean =>
 
 /** The fields that a client can give for a new row. */
 export const listInputFields = ({ fields, bucketField }: Space): readonly SpaceField[] =>
-  fields.filter((field) => field !== bucketField && !field.isUpdateTime);
+  fields.filter((field) => field !== bucketField && !field.isSetOnUpdate);
 
 /** The fields that an update can change: a row keeps its id and its bucket. */
 export const listChangeableFields = (space: Space): readonly SpaceField[] =>
@@ -221,7 +223,7 @@ export const listChangeableFields = (space: Space): readonly SpaceField[] =>
 /** Returns the fields that a write can compare with `expected` values, for optimistic locking. */
 export const listComparableFields = (space: Space): readonly SpaceField[] => {
   const changeable = listChangeableFields(space);
-  return space.fields.filter((field) => field.isUpdateTime || changeable.includes(field));
+  return space.fields.filter((field) => field.isSetOnUpdate || changeable.includes(field));
 };
 
 /** True if a field stores integers, floats or decimals. */

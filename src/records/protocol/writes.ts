@@ -68,6 +68,8 @@ export interface WriteRequest extends EncodedWrite {
   is_constrained?: true;
   access?: EncodedAccess;
   /** Older nodes refuse this key. */
+  authors?: Write['authors'];
+  /** Older nodes refuse this key. */
   tasks?: ReturnType<typeof encodeWriteTasks>;
   /** Is stored with the outcome, and returned in each reply. Older nodes refuse this key. */
   response?: string;
@@ -96,6 +98,7 @@ export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline:
   if (write.isTrial === true) request.is_trial = true;
   if (write.spaces.some(hasConstraints)) request.is_constrained = true;
   if (write.access !== undefined) request.access = encodeAccess(write.access);
+  if (write.authors !== undefined) request.authors = write.authors;
   if (write.response !== undefined) request.response = write.response;
   const { enqueued = [], completes } = write;
   if (enqueued.length > 0 || completes !== undefined) request.tasks = encodeWriteTasks(enqueued, completes);

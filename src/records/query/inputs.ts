@@ -49,7 +49,7 @@ export const parseNewRow = (
 /** Parses the input into the array `values`, and returns the step that adds the row. */
 function fillRow(space: Space, input: Input, { values, path, parentReference }: NewRow): WriteStep<'add'> {
   parseEach(space.fields, (field, index) => {
-    const isSetByDatabase = field === space.bucketField || field.isUpdateTime;
+    const isSetByDatabase = field === space.bucketField || field.isSetOnUpdate;
     const value = isSetByDatabase ? null : (input[field.graphqlName] ?? null);
     const isOmitted = value === null && !isRequired(space, field);
     if (isOmitted || field === parentReference) {
@@ -213,8 +213,8 @@ export function parseItems(
 /** Parses the values that an update sets. The result can be empty. */
 export const parseNewValues = (space: Space, input: Input, path: string): FieldValues =>
   parseGivenFields(space, input, (value, field) =>
-    // The automatic update time is ignored and not rejected, because the input can be a copy of a row.
-    field.isUpdateTime ? undefined : parseValueToStore(value, field, `${path}.${field.graphqlName}`),
+    // A field with `on_update` is ignored and not rejected, because the input can be a copy of a row.
+    field.isSetOnUpdate ? undefined : parseValueToStore(value, field, `${path}.${field.graphqlName}`),
   );
 
 /** Like `parseNewValues`, but requires at least one value. */

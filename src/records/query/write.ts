@@ -110,6 +110,13 @@ export interface DryRun {
   readonly newIds: readonly Space[];
 }
 
+/** What updates store in a field with `on_update: { claim }`. The space and the field have their declared names. */
+export interface AuthorValue {
+  readonly space: string;
+  readonly field: string;
+  readonly value: StoredValue;
+}
+
 /** One transaction: its steps are applied in their order, all or none, once for an idempotency key. */
 export interface Write {
   readonly origin: WriteOrigin;
@@ -133,9 +140,11 @@ export interface Write {
   readonly digest?: string;
   /** The value of each preset by its claim. The default is `collectPresets(steps)`. A retry with other values is refused. */
   readonly presets?: ReadonlyMap<string, StoredValue>;
+  /** The `Store` sets them for the spaces in which the write can update rows. A retry can have other values. */
+  readonly authors?: readonly AuthorValue[];
   /** True to move the id generator past the ids that the steps give. Never set for a client's write, which could use up all ids. */
   readonly advancesIds?: boolean;
-  /** True if updates leave automatic update times (`on_update`) unchanged. Never set for a client's write. */
+  /** True if updates leave the fields with `on_update` unchanged. Never set for a client's write. */
   readonly keepsTimes?: boolean;
   /** True if `transitions` do not apply. Never set for a client's write. */
   readonly skipsTransitions?: boolean;

@@ -14,6 +14,7 @@ import {
   type SpaceField,
 } from '../model/space.js';
 import { parseValueToStore } from '../model/values.js';
+import { listCascadeSpaces } from '../query/cascades.js';
 import {
   intersectFilters,
   everyRow,
@@ -32,6 +33,7 @@ import {
   isComputed,
   getNewValue,
   listWriteRulePaths,
+  type AuthorValue,
   type WriteStep,
   type Write,
 } from '../query/write.js';
@@ -61,7 +63,7 @@ interface AccessOptions {
 
 /**
  * Row-level security for one caller. Turns the rules of config.yaml into filters by filling in the claims of the caller, and adds these
- * filters to reads and writes. Also applies presets. Methods throw NotAvailableError for a space whose rules are invalid.
+ * filters to reads and writes. Also fills in presets and authors. Methods throw NotAvailableError for a space whose rules are invalid.
  */
 export class Access {
   readonly #spaces: readonly Space[];
@@ -74,7 +76,7 @@ export class Access {
   /** Caches `#restrictFilter` for the filter of a nested list, which is the same object for all parent rows. */
   readonly #sharedFilters = new WeakMap<RowFilter, RowFilter>();
 
-  /** With `rows` set to 'all', rules are bypassed, but presets still apply. */
+  /** With `rows` set to 'all', rules are bypassed, but presets and authors still apply. */
   constructor(
     { spaces, isSelectOnly = false }: AccessOptions,
     caller: StoreCaller,
@@ -185,7 +187,7 @@ export class Access {
   }
 
   /**
-   * Returns the write with its presets filled in, and with the rules that the node must evaluate.
+   * Returns the write with its presets and authors filled in, and with the rules that the node must evaluate.
    * @throws BadInputError, FORBIDDEN
    */
   restrictWrite(write: Write): Write {
@@ -200,13 +202,16 @@ export class Access {
     }
     const writeFilters = write.steps.map((step) => this.#buildWriteFilters(step));
 
-    if (Object.keys(readFilters).length === 0) return { ...write, steps };
-    return { ...write, steps, access: { read: readFilters, write: writeFilters } };
+    const authors = this.#listAuthors(steps);
+    const filled = authors.length === 0 ? { ...write, steps } : { ...write, steps, authors };
+    if (Object.keys(readFilters).length === 0) return filled;
+    return { ...filled, access: { read: readFilters, write: writeFilters } };
   }
 
   /** Throws what `restrictWrite` would throw for this step. */
   checkStep(step: WriteStep): void {
     this.#withPresets(step);
+    this.#listAuthors([step]);
     this.#buildWriteFilters(step);
   }
 
@@ -215,8 +220,25 @@ export class Access {
    * @throws BadInputError for `inputPath`
    */
   getPreset(field: SpaceField, inputPath: string): StoredValue {
-    if (field.preset === null) return null;
-    const [value = null, ...otherValues] = readClaimInputs(this.#caller.claims ?? {}, field.preset, field);
+    return field.preset === null ? null : this.#readClaim(field.preset, field, inputPath);
+  }
+
+  /** Lists the caller's values for the fields with a claim in `on_update`, in the spaces whose rows the steps can update. */
+  #listAuthors(steps: readonly WriteStep[]): readonly AuthorValue[] {
+    const updatedSpaces = new Set(steps.flatMap((step) => listUpdatedSpaces(step, this.#spaces)));
+    const authors: AuthorValue[] = [];
+    for (const space of updatedSpaces) {
+      for (const field of space.fields) {
+        if (field.updateClaim === null) continue;
+        const value = this.#readClaim(field.updateClaim, field, field.graphqlName);
+        authors.push({ space: space.name, field: field.name, value });
+      }
+    }
+    return authors;
+  }
+
+  #readClaim(claim: string, field: SpaceField, inputPath: string): StoredValue {
+    const [value = null, ...otherValues] = readClaimInputs(this.#caller.claims ?? {}, claim, field);
     if (value === null || otherValues.length > 0) return null;
     return parseValueToStore(value, field, inputPath);
   }
@@ -332,6 +354,14 @@ export class Access {
     });
     return { ...step, values, given: step.values };
   }
+}
+
+/** Lists the spaces in which a step can update stored rows. A removal does that through `on_remove: set_null`. */
+function listUpdatedSpaces(step: WriteStep, spaces: readonly Space[]): readonly Space[] {
+  if (step.kind === 'update' || step.kind === 'upsert') return [step.space];
+  return listCascadeSpaces(step, spaces).filter(({ fields }) =>
+    fields.some(({ onRemove }) => onRemove === 'set_null'),
+  );
 }
 
 /** Lists the spaces of the relations at any depth of a filter. */

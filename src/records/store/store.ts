@@ -41,7 +41,7 @@ export function createStores(
     return access;
   };
 
-  const needsAccess = cluster.spaces.some(declaresRulesOrPresets);
+  const needsAccess = cluster.spaces.some(dependsOnClaims);
   return (caller, operation) => {
     openedStores += 1;
     const access = needsAccess ? getAccess(caller) : null;
@@ -49,9 +49,11 @@ export function createStores(
   };
 }
 
-/** True if a space has row-level rules, even invalid ones, or a preset. */
-const declaresRulesOrPresets = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
-  hasRules || ruleMistakes.length > 0 || fields.some(({ preset }) => preset !== null);
+/** True if a space has row-level rules, even invalid ones, or a field that a claim fills. */
+const dependsOnClaims = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
+  hasRules ||
+  ruleMistakes.length > 0 ||
+  fields.some(({ preset, updateClaim }) => preset !== null || updateClaim !== null);
 
 /**
  * Reads, writes and follows rows for one caller during one operation. It is the only way to rows, so row-level
@@ -63,7 +65,7 @@ const declaresRulesOrPresets = ({ hasRules, ruleMistakes, fields }: Space): bool
 export class Store {
   readonly #services: StoreServices;
   readonly #caller: StoreCaller;
-  /** The rules of the caller. Null if the declaration has neither rules nor presets. */
+  /** The rules of the caller. Null if the declaration has neither rules nor fields that a claim fills. */
   readonly #access: Access | null;
   readonly #operation: StoreOperation;
 

@@ -332,6 +332,29 @@ const declarations: readonly Story[] = [
     ],
   ],
   [
+    'a claim in on_update',
+    `
+    rooms:
+      fields:
+        - ${id}
+        - {name: a, type: string, is_nullable: true, on_update: {claim: sub}, default: {claim: sub}}
+        - {name: b, type: string, on_update: {claim: sub}}
+        - {name: c, type: string, is_nullable: true, on_update: {claim: sub, else: x}}
+        - {name: d, type: string, is_nullable: true, on_update: {claim: 1}}
+        - {name: e, type: string, is_nullable: true, on_update: {}}
+        - {name: f, type: datetime, is_nullable: true, on_update: {claim: iat}}
+        - {name: g_id, type: unsigned, is_nullable: true, references: rooms, on_update: {claim: sub}}
+    `,
+    [
+      'spaces.rooms.fields[2].on_update: a claim needs is_nullable: true, because a write without the claim stores null',
+      'spaces.rooms.fields[3].on_update: must name one claim: { claim: sub }',
+      'spaces.rooms.fields[4].on_update: must name one claim: { claim: sub }',
+      'spaces.rooms.fields[5].on_update: must be now for a datetime, or name a claim: { claim: sub }',
+      'spaces.rooms.fields[6].on_update: a claim is for the types string, unsigned, integer and uuid only',
+      'spaces.rooms.fields[7].on_update: a claim is not for a reference or a unique field: a missing or repeated author would block updates',
+    ],
+  ],
+  [
     'on_remove, on_update and now',
     `
     logs: {read_only: true, fields: [${id}, {name: log_id, type: unsigned, references: logs, on_remove: cascade}]}
@@ -353,7 +376,7 @@ const declarations: readonly Story[] = [
       'spaces.rooms.fields[1].default: must be of type unsigned',
       'spaces.rooms.fields[2].on_remove: must be restrict, cascade or set_null',
       'spaces.rooms.fields[3].on_remove: set_null needs is_nullable: true',
-      'spaces.rooms.fields[5].on_update: must be now, and is for the type datetime only',
+      'spaces.rooms.fields[5].on_update: must be now for a datetime, or name a claim: { claim: sub }',
       'spaces.rooms.fields[6].on_update: needs default: now, or is_nullable: true',
       'spaces.rooms.fields[7].default: is not for a nullable or unique field',
       'spaces.rooms.fields[8].default: must be of type date, such as "2026-01-31", or now',

@@ -146,8 +146,8 @@ function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePai
   if (!implies(newWriters, formerWriters))
     yield field.writeRule === null ? 'it loses its write rule' : 'its write rule can let more users set it';
 
-  // With `on_update`, the leader sets the field to the time of each update. A preset fills it from a claim of the token.
-  if (before.isUpdateTime && !field.isUpdateTime) yield 'clients can set it, without on_update';
+  // With `on_update`, the leader sets the field at each update. A preset fills it in a new row, from a claim of the token.
+  if (before.isSetOnUpdate && !field.isSetOnUpdate) yield 'clients can set it, without on_update';
   if (before.preset !== null && field.preset !== before.preset)
     yield `new rows no longer get the claim ${before.preset} in it`;
 }

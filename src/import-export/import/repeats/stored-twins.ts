@@ -62,7 +62,7 @@ function describeTwin(line: number, twinId: string): FileProblem {
 }
 
 function isComparable(field: SpaceField): boolean {
-  const isFilledByDatabase = field.isKey || field.defaultsToNow || field.isUpdateTime;
+  const isFilledByDatabase = field.isKey || field.defaultsToNow || field.isSetOnUpdate;
   // If hidden fields were compared, the caller could guess a hidden value, and learn from a reported twin that the guess is right.
   const canBeHidden = field.permission !== null || field.readRule !== null;
   return !isFilledByDatabase && !canBeHidden;

@@ -139,11 +139,11 @@ export class IdLifetimes {
     if (!wasUndone) keepLatest(this.#latestRemovals, key, change);
   }
 
-  /** True if the rows are equal apart from automatic update times, which the node sets when a row is restored. */
+  /** True if the rows are equal apart from the fields with `on_update`, which the node sets when a row is restored. */
   #isSameRow(a: Row, b: Row): boolean {
     return this.#space.fields.every(
       (field) =>
-        field.isUpdateTime || isDeepStrictEqual(Row.readOrDefault(a, field), Row.readOrDefault(b, field)),
+        field.isSetOnUpdate || isDeepStrictEqual(Row.readOrDefault(a, field), Row.readOrDefault(b, field)),
     );
   }
 

@@ -1,6 +1,7 @@
 import { toCanonicalIdKey, type Id } from '../../model/ids.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import { toEqualityKey } from '../../model/values.js';
+import { listCascadeSpaces } from '../../query/cascades.js';
 import { everyRow, listRelationFilters, type RowFilter } from '../../query/filter.js';
 import { listGroupingFields } from '../../query/grouping.js';
 import type { Read } from '../../query/read.js';
@@ -136,16 +137,7 @@ export class PendingSteps {
 
   /** Lists the spaces in which a step can change rows through `on_remove`. */
   listCascadeSpaces(step: WriteStep): readonly Space[] {
-    if (step.kind !== 'remove') return [];
-    const changed = new Set<Space>();
-    const losingRows = new Set([step.space]);
-    for (const { referrers } of losingRows) {
-      for (const { space: name, field } of referrers) {
-        if (field.onRemove !== 'restrict') changed.add(findSpace(name, this.#spaces));
-        if (field.onRemove === 'cascade') losingRows.add(findSpace(name, this.#spaces));
-      }
-    }
-    return [...changed];
+    return listCascadeSpaces(step, this.#spaces);
   }
 
   #openSpace(space: Space): SpaceSteps {
@@ -174,7 +166,7 @@ function listDecisiveFields(read: Read): readonly SpaceField[] {
 }
 
 const isChangedBy = ({ changes, increment = {} }: WriteStep<'update'>, field: SpaceField): boolean =>
-  field.isUpdateTime || field.name in changes || field.name in increment;
+  field.isSetOnUpdate || field.name in changes || field.name in increment;
 
 /** The types whose values the gateway compares exactly as a node does. */
 const comparableTypes: ReadonlySet<string> = new Set(['string', 'unsigned', 'integer', 'uuid', 'boolean']);

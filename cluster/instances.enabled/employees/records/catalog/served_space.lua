@@ -7,6 +7,7 @@
 --   unique_keys         a list of {handle, fields, name}; for an index that is not declared, with its `definition`
 --   referrers           catalog/referrers.lua; `has_dependents` is true if any of them has `on_remove`
 --   timed_fields        for values/stamps.lua; also those that the leader is still filling, so that no new row lacks them
+--   author_fields       for values/authors.lua
 --   sent_fields         in a space of this project, the fields of a whole row in a reply: all but the bucket
 --   text_types          {field number -> type} of the values that travel as text
 --   is_filled           the set of the fields whose default the leader has written into older rows
@@ -66,6 +67,7 @@ end
 local function new(space, existing, count)
     space.fields, space.by_name, space.timed_fields = {unpack(space.fields, 1, count)}, {}, {}
     space.pending_by_name, space.join_indexes = {}, {}
+    space.author_fields = {}
     for number, field in ipairs(space.fields) do
         if field.is_incompatible then
             field = binding.hidden_field(number, field.entry)
@@ -76,6 +78,9 @@ local function new(space, existing, count)
         field.is_hidden = field.is_hidden or (field.entry or {}).is_pending
         space.fields[number] = field
         space.timed_fields[#space.timed_fields + 1] = (field.defaults_to_now or field.is_update_time) and field or nil
+        if field.is_author then
+            table.insert(space.author_fields, field)
+        end
         for _, name in ipairs(field.is_hidden and {} or {field.name, field.renamed_from}) do
             space.by_name[name] = field
         end

@@ -1,6 +1,6 @@
 -- One field of a declaration (declaration/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
 -- is_indexed, is_unique, is_multiline, is_lowercase, min, max, collation, values, references, inverse, on_remove, default,
--- defaults_to_now, has_default, given_default, is_update_time, renamed_from}. `type` is an entry of values/types.lua.
+-- defaults_to_now, has_default, given_default, is_update_time, is_author, renamed_from}. `type` is an entry of values/types.lua.
 -- A serial field has the ids of write/ids.lua. `has_value` is the set of `values`.
 -- `is_indexed` and `is_unique` ask for more than the primary index.
 local declared_values = require('records.declaration.declared_values')
@@ -28,6 +28,7 @@ local PRIMARY_KEY_KEYS = {
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1
 local IS_REASON = {boolean = true, string = true}
+local IS_AUTHOR_TYPE = {integer = true, string = true, unsigned = true, uuid = true}
 
 -- Returns why a field cannot have its type, or nil. `wanted` is the type of the key that it refers to.
 local function problem_with_type(type_name, wanted, space)
@@ -117,9 +118,23 @@ local function problem_with_on_remove(field, space)
     return field.on_remove == 'set_null' and not field.is_nullable and 'set_null needs is_nullable: true'
 end
 
+local function problem_with_update_claim(given)
+    local claim = given.on_update.claim
+    if type(claim) ~= 'string' or claim == '' or #entries.sorted_keys(given.on_update) > 1 then
+        return 'must name one claim: { claim: sub }'
+    elseif not IS_AUTHOR_TYPE[given.type] then
+        return 'a claim is for the types string, unsigned, integer and uuid only'
+    elseif given.references ~= nil or given.unique then
+        return 'a claim is not for a reference or a unique field: a missing or repeated author would block updates'
+    end
+    return not given.is_nullable and 'a claim needs is_nullable: true, because a write without the claim stores null'
+end
+
 local function problem_with_on_update(given)
-    if given.on_update ~= 'now' or given.type ~= 'datetime' then
-        return 'must be now, and is for the type datetime only'
+    if entries.is_map(given.on_update) then
+        return problem_with_update_claim(given)
+    elseif given.on_update ~= 'now' or given.type ~= 'datetime' then
+        return 'must be now for a datetime, or name a claim: { claim: sub }'
     end
     return given.default == nil and not given.is_nullable and 'needs default: now, or is_nullable: true'
 end
@@ -150,6 +165,7 @@ local function field_of(given, place)
         collation = given.collation,
         defaults_to_now = given.default == 'now' and field_type.at ~= nil,
         is_update_time = given.on_update == 'now',
+        is_author = entries.is_map(given.on_update),
         renamed_from = given.renamed_from,
     }
 end

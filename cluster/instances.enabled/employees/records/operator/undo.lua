@@ -1,5 +1,6 @@
 -- The step of `employee-gateway undo`, which src/admin/history/undo-plan.ts has planned: gives rows the values that they had
 -- before an entry of the change log. A removed row is restored byte for byte, also with fields that are not declared.
+local authors = require('records.values.authors')
 local buckets = require('records.catalog.buckets')
 local change_tasks = require('records.tasks.change_tasks')
 local constraints = require('records.write.constraints')
@@ -105,7 +106,7 @@ local function build_restored_row(space, stored, wanted)
         row = spaces.change(stored, changes)
     end
     local new_timestamps = stamps.advance(space, row, {})
-    row = spaces.change(row, new_timestamps)
+    row = spaces.change(row, authors.stamp(space, new_timestamps, nil))
     row = undo_rows.migrate(space, row)
 
     local rejection = undo_rows.check_values(space, row, changes)

@@ -48,12 +48,12 @@ local function encode_for_comparison(field, value)
     return msgpack.encode(wire.value(field.type, value))
 end
 
--- Returns the changes that turn a stored row into a logged row. Ignores hidden fields, and timestamps that the leader sets.
+-- Returns the changes that turn a stored row into a logged row. Ignores hidden fields, and the times and authors that the leader sets.
 function undo_rows.find_changes(space, stored, logged)
     local changes = {}
     for number, field in ipairs(space.fields) do
         local value = logged[number]
-        local is_set_by_leader = field.is_update_time or (field.defaults_to_now and value == nil)
+        local is_set_by_leader = field.is_update_time or field.is_author or (field.defaults_to_now and value == nil)
         local is_compared = not is_set_by_leader and not field.is_hidden
         if is_compared and encode_for_comparison(field, stored[number]) ~= encode_for_comparison(field, value) then
             if value == nil then

@@ -3,6 +3,7 @@
 --
 -- A referrer (catalog/referrers.lua) describes a field that refers to a space: `field` is that field, `served` is the space that has
 -- the field, and `handle` is the Tarantool index on the field.
+local authors = require('records.values.authors')
 local binary = require('records.values.binary')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
@@ -98,10 +99,11 @@ local function plan_removal(space, rows, spent)
 end
 
 -- Returns the constraint that forbids the change, or nil if the reference was cleared.
-local function clear_reference(space, planned_row, field)
+local function clear_reference(space, planned_row, field, authors_of_write)
     -- The row is read again, because another of its references can have been cleared since it was planned.
     local row = indexes.get(space.name, space.key_definition:extract_key(planned_row))
     local changes = stamps.advance(space, row, {[field.number] = box.NULL})
+    changes = authors.stamp(space, changes, authors_of_write)
     local changed = spaces.change(row, changes)
     local obstacle = row_constraints.find_obstacle_to_clearing(space, changed, row)
     if obstacle == nil then
@@ -150,7 +152,8 @@ end
 -- Removes or updates all dependents of `rows`, but does not remove `rows` themselves. Returns the removed dependents for
 -- find_used(), or nil and a rejection. `progress.spent` adds up the dependents of all steps of a write. Raises the errors of
 -- triggers.
-function dependents.release(space, rows, progress)
+---@param authors_of_write Authors|nil
+function dependents.release(space, rows, progress, authors_of_write)
     progress.spent = progress.spent or {rows = 0, bytes = 0}
     local plan = plan_removal(space, rows, progress.spent)
     if progress.spent.rows > MAX_ROWS then
@@ -162,7 +165,7 @@ function dependents.release(space, rows, progress)
     for _, change in ipairs(plan.set_null) do
         yield_points.pass()
         if not is_marked_removed(plan, change.space, change.row) then
-            local obstacle = clear_reference(change.space, change.row, change.field)
+            local obstacle = clear_reference(change.space, change.row, change.field, authors_of_write)
             if obstacle ~= nil then
                 local details = {space = change.space.declared_name, constraint = obstacle.name, place = change.place}
                 details.id = wire.id(space.key, rows[change.place + 1])

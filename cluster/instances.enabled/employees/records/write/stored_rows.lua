@@ -2,6 +2,7 @@
 --
 -- No other transaction commits meanwhile (storage/long_writes.lua), so the checks still hold at the commit: a row never refers to a row
 -- that a concurrent transaction removes (test/long/spaces/references.test.ts). Vinyl yields, and aborts on a conflict.
+local authors = require('records.values.authors')
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local dependents = require('records.write.dependents')
@@ -157,6 +158,7 @@ local function update_row(space, write, found)
     local changes, out_of_range = increments.apply(space, row, write)
     if not write.keeps_times then
         changes = stamps.advance(space, row, changes)
+        changes = authors.stamp(space, changes, write.authors)
     end
     local rejection = check_rules(space, row, write, changes) or check_json(space, row, changes) or check_expected(space, row, write) or out_of_range
     if rejection ~= nil then
@@ -219,7 +221,10 @@ local function release(space, writes, progress)
     if first ~= nil then
         return nil, first
     end
-    local removed, rejection = rejections.catch(function() return dependents.release(space, rows, progress) end, space, writes[1])
+    local function release_rows()
+        return dependents.release(space, rows, progress, writes[1].authors)
+    end
+    local removed, rejection = rejections.catch(release_rows, space, writes[1])
     return removed, rejections.join(nil, rejection, 0)
 end
 

@@ -2,6 +2,7 @@
 -- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
 -- finished request therefore changes nothing.
 local admission = require('replicaset.joins.admission')
+local authors = require('records.values.authors')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local dry_runs = require('records.write.dry_runs')
@@ -32,11 +33,11 @@ local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
 -- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained`, `tasks`,
--- `response`, `transaction`, `dry_run` and those of sharding must be part of the fingerprint. `is_constrained` only makes a node without
--- constraints refuse the write. `response` is the HTTP response of a route, which a retry gets again.
+-- `response`, `transaction`, `dry_run`, `authors` and those of sharding must be part of the fingerprint. `is_constrained` only makes a node
+-- without constraints refuse the write. `response` is the HTTP response of a route, which a retry gets again.
 local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
-    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks', 'response', 'transaction', 'dry_run',
+    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks', 'response', 'transaction', 'dry_run', 'authors',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -68,6 +69,7 @@ local function parse(request, options, hash)
         error(step.problem, 0)
     end
     step.authorize = (request.access ~= nil or catalog.have_rules) and guards.parse(request.access, steps.targets(step, {}))
+    step.authors = request.authors and authors.parse(request.authors, spaces.catalog(hash))
     step.transaction = request.transaction and transactions.parse(request.transaction, step, spaces.catalog(hash))
     if request.dry_run ~= nil then
         dry_runs.check(request.dry_run, spaces.catalog(hash))
@@ -289,6 +291,7 @@ local function serve(request, options, hash, author, extras)
     end
     local ids_of_write = given_ids.collect(targets)
     for _, target in ipairs(targets) do
+        target.write.authors = step.authors
         target.write.keeps_times = extras.keeps_times
         target.write.skips_transitions = extras.skips_transitions
         target.write.completes_references = extras.completes_references
