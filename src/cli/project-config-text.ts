@@ -15,11 +15,20 @@ const declaredSpaces = /(?<=^(?<indentation> +)spaces:\n).*?\n(?=\n)/ms;
  */
 export async function buildProjectConfigText(spaceLines?: readonly string[]): Promise<string> {
   const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
-  const text = schemaComment + moveSpacesToTop(shippedText).replaceAll('docs/', installedDocsFolder);
+  const projectText = moveSpacesToTop(addNewerSettings(shippedText));
+  const text = schemaComment + projectText.replaceAll('docs/', installedDocsFolder);
   if (spaceLines === undefined) return text;
 
   return text.replace(declaredSpaces, (_spaces, indentation: string) =>
     spaceLines.map((line) => `${indentation}  ${line}\n`).join(''),
+  );
+}
+
+/** Adds the settings that the package's own config.yaml must lack, because nodes of older versions read that file during an upgrade. */
+function addNewerSettings(configText: string): string {
+  const lines = ['# Tasks and routes see their own writes, as mutations do.', 'read_own_writes: true'];
+  return configText.replace(/^( +)isolation: .*$/m, (isolationLine, indentation: string) =>
+    [isolationLine, ...lines].join(`\n${indentation}`),
   );
 }
 

@@ -3,6 +3,7 @@ import { checkOptions } from '../admin/checks/option-checks.js';
 import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
 import type { NodeSteps } from '../admin/node-steps.js';
 import { findSchemaBreaks } from '../admin/release/breaks.js';
+import type { ReleasedCode } from '../admin/release/newer-keys.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
@@ -28,7 +29,7 @@ import { readOrReport, type Shutdown } from './run-command.js';
 /* The plan of a release lists the steps, the warnings, and the obstacles that prevent the release. */
 
 /** The result of loading the project's custom operations and plugins. */
-interface ProjectReport {
+interface ProjectReport extends ReleasedCode {
   readonly warnings: readonly string[];
   readonly hasOperations: boolean;
   readonly tasks: readonly TaskKind[];
@@ -113,6 +114,7 @@ function runWithPrintedPlan(
 
     const planOfLeaders = await planRelease(nodes, cluster, {
       testsAllConstraints: args.has('--all-constraints'),
+      code: project,
     });
     if (args.has('--positions')) {
       terminal.say(renderLayouts(planOfLeaders));
@@ -149,7 +151,7 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   warnings.push(...(await findStaleTypesWarnings(cluster)));
   const hasOperations = operations.length > 0 || routes.length > 0 || tasks.length > 0;
   if (hasOperations) warnings.push(...warnOfDoubledFields(cluster.spaces));
-  return { warnings, tasks, hasOperations };
+  return { warnings, operations, routes, tasks, hasOperations };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */

@@ -50,7 +50,7 @@ export interface ClusterContent {
   readonly declaration: { readonly given: unknown; readonly givenAccess: unknown; readonly hash: string };
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
-  /** The default for tasks and routes. */
+  /** The default for tasks and routes; undefined if config.yaml lacks `read_own_writes`. */
   readonly readOwnWrites?: boolean | undefined;
   /** True if config.yaml has `changes: false` for any node. */
   readonly isChangeLogOff?: boolean | undefined;
@@ -188,6 +188,7 @@ function interpretRoleSettings(
 
   const hash = hashDeclaration(declaration, givenAccess);
   const spaces = parsed.spaces.map((space) => ({ ...space, declarationHash: hash }));
+  const ownWrites = instances.map((instance) => getSetting(instance, 'read_own_writes'));
   const isolations = instances.map(({ options }) => getConfiguredIsolation(options));
   return {
     spaces,
@@ -196,7 +197,7 @@ function interpretRoleSettings(
     warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings, ...wildcardWarnings],
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),
-    readOwnWrites: instances.some((instance) => getSetting(instance, 'read_own_writes') === true),
+    readOwnWrites: ownWrites.every((value) => value === undefined) ? undefined : ownWrites.includes(true),
     isChangeLogOff: instances.some((instance) => getSetting(instance, 'changes') === false),
   };
 }

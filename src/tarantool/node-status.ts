@@ -99,6 +99,8 @@ export interface DeclarationStatus {
   readonly hasGateways?: boolean | undefined;
   /** The hosts from which gateways of version 0.5.0 have recently polled the node. Absent if there are none, and from older nodes. */
   readonly olderGatewayHosts?: readonly string[] | undefined;
+  /** The recent gateways with another version than the node. Absent if there are none, and from nodes before version 0.7. */
+  readonly gatewayVersions?: readonly { readonly host: string; readonly version: string }[] | undefined;
   /** The names of renamed, hidden and erased fields. Absent if there are none, and from nodes before version 0.7. */
   readonly formerFields?:
     readonly { readonly space: string; readonly names: readonly string[] }[] | undefined;
@@ -229,17 +231,31 @@ const declarationSchema = z
     of_gateways: z.array(text).max(100).default([]),
     has_gateways: z.boolean().optional(),
     older_gateways: z.array(text).max(100).optional(),
+    gateway_versions: z
+      .array(z.object({ host: text, version: text }))
+      .max(100)
+      .optional(),
     former_fields: z.array(z.object({ space: z.string(), names: z.array(z.string()) })).optional(),
     release: orNull(z.object({ id: text, hash: text })),
     needs_outline: z.boolean().default(false),
   })
   .transform(
-    ({ age, of_gateways, has_gateways, older_gateways, former_fields, needs_outline, ...otherFields }) => ({
+    ({
+      age,
+      of_gateways,
+      has_gateways,
+      older_gateways,
+      gateway_versions,
+      former_fields,
+      needs_outline,
+      ...otherFields
+    }) => ({
       ...otherFields,
       ageSeconds: age,
       ofGateways: of_gateways,
       hasGateways: has_gateways,
       olderGatewayHosts: older_gateways,
+      gatewayVersions: gateway_versions,
       formerFields: former_fields,
       needsOutline: needs_outline,
     }),

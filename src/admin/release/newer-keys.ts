@@ -1,56 +1,108 @@
-import { OperatorError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
-import { asDeclaredList } from '../../records/declaration/declared-entries.js';
+import type { CustomOperation, NamedCode } from '../../extensions/declaration.js';
+import {
+  asDeclaredList,
+  isNonEmptyMap,
+  type DeclaredMap,
+} from '../../records/declaration/declared-entries.js';
 import { snakeCase } from '../../records/model/names.js';
 import { ruleKinds } from '../../records/model/space.js';
 import { filterOperators } from '../../records/values/filter-operators.js';
-import type { NodeStatus } from '../../tarantool/node-status.js';
 
-/*
- * Keeps the keys of config.yaml that version 0.6.0 has introduced away from nodes and gateways of version 0.5.0. Such a node
- * refuses the file. Such a gateway keeps its former file, and would go on writing without the constraints.
- */
+/* What each version after 0.5.0 has added to config.yaml and to custom code. A new key or option needs an entry in `additions`. */
 
-type Declaration = Pick<ClusterDefinition['declaration'], 'given' | 'givenAccess'>;
+type TaskOrRoute = NamedCode & Pick<CustomOperation, 'readOwnWrites'>;
 
-export interface ObservedNode {
-  readonly name: string;
-  /** Null if the node is unreachable, so that its version is unknown. */
-  readonly status: Pick<NodeStatus, 'packageVersion' | 'declaration'> | null;
+export interface ReleasedCode {
+  readonly operations: readonly (NamedCode & Pick<CustomOperation, 'root' | 'result'>)[];
+  readonly tasks: readonly (TaskOrRoute & { readonly each?: unknown })[];
+  readonly routes: readonly TaskOrRoute[];
 }
 
-const newerSpaceKeys = ['checks', 'expires'];
-const newerFieldKeys = ['immutable', 'same', 'transitions', 'pattern', 'lowercase'];
-const newerBytesKeys = ['min', 'max'];
+export interface ReleasedProject extends Pick<ClusterDefinition, 'readOwnWrites'>, Partial<ReleasedCode> {
+  readonly declaration: Pick<ClusterDefinition['declaration'], 'given' | 'givenAccess'>;
+}
+
+export interface NewerKey {
+  /** The first version that knows the key. */
+  readonly version: string;
+  /** A path such as `spaces.rooms.fields[1].immutable`, or a place in the code with what it uses. */
+  readonly place: string;
+}
+
+/** Each function lists the uses of what the version has added. Paths are relative to the function's argument. */
+interface Additions {
+  readonly version: string;
+  readonly inSettings?: (project: ReleasedProject) => readonly string[];
+  readonly inSpace?: (space: DeclaredMap) => readonly string[];
+  readonly inField?: (field: DeclaredMap) => readonly string[];
+  readonly inCode?: (project: ReleasedProject) => readonly string[];
+}
+
+const additions: readonly Additions[] = [
+  {
+    version: '0.6.0',
+    inSettings: ({ declaration }) => (declaration.givenAccess === undefined ? [] : ['access']),
+    inSpace: (space) => [...findKeys(space, ['checks', 'expires']), ...findInheritedRules(space)],
+    inField: (field) => [
+      ...findKeys(field, ['immutable', 'same', 'transitions', 'pattern', 'lowercase']),
+      ...(field['type'] === 'varbinary' ? findKeys(field, ['min', 'max']) : []),
+      ...findInheritedRules(field),
+    ],
+  },
+  {
+    version: '0.7.0',
+    inSettings: ({ readOwnWrites }) => (readOwnWrites === undefined ? [] : ['read_own_writes']),
+    inField: (field) => (isNonEmptyMap(field['on_update']) ? ['on_update.claim'] : []),
+    inCode({ operations = [], tasks = [], routes = [], readOwnWrites }) {
+      const withOneFunction = operations.filter(
+        ({ root, result }) => root === 'Mutation' && result === undefined,
+      );
+      // Code without the option has the value of config.yaml.
+      const withOwnSetting = [...tasks, ...routes].filter((code) => code.readOwnWrites !== readOwnWrites);
+      const withEach = tasks.filter(({ each }) => each !== undefined);
+      return [
+        ...describeUses(withOneFunction, 'one function'),
+        ...describeUses(withOwnSetting, 'readOwnWrites'),
+        ...describeUses(withEach, 'each'),
+      ];
+    },
+  },
+];
+
+/** Lists everything in a project that version 0.5.0 does not know. */
+export function listNewerKeys(project: ReleasedProject): readonly NewerKey[] {
+  return additions.flatMap((added) =>
+    Array.from(findUses(project, added), (place) => ({ version: added.version, place })),
+  );
+}
+
+function* findUses(project: ReleasedProject, added: Additions): Iterable<string> {
+  yield* added.inSettings?.(project) ?? [];
+  for (const [name, entry] of Object.entries(asObject(project.declaration.given))) {
+    const space = asObject(entry);
+    for (const path of added.inSpace?.(space) ?? []) yield `spaces.${name}.${path}`;
+    for (const [index, field] of asDeclaredList(space['fields']).entries()) {
+      for (const path of added.inField?.(asObject(field)) ?? [])
+        yield `spaces.${name}.fields[${index}].${path}`;
+    }
+  }
+  yield* added.inCode?.(project) ?? [];
+}
+
+const findKeys = (entry: DeclaredMap, keys: readonly string[]): readonly string[] =>
+  keys.filter((key) => key in entry);
+
+const describeUses = (users: readonly NamedCode[], feature: string): readonly string[] =>
+  users.map(({ place, name }) => `${place}: ${name} has ${feature}`);
+
 const inheritedRules: readonly unknown[] = ['readable', 'writable'];
 /** The keys of a rule whose values are data, which can happen to be the word `readable`. */
 const valueKeys = ['claim', ...filterOperators.map(({ name }) => name)];
 
-/** Returns the path of each key that version 0.5.0 does not know, such as `spaces.rooms.fields[1].immutable`. */
-export function listNewerKeys({ given, givenAccess }: Declaration): readonly string[] {
-  const spacePaths = Object.entries(asObject(given)).flatMap(([name, space]) =>
-    listNewerKeysOfSpace(asObject(space), `spaces.${name}`),
-  );
-  return givenAccess === undefined ? spacePaths : ['access', ...spacePaths];
-}
-
-function listNewerKeysOfSpace(space: Readonly<Record<string, unknown>>, path: string): readonly string[] {
-  const fieldPaths = asDeclaredList(space['fields']).flatMap((field, index) =>
-    listNewerKeysOfField(asObject(field), `${path}.fields[${index}]`),
-  );
-  const keyPaths = newerSpaceKeys.filter((key) => key in space).map((key) => `${path}.${key}`);
-  return [...keyPaths, ...listInheritedRulesOfEntry(space, path), ...fieldPaths];
-}
-
-function listNewerKeysOfField(field: Readonly<Record<string, unknown>>, path: string): readonly string[] {
-  const newerKeys = field['type'] === 'varbinary' ? [...newerFieldKeys, ...newerBytesKeys] : newerFieldKeys;
-  const keyPaths = newerKeys.filter((key) => key in field).map((key) => `${path}.${key}`);
-  return [...keyPaths, ...listInheritedRulesOfEntry(field, path)];
-}
-
-const listInheritedRulesOfEntry = (entry: Readonly<Record<string, unknown>>, path: string): string[] =>
-  ruleKinds.flatMap((kind) => listInheritedRules(entry[kind], `${path}.${kind}`));
+const findInheritedRules = (entry: DeclaredMap): readonly string[] =>
+  ruleKinds.flatMap((kind) => listInheritedRules(entry[kind], kind));
 
 function listInheritedRules(rule: unknown, path: string): readonly string[] {
   if (inheritedRules.includes(rule)) return [path];
@@ -59,44 +111,4 @@ function listInheritedRules(rule: unknown, path: string): readonly string[] {
   return Object.entries(asObject(rule))
     .filter(([key]) => !valueKeys.includes(snakeCase(key)))
     .flatMap(([key, value]) => listInheritedRules(value, `${path}.${key}`));
-}
-
-/**
- * Checks that no reachable node, and no gateway that polls such a node, is too old for the file. Returns a warning for each
- * unreachable node: an outage must not block a release, and an older node refuses the file when it returns.
- * @throws OperatorError
- */
-export function checkVersionsKnowKeys(
-  declaration: Declaration,
-  nodes: readonly ObservedNode[],
-): readonly string[] {
-  const paths = listNewerKeys(declaration);
-  if (paths.length === 0) return [];
-
-  const olderPrograms = [...describeOlderNodes(nodes), ...describeOlderGateways(nodes)];
-  if (olderPrograms.length > 0)
-    throw new OperatorError('This file needs version 0.6.0 on all nodes and gateways', [
-      ...paths.map((path) => `${path}: version 0.5.0 does not know this`),
-      ...olderPrograms,
-      'first upgrade all nodes and gateways with the former file (docs/upgrading.md), or release without these keys',
-    ]);
-
-  return nodes
-    .filter(({ status }) => status === null)
-    .map(({ name }) => `The version of ${name} is unknown: it needs 0.6.0 or later to start with this file`);
-}
-
-/** Matches the package versions before 0.6. The nodes of version 0.5.0 report themselves as 0.4.0. */
-const olderVersionPattern = /^0\.[0-5]\./;
-
-function describeOlderNodes(nodes: readonly ObservedNode[]): readonly string[] {
-  const olderNodes = nodes.filter(({ status }) => olderVersionPattern.test(status?.packageVersion ?? ''));
-  const names = olderNodes.map(({ name }) => name);
-  return names.length === 0 ? [] : [`nodes with version 0.5.0: ${names.join(', ')}`];
-}
-
-function describeOlderGateways(nodes: readonly ObservedNode[]): readonly string[] {
-  const hosts = new Set(nodes.flatMap(({ status }) => status?.declaration?.olderGatewayHosts ?? []));
-  if (hosts.size === 0) return [];
-  return [`gateways with version 0.5.0 connect from ${[...hosts].toSorted().join(', ')}`];
 }

@@ -11,7 +11,8 @@ import { describeGrantChanges } from './access/grant-changes.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
 import { findMergedClaims } from './merged-claims.js';
-import { checkVersionsKnowKeys, type ObservedNode } from './newer-keys.js';
+import type { ReleasedCode } from './newer-keys.js';
+import { checkVersionsKnowKeys, type ObservedNode } from './required-versions.js';
 import { warnOfStoredValues } from './stored-values.js';
 
 /**
@@ -42,16 +43,19 @@ export interface ReleasePlan {
 interface PlanOptions {
   /** True to test the stored rows against all constraints, and not only against new ones. */
   readonly testsAllConstraints?: boolean;
+  /** The project's custom code, to check that no node or gateway is too old for it. */
+  readonly code?: ReleasedCode;
 }
 
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function planRelease(
   nodes: NodeSteps,
-  { declaration, spaces, access }: ClusterDefinition,
-  { testsAllConstraints = false }: PlanOptions = {},
+  { declaration, spaces, access, readOwnWrites }: ClusterDefinition,
+  { testsAllConstraints = false, code }: PlanOptions = {},
 ): Promise<ReleasePlan> {
   assertNodesSupportReleases(nodes);
-  const versionWarnings = checkVersionsKnowKeys(declaration, listObservedNodes(nodes));
+  const project = { ...code, declaration, readOwnWrites };
+  const versionWarnings = checkVersionsKnowKeys(project, listObservedNodes(nodes));
 
   const replies = await Promise.all(
     nodes.shards.all.map((shard) => {

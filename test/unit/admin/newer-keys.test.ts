@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
-import { checkVersionsKnowKeys, listNewerKeys } from '../../../src/admin/release/newer-keys.js';
+import { parse } from 'yaml';
+import { listNewerKeys } from '../../../src/admin/release/newer-keys.js';
+import { checkVersionsKnowKeys } from '../../../src/admin/release/required-versions.js';
+import { buildProjectConfigText } from '../../../src/cli/project-config-text.js';
 
-const declaring = (space: object) => ({ given: { rooms: space }, givenAccess: undefined });
+const declaring = (space: object) => ({ declaration: { given: { rooms: space }, givenAccess: undefined } });
 
 test('each key of version 0.6.0 is found with its path', () => {
   const space = {
@@ -13,8 +16,8 @@ test('each key of version 0.6.0 is found with its path', () => {
       { type: 'varbinary', min: 1, max: 2, write: { organization: 'writable' } },
     ],
   };
-  const paths = listNewerKeys({ ...declaring(space), givenAccess: null });
-  expect(paths.map((path) => path.replace('spaces.rooms.', ''))).toEqual([
+  const keys = listNewerKeys({ declaration: { given: { rooms: space }, givenAccess: null } });
+  expect(keys.map(({ place }) => place.replace('spaces.rooms.', ''))).toEqual([
     'access',
     'checks',
     'expires',
@@ -46,6 +49,43 @@ test('an unreachable node gives a warning, and only for a file with such keys', 
   ];
   expect(checkVersionsKnowKeys(declaring({}), nodes)).toEqual([]);
   expect(checkVersionsKnowKeys(declaring({ checks: {} }), nodes)).toEqual([
-    'The version of b is unknown: it needs 0.6.0 or later to start with this file',
+    'The version of b is unknown: it needs 0.6.0 or later for this project',
   ]);
+});
+
+test('the additions of version 0.7.0 are found in the file and in the code', () => {
+  const code = { place: 'a.ts:1', readOwnWrites: true };
+  const keys = listNewerKeys({
+    ...declaring({ fields: [{ on_update: 'now' }, { on_update: { claim: 'sub' } }] }),
+    readOwnWrites: true,
+    operations: [
+      { ...code, name: 'hire', root: 'Mutation' },
+      { ...code, name: 'fire', root: 'Mutation', result: () => true },
+      { ...code, name: 'list', root: 'Query' },
+    ],
+    tasks: [{ ...code, name: 'payroll', each: {} }],
+    routes: [{ ...code, name: 'hook', readOwnWrites: false }],
+  });
+  expect(keys.map(({ version, place }) => `${version} ${place}`)).toEqual([
+    '0.7.0 read_own_writes',
+    '0.7.0 spaces.rooms.fields[1].on_update.claim',
+    '0.7.0 a.ts:1: hire has one function',
+    '0.7.0 a.ts:1: hook has readOwnWrites',
+    '0.7.0 a.ts:1: payroll has each',
+  ]);
+});
+
+test('a refusal names only what the oldest version does not know', () => {
+  const project = { ...declaring({ checks: {} }), readOwnWrites: true };
+  const checkBeside = (packageVersion: string) => () =>
+    checkVersionsKnowKeys(project, [{ name: 'a', status: { packageVersion } }]);
+  expect(checkBeside('0.4.0')).toThrow('checks: version 0.5.0 does not know this');
+  expect(checkBeside('0.6.1')).toThrow('needs version 0.7.0');
+  expect(checkBeside('0.6.1')).not.toThrow('checks');
+  expect(checkBeside('0.10.0')).not.toThrow();
+});
+
+test('a new project has read_own_writes, with the example or with other spaces', async () => {
+  for (const text of [await buildProjectConfigText(), await buildProjectConfigText(['rooms: {}'])])
+    expect(parse(text).roles_cfg['roles.records'].read_own_writes).toBe(true);
 });

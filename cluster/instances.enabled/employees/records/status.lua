@@ -103,6 +103,7 @@ local function declaration(caller)
         of_gateways = gateways.others(),
         has_gateways = gateways.any_agrees(),
         older_gateways = gateways.older_hosts(),
+        gateway_versions = gateways.other_versions(),
         former_fields = former_fields.list(),
         release = stored.announced(),
     }

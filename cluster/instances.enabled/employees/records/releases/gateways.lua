@@ -3,6 +3,7 @@
 -- the spaces and of their fields, in order: a list of `NamedSpace` (catalog/meanings.lua).
 local fiber = require('fiber')
 local own_file = require('records.releases.own_file')
+local own_version = require('records.releases.version')
 local stored = require('records.releases.stored')
 
 local gateways = {}
@@ -11,12 +12,15 @@ local gateways = {}
 local QUIET_SECONDS = 2
 local MAX_DECLARATIONS = 20
 -- Enough to tell an operator where to look.
-local MAX_OLDER_HOSTS = 20
+local MAX_OTHER_VERSION_HOSTS = 20
+local MAX_VERSION_BYTES = 40
+-- Only gateways of this version send a hash without a version.
+local UNREPORTED_VERSION = '0.5.0'
 
 -- {hash of a declaration -> {called_at, outline}}. All gateways with the same declaration share one entry.
 local callers = {}
--- {host -> {called_at}} of the gateways of version 0.5.0.
-local older_callers = {}
+-- {version and host -> {host, version, called_at}} of the gateways with another version than this node.
+local other_version_callers = {}
 
 local function has_called_recently(caller)
     return fiber.clock() < caller.called_at + QUIET_SECONDS
@@ -48,36 +52,40 @@ function gateways.note_call(hash, outline)
     return caller.outline
 end
 
--- Returns the sorted hosts from which gateways of version 0.5.0 poll now, and forgets the other hosts.
----@return string[]
-local function list_older_hosts()
-    local hosts = {}
-    for host, caller in pairs(older_callers) do
+-- Returns the gateways that poll now with another version than this node, or nil if there are none. Forgets those that have stopped.
+---@return {host: string, version: string}[]?
+function gateways.other_versions()
+    local list
+    for key, caller in pairs(other_version_callers) do
         if has_called_recently(caller) then
-            table.insert(hosts, host)
+            list = list or {}
+            table.insert(list, {host = caller.host, version = caller.version})
         else
-            older_callers[host] = nil
+            other_version_callers[key] = nil
+        end
+    end
+    return list
+end
+
+local function note_other_version(version)
+    local address = box.session.peer() or 'an unknown host'
+    local host = address:gsub(':%d+$', '')
+    local key = version .. ' ' .. host
+    if other_version_callers[key] ~= nil or #(gateways.other_versions() or {}) < MAX_OTHER_VERSION_HOSTS then
+        other_version_callers[key] = {host = host, version = version, called_at = fiber.clock()}
+    end
+end
+
+-- Returns the sorted hosts of the gateways that have version 0.5.0, or nil if there are none. Commands of version 0.6.0 read only these.
+---@return string[]?
+function gateways.older_hosts()
+    local hosts = {}
+    for _, gateway in ipairs(gateways.other_versions() or {}) do
+        if gateway.version == UNREPORTED_VERSION then
+            table.insert(hosts, gateway.host)
         end
     end
     table.sort(hosts)
-    return hosts
-end
-
-local function note_older_gateway()
-    local address = box.session.peer() or 'an unknown host'
-    local host = address:gsub(':%d+$', '')
-    if older_callers[host] ~= nil or #list_older_hosts() < MAX_OLDER_HOSTS then
-        older_callers[host] = {called_at = fiber.clock()}
-    end
-end
-
--- Returns the hosts of the gateways that have version 0.5.0, or nil if there are none.
----@return string[]?
-function gateways.older_hosts()
-    if next(older_callers) == nil then
-        return nil
-    end
-    local hosts = list_older_hosts()
     return #hosts > 0 and hosts or nil
 end
 
@@ -86,9 +94,10 @@ function gateways.note_poll(poll)
     if type(poll) ~= 'table' then
         return false
     end
-    -- Only version 0.5.0 sends a hash without a version. Monitoring scripts, and commands that access no rows, send no hash.
-    if poll.hash ~= nil and poll.version == nil then
-        note_older_gateway()
+    -- Monitoring scripts, and commands that access no rows, send no hash.
+    if poll.hash ~= nil and poll.version ~= own_version then
+        local version = type(poll.version) == 'string' and poll.version or UNREPORTED_VERSION
+        note_other_version(version:sub(1, MAX_VERSION_BYTES))
     end
     local outline = gateways.note_call(tostring(poll.hash), poll.outline)
     return outline == nil and poll.hash ~= own_file.hash and not stored.has(poll.hash)
