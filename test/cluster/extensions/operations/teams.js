@@ -74,7 +74,7 @@ const mistakes = {
   promisedFilter: (db) => db.employees.count(Promise.resolve({})),
   optionOfGet: (db) => db.teams.get(1, { fields: ['title'] }),
   optionOfCount: (db) => db.teams.count({}, { first: 1 }),
-  optionOfGroups: (db) => db.teams.groups({ first: 1 }),
+  optionOfGroups: (db) => db.teams.groups({ last: 1 }),
   sumOfTexts: (db) => db.teams.groups({ sum: ['title'] }),
   offsetWithAfter: async (db) => db.numbers.find({ offset: 1, after: await db.numbers.get(1) }),
   optionOfAdd: (db) => db.teams.add({ title: 'A' }, { replace: true }),
@@ -93,7 +93,7 @@ const mistakes = {
 };
 
 export const fail = mutation(
-  { args: { how: t.string }, returns: t.boolean, writes: ['teams'] },
+  { args: { how: t.string }, returns: t.boolean, writes: ['teams'], cost: 200 },
   ({ how }, db) => {
     db.teams.add({ title: 'Failed' });
     return mistakes[how](db);
