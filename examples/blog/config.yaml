@@ -3,6 +3,7 @@ roles: [roles.records, roles.failover]
 roles_cfg:
   roles.records:
     isolation: serializable
+    read_own_writes: true
     # Only the custom operations use `accounts`, so it has no permission here.
     access:
       visitors:

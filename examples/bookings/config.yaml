@@ -3,6 +3,7 @@ roles: [roles.records, roles.failover]
 roles_cfg:
   roles.records:
     isolation: serializable
+    read_own_writes: true
     # Every signed-in user can use every space. The rules below decide which rows.
     access:
       visitors: []

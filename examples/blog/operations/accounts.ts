@@ -17,6 +17,7 @@ export const signUp = mutation(
       throw new OperationError('SHORT_PASSWORD', 'Choose a password of 8 characters or more');
     db.users.add({ username, accounts: [{ email, passwordHash: await hashPassword(password) }] });
   },
+  // The result of a single function is stored for retries. A second function keeps the token out of the database and its backups.
   ({ users: [user] }) => (user ? sessionOf(user) : null),
 );
 

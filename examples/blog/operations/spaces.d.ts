@@ -232,4 +232,7 @@ interface _Spaces {
 
 declare module 'employee-gateway' {
   interface Spaces extends _Spaces {}
+  interface ProjectDefaults {
+    readOwnWrites: true;
+  }
 }

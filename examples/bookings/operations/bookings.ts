@@ -33,12 +33,9 @@ export const book = mutation(
     });
     if (overlaps > 0) throw new OperationError('ROOM_TAKEN', 'The room is already booked at this time');
 
-    // The reminder needs the id before the commit.
-    const id = db.bookings.newId();
     const { organizationId, priceCents } = room;
     const holdUntil = priceCents > 0 ? new Date(Date.now() + holdMs).toISOString() : null;
-    db.bookings.add({
-      id,
+    const id = await db.bookings.add({
       organizationId,
       roomId,
       title,
@@ -49,6 +46,6 @@ export const book = mutation(
       holdUntil,
     });
     enqueueReminder(db, { id, startsAt });
+    return db.bookings.get(id);
   },
-  ({ bookings: [booking] }) => booking ?? null,
 );

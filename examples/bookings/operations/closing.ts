@@ -23,8 +23,8 @@ export const closeOrganization = mutation(
 
     db.organizations.update(id, { isClosed: true });
     removeClosedOrganization.enqueue(db, { id, space: spaces[0] });
+    return true;
   },
-  () => true,
 );
 
 /** Children come before their parents, because a cascade has a limit too. */

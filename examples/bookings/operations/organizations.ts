@@ -11,11 +11,11 @@ export const foundOrganization = mutation(
     permission: 'organizations:found',
     rows: 'all',
   },
-  ({ slug, name }, db, caller) => {
-    const email = verifiedEmailOf(caller);
-    db.organizations.add({ slug, name, memberships: [{ user: caller.subject, role: 'ADMIN', email }] });
+  async ({ slug, name }, db, caller) => {
+    const admin = { user: caller.subject, role: 'ADMIN', email: verifiedEmailOf(caller) } as const;
+    const id = await db.organizations.add({ slug, name, memberships: [admin] });
+    return db.organizations.get(id);
   },
-  ({ organizations: [organization] }) => organization ?? null,
 );
 
 export const acceptInvitation = mutation(
@@ -38,10 +38,10 @@ export const acceptInvitation = mutation(
     if (!invitation) throw new OperationError('INVITATION_NOT_FOUND', 'You have no invitation with this id');
 
     const { organizationId, role } = invitation;
-    db.memberships.add({ organizationId, role, user: caller.subject, email });
+    const membershipId = await db.memberships.add({ organizationId, role, user: caller.subject, email });
     db.invitations.remove(id);
+    return db.memberships.get(membershipId);
   },
-  ({ memberships: [membership] }) => membership ?? null,
 );
 
 /** Resolves to null if the user is not a member, or the organization is closed. Code that bypasses the rules tests this. */

@@ -360,4 +360,7 @@ declare module 'employee-gateway' {
   interface CustomPermissions {
     'organizations:found': true;
   }
+  interface ProjectDefaults {
+    readOwnWrites: true;
+  }
 }
