@@ -21,7 +21,7 @@ export const closeOrganization = mutation(
     if (membership.role !== 'ADMIN')
       throw new OperationError('ORGANIZATION_FORBIDDEN', 'Only an admin can close an organization');
 
-    db.organizations.update(id, { isClosed: true });
+    await db.organizations.update(id, { isClosed: true });
     removeClosedOrganization.enqueue(db, { id, space: spaces[0] });
     return true;
   },

@@ -39,7 +39,7 @@ export const acceptInvitation = mutation(
 
     const { organizationId, role } = invitation;
     const membershipId = await db.memberships.add({ organizationId, role, user: caller.subject, email });
-    db.invitations.remove(id);
+    await db.invitations.remove(id);
     return db.memberships.get(membershipId);
   },
 );

@@ -28,8 +28,8 @@ export const receivePayment = route(
     // The money has arrived in any case, so a payment that confirms nothing is recorded too.
     const booking = await db.bookings.get(bookingId);
     const isAccepted = booking !== null && cents === booking.priceCents && (await awaitsPayment(db, booking));
-    db.payments.add({ reference, cents, bookingId: booking?.id ?? null, isRefundDue: !isAccepted });
-    if (isAccepted) db.bookings.update(bookingId, { status: 'CONFIRMED', holdUntil: null });
+    await db.payments.add({ reference, cents, bookingId: booking?.id ?? null, isRefundDue: !isAccepted });
+    if (isAccepted) await db.bookings.update(bookingId, { status: 'CONFIRMED', holdUntil: null });
     return new Response('ok');
   },
 );
