@@ -221,6 +221,11 @@ function parseCompositeIndexes(
 
     const parts = pickFields(positions, fields);
     for (const part of parts) report(indexPath, findIndexProblem(part));
+    if (key === 'unique' && parts.some(({ updateClaim }) => updateClaim !== null))
+      report(
+        indexPath,
+        'cannot have a field with a claim in on_update: a repeated author would block updates',
+      );
     if (hasFields(parts)) indexes.push(parts);
   }
   return indexes;

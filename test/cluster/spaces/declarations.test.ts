@@ -344,6 +344,7 @@ const declarations: readonly Story[] = [
         - {name: e, type: string, is_nullable: true, on_update: {}}
         - {name: f, type: datetime, is_nullable: true, on_update: {claim: iat}}
         - {name: g_id, type: unsigned, is_nullable: true, references: rooms, on_update: {claim: sub}}
+      unique: [[id, a]]
     `,
     [
       'spaces.rooms.fields[2].on_update: a claim needs is_nullable: true, because a write without the claim stores null',
@@ -352,6 +353,7 @@ const declarations: readonly Story[] = [
       'spaces.rooms.fields[5].on_update: must be now for a datetime, or name a claim: { claim: sub }',
       'spaces.rooms.fields[6].on_update: a claim is for the types string, unsigned, integer and uuid only',
       'spaces.rooms.fields[7].on_update: a claim is not for a reference or a unique field: a missing or repeated author would block updates',
+      'spaces.rooms.unique[0]: cannot have a field with a claim in on_update: a repeated author would block updates',
     ],
   ],
   [

@@ -41,13 +41,16 @@ export const askToTidy = mutation({ returns: t.boolean, writes }, (_, db) => {
 
 const cluster = useCluster({
   names: ['n1'],
-  adjust: withSettings({ spaces: declare({ on_update: { claim: 'sub' } }) }),
+  adjust: withSettings({ spaces: declare({}) }),
 });
 let ann: Caller;
 let eve: Caller;
+let joe: Caller;
+let startedAt: string;
 
 const update = (fields: string) => `mutation { updateNote(input: { id: 1, ${fields} }) { bookmark } }`;
-const readAuthor = (id = 1) => cluster().evaluate('n1', 'return box.space.notes:get(...).updated_by', id);
+const readAuthor = async (id = 1) =>
+  (await cluster().evaluate('n1', 'return box.space.notes:get(...).updated_by', id)) ?? null;
 
 async function runCommand(...words: readonly string[]): Promise<void> {
   const { code, output } = await run(words, { CLUSTER_CONFIG: cluster().definition.path });
@@ -56,10 +59,14 @@ async function runCommand(...words: readonly string[]): Promise<void> {
 
 beforeAll(async () => {
   await waitForSchema(cluster());
+  await cluster().reconfigure(withSettings({ spaces: declare({ on_update: { claim: 'sub' } }) }));
+  await runCommand('release');
+  startedAt = new Date().toISOString();
   await writeOperations(cluster().definition.path, operations);
   const gateway = await startWithTokens(cluster());
   ann = await gateway.as({ sub: 'ann' });
   eve = await gateway.as({ sub: 'eve' });
+  joe = await gateway.as({ sub: 'joe' });
   return () => gateway.stop();
 });
 beforeEach(async () => {
@@ -90,7 +97,7 @@ test('a client without a token clears the author', async () => {
   expect(await readAuthor()).toBeNull();
 });
 
-test('a gateway whose file lacks on_update clears the author', async () => {
+test('a gateway with the file from before on_update clears the author', async () => {
   const gateway = await startGateway(cluster(), { CLUSTER_CONFIG: await configWith(cluster(), declare({})) });
   onTestFinished(() => gateway.stop());
   await gateway.ask(update('updatedBy: "bob"'));
@@ -115,8 +122,16 @@ test('the command import keeps the authors of new rows, and clears that of a row
 });
 
 test('undo clears the author', async () => {
-  const since = new Date().toISOString();
-  await ann.post(update('text: "mistake"'));
-  await runCommand('undo', 'notes', '--since', since, '--subject', 'ann', '--apply');
+  await joe.post(update('text: "mistake"'));
+  await runCommand('undo', 'notes', '--since', startedAt, '--subject', 'joe', '--apply');
   expect(await readAuthor()).toBeNull();
+});
+
+test('a gateway with the former file stores the author after the field is renamed', async () => {
+  const spaces = declare({ name: 'editor', renamed_from: 'updated_by', on_update: { claim: 'sub' } });
+  await cluster().reconfigure(withSettings({ spaces }));
+  await cluster().kill('n1', 'SIGTERM');
+  await cluster().restart('n1');
+  await waitForSchema(cluster());
+  expect(await ann.post('mutation { edit }')).toMatchObject({ data: { edit: '1 by ann' } });
 });

@@ -97,6 +97,7 @@ local function merge_node_declaration(space, node_space, is_gateway_older)
             elseif is_gateway_older and not node_field.is_incompatible then
                 -- An older gateway must not store values that newer gateways cannot read, so its values must also fit `node_field`.
                 field.newer = node_field
+                field.is_author = field.is_author or node_field.is_author
             end
         end
     end

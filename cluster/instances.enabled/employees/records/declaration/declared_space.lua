@@ -171,6 +171,8 @@ local function add_indexes(space, given, path, report)
             local fields = fields_at(numbers, space.fields)
             for _, field in ipairs(fields) do
                 report(place, declared_field.problem_with_index_on(field))
+                report(place, kind == 'unique' and field.is_author
+                    and 'cannot have a field with a claim in on_update: a repeated author would block updates')
             end
             space.sorted_by[#space.sorted_by + 1] = fields[1] and fields
             space.unique[#space.unique + 1] = kind == 'unique' and fields[1] and fields or nil

@@ -25,7 +25,7 @@ end
 function authors.parse(given, catalog)
     local parsed = {}
     for _, author in ipairs(given) do
-        local space = catalog:find(author.space)
+        local space = catalog.served[catalog.stored_names[author.space]]
         local field = space and space.by_name[author.field]
         if field then
             parsed[space.name] = parsed[space.name] or {}
