@@ -100,7 +100,7 @@ function executeWithStoredResult(
 
   async function run(db: object) {
     const checked = parseOperationResult(returns, await callRunFunction(call, db), { path, plainRows });
-    return { checked, json: encodeStoredResult(returns, checked) };
+    return { checked, json: encodeStoredResult(returns, checked, requestContext.store) };
   }
 
   return commitCall(

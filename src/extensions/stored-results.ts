@@ -3,7 +3,7 @@ import { toPresentName } from '../records/model/former-names.js';
 import { Row } from '../records/model/row.js';
 import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
-import { listFinallyHidden, unmaskRow, type MaskedRow } from '../records/store/masks.js';
+import type { MaskedRow } from '../records/store/masks.js';
 import type { Store } from '../records/store/store.js';
 import { addFormerProperties, withPresentProperties } from './database/plain-rows.js';
 import type { TypeShape } from './declaration.js';
@@ -15,32 +15,34 @@ import { fromPlainRow, invalidStoredValue, parseOperationResult, toPlainRow } fr
  */
 
 /** Encodes what `parseOperationResult` has returned. */
-export const encodeStoredResult = (shape: TypeShape, result: unknown): string =>
-  JSON.stringify(encodeValue(shape, result));
+export const encodeStoredResult = (shape: TypeShape, result: unknown, store: Store): string =>
+  JSON.stringify(encodeValue(shape, result, store));
 
-function encodeValue(shape: TypeShape, value: unknown): unknown {
+function encodeValue(shape: TypeShape, value: unknown, store: Store): unknown {
   if (value === null) return null;
-  if (shape.kind === 'nullable') return encodeValue(shape.of, value);
-  if (shape.kind === 'list' && Array.isArray(value)) return value.map((item) => encodeValue(shape.of, item));
-  if (shape.kind === 'row' && value instanceof Row) return encodeRow(shape.space, value);
+  if (shape.kind === 'nullable') return encodeValue(shape.of, value, store);
+  if (shape.kind === 'list' && Array.isArray(value))
+    return value.map((item) => encodeValue(shape.of, item, store));
+  if (shape.kind === 'row' && value instanceof Row) return encodeRow(shape.space, value, store);
   if ('fields' in shape) {
     const entries = Object.entries(shape.fields).map(([name, field]) => [
       name,
-      encodeValue(field, asObject(value)[name]),
+      encodeValue(field, asObject(value)[name], store),
     ]);
     return Object.fromEntries(entries);
   }
   return typeof value === 'bigint' ? String(value) : value;
 }
 
-function encodeRow(space: Space, row: Row): Input {
-  const descriptors = Object.getOwnPropertyDescriptors(toPlainRow(space, unmaskRow(row)));
+function encodeRow(space: Space, row: Row, store: Store): Input {
+  const { unmasked, hiddenFields } = store.unmaskForRetries(space, row);
+  const descriptors = Object.getOwnPropertyDescriptors(toPlainRow(space, unmasked));
   // An invalid stored value is a getter that throws.
   const entries = Object.entries(descriptors).map(([name, descriptor]) => [
     name,
     'value' in descriptor ? descriptor.value : invalidStoredValue,
   ]);
-  const hidden = listFinallyHidden(space, row).map(({ graphqlName }) => [graphqlName, true]);
+  const hidden = hiddenFields.map(({ graphqlName }) => [graphqlName, true]);
   return {
     values: addFormerProperties(space, Object.fromEntries(entries)),
     hidden: Object.keys(addFormerProperties(space, Object.fromEntries(hidden))),

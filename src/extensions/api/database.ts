@@ -226,7 +226,7 @@ export type Database<Written extends SpaceName = never> = { readonly [Name in Sp
   readonly [Name in Written]: Writes<Name, void, void>;
 };
 
-/** A `Database` whose reads see its earlier writes. Await `add` or `upsert` for the id of the row; other writes need no `await`. */
+/** A `Database` whose reads see its earlier writes. `add` and `upsert` resolve to the id of the row. */
 export type Transaction<Written extends SpaceName = never> = { readonly [Name in SpaceName]: Reads<Name> } & {
   readonly [Name in Written]: Writes<Name, Promise<Id<Name>>, Promise<void>>;
 };

@@ -18,7 +18,14 @@ import { feedTimeoutMs } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
-import { FieldMask, maskLike, unmaskRow, type MaskedRow, type MaskedWritten } from './masks.js';
+import {
+  FieldMask,
+  listFinallyHidden,
+  maskLike,
+  unmaskRow,
+  type MaskedRow,
+  type MaskedWritten,
+} from './masks.js';
 import { meterOperation, meterServices } from './metered-reads.js';
 import type { ReadMeter, RowTotals, StoreOperation } from './operation.js';
 import type { StoreCluster } from './reader.js';
@@ -221,6 +228,14 @@ export class Store {
    */
   mask(space: Space, row: Row, original?: MaskedRow): MaskedRow {
     return original === undefined ? this.#getFieldMask(space).withhold(row) : maskLike(space, row, original);
+  }
+
+  /** Returns what a stored result keeps of a row. Its values must reach a caller only through `maskAgain`. */
+  unmaskForRetries(
+    space: Space,
+    row: Row,
+  ): { readonly unmasked: Row; readonly hiddenFields: readonly SpaceField[] } {
+    return { unmasked: unmaskRow(row), hiddenFields: listFinallyHidden(space, row) };
   }
 
   /** Masks a row of a stored result. The fields that were `hidden` stay so, because custom code can have changed what their rules test. */

@@ -307,7 +307,7 @@ describe('a configuration is rejected', () => {
         { ...election, roles_cfg: { 'roles.records': { space: { rooms: { fields } } } } },
       ),
       [
-        'roles_cfg["roles.records"].space: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, spaces',
+        'roles_cfg["roles.records"].space: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, read_own_writes, spaces',
       ],
     ],
     [

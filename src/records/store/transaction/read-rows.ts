@@ -6,7 +6,7 @@ import type { ReadRowIds } from '../../query/write.js';
 /** With more rows of a space, all its rows count as read. An id takes five bytes of the stored outcome. */
 const maxIdsPerSpace = 1_000;
 
-/** Collects the rows that custom code has seen, and so can quote in its result. Erasure needs them: storage/quoted_rows.lua. */
+/** Collects the rows that custom code has seen, and so can quote in its result. Erasure needs them: write/quoted_rows.lua. */
 export class ReadRows {
   readonly #bySpace = new Map<string, Map<string | number, Id> | 'all'>();
 

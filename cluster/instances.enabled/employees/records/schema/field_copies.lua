@@ -5,7 +5,7 @@ local batches = require('records.storage.batches')
 local carried_rows = require('records.tasks.carried_rows')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
-local quoted_rows = require('records.storage.quoted_rows')
+local quoted_rows = require('records.write.quoted_rows')
 
 local field_copies = {}
 
