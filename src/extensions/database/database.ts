@@ -56,16 +56,16 @@ export class UnitOfWork {
     this.#inputPaths = new InputPaths(operation.args, args);
     this.#enqueuedTasks = new EnqueuedTasks(operation);
 
+    const isSerializable = operation.isolation === 'serializable';
     // Aliases and batches of computed fields run at the same time, so they share their limits. A run that commits can be repeated.
-    this.#budget = new ReadBudget(
-      operation,
-      commit === undefined ? context.store.shareRowTotals() : undefined,
-    );
+    const budgetOptions =
+      commit === undefined ? { totals: context.store.shareRowTotals() } : { isSerializable };
+    this.#budget = new ReadBudget(operation, budgetOptions);
     const meteredStore = operation.cost === undefined ? context.store.withMeter(this.#budget) : context.store;
     const { transaction, store } = meteredStore.begin({
       ...(commit ?? { log: createReadLog(), start: { idempotencyKey: randomUUID() } }),
       spaces: operation.writes,
-      isSerializable: operation.isolation === 'serializable',
+      isSerializable,
       readsOwnWrites: this.#readsOwnWrites,
       inputAt: this.#findInputPath,
       onStaleRead: (space) => warnOfStaleRead(operation, space),

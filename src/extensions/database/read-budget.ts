@@ -1,4 +1,5 @@
 import { GraphQLError } from 'graphql';
+import { maxRepeatedRows } from '../../records/protocol/repeated-reads.js';
 import type { ReadMeter, RowTotals } from '../../records/store/operation.js';
 import type { DatabaseUser } from '../declaration.js';
 
@@ -20,19 +21,28 @@ const taskBudget: DefaultBudget = { freeCost: 2_000, examinedRows: 10_000_000, r
 
 type BudgetOwner = Pick<DatabaseUser, 'name' | 'root' | 'cost'>;
 
+interface BudgetOptions {
+  /** Runs with the same totals share the limits of rows. */
+  readonly totals?: RowTotals;
+  /** True if the commit repeats each read. The leader limits the rows of such lists, but not the number of reads by id. */
+  readonly isSerializable?: boolean;
+}
+
 /** Limits the reads of one run of custom code: by its declared `cost`, or else by the rows that they examine and return. */
 export class ReadBudget implements ReadMeter {
   readonly #owner: BudgetOwner;
   readonly #limits: DefaultBudget;
   readonly #totals: RowTotals;
+  readonly #maxReads: number;
+  #readCount = 0;
   #spentCost = 0;
   #error: Error | null = null;
 
-  /** Runs with the same `totals` share the limits of rows. */
-  constructor(owner: BudgetOwner, totals: RowTotals = { examined: 0, returned: 0 }) {
+  constructor(owner: BudgetOwner, { totals, isSerializable }: BudgetOptions = {}) {
     this.#owner = owner;
     this.#limits = owner.root === 'Task' ? taskBudget : requestBudget;
-    this.#totals = totals;
+    this.#totals = totals ?? { examined: 0, returned: 0 };
+    this.#maxReads = isSerializable ? maxRepeatedRows : Infinity;
   }
 
   get isEnforced(): boolean {
@@ -61,6 +71,7 @@ export class ReadBudget implements ReadMeter {
   }
 
   #runAndCountRows<T>(start: () => Promise<T>): Promise<T> {
+    this.#readCount += 1;
     // Each read counts as one row in advance, which limits the reads that wait, and those that find nothing.
     this.#addReturned(1);
     if (this.#error !== null) return Promise.reject(this.#error);
@@ -87,6 +98,9 @@ export class ReadBudget implements ReadMeter {
     } else if (this.#totals.returned > returnedRows) {
       const message = `The reads of ${name} return more than ${returnedRows} rows: aggregate with groups, use a task with each, or declare a cost`;
       this.#error = createReadLimitError(message, 'returnedRows', returnedRows);
+    } else if (this.#readCount > this.#maxReads) {
+      const message = `${name} is serializable, so its reads may examine ${this.#maxReads} rows at most: read less, or declare isolation: 'none'`;
+      this.#error = createReadLimitError(message, 'examinedRows', this.#maxReads);
     }
   }
 }

@@ -95,6 +95,20 @@ describe('without a declared cost', () => {
     expect(result).toEqual([1_000, times(10, () => 50)]);
   });
 
+  test('a serializable mutation makes no more reads than its commit may repeat', async () => {
+    const result = await run((db) => Promise.all(times(10_001, () => db.teams.get(1))));
+    expect(result).toMatch(/^LIMIT_EXCEEDED: .* 10000 rows at most/);
+  });
+
+  test('scans of uncommitted rows stop at the limit of a transaction', async () => {
+    const result = await run(async ({ employees }) => {
+      await employees.update(1, { name: 'Renamed' });
+      const scanning = times(3_000, (index) => employees.count(unknownName(index)));
+      await Promise.all(scanning);
+    }, 'unisolated');
+    expect(result).toContain('10000 examined rows');
+  });
+
   test('thousands of concurrent scans stop at the limit of examined rows', async () => {
     let finished = 0;
     const result = await read((db) =>

@@ -5,6 +5,7 @@
 -- of the rows or groups, that the gateway has got. The read is repeated after `step_count` steps; by default before the first.
 local single_reads = require('records.read.single_reads')
 local validation = require('records.values.validation')
+local yield_points = require('records.values.yield_points')
 
 local repeated_reads = {}
 
@@ -68,6 +69,7 @@ function repeated_reads.new_verifier(reads, scope)
                 error({status = 'rejected', code = 'READS_CHANGED', place = position - 1}, 0)
             end
             position = position + 1
+            yield_points.pass()
         end
         return nil
     end
