@@ -1,10 +1,7 @@
 import { GraphQLError } from 'graphql';
-import { maxRepeatedRows } from '../../records/protocol/repeated-reads.js';
+import { maxRepeatedRows, readCosts } from '../../records/query/read.js';
 import type { ReadMeter, RowTotals } from '../../records/store/operation.js';
 import type { DatabaseUser } from '../declaration.js';
-
-/** The cost of each method of `db`, without that of its filter. */
-export const readCosts = { get: 1, find: 10, count: 100, groups: 100 } as const;
 
 /** The limits for code that declares no `cost`. */
 interface DefaultBudget {
@@ -65,7 +62,7 @@ export class ReadBudget implements ReadMeter {
     if (maxCost === undefined) return this.#runAndCountRows(start);
     if (this.#spentCost <= maxCost) return start();
 
-    const prices = `get costs ${readCosts.get}, find ${readCosts.find}, count and groups ${readCosts.count}`;
+    const prices = `get costs ${readCosts.row}, find ${readCosts.page}, count and groups ${readCosts.count}`;
     const message = `The reads of ${name} cost more than ${maxCost}: read less, or raise or remove the option cost; ${prices}`;
     throw createReadLimitError(message, 'readCost', maxCost);
   }

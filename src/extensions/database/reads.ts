@@ -8,7 +8,7 @@ import type { Input } from '../../records/query/inputs.js';
 import { readSortKey, findSortName, type OrderBy } from '../../records/query/order.js';
 import { parseFilter } from '../../records/query/parse-filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
-import { createRowRead } from '../../records/query/read.js';
+import { createRowRead, readCosts } from '../../records/query/read.js';
 import { maxSequenceSteps } from '../../records/query/write.js';
 import type { CustomCallContext } from '../call.js';
 import type { DatabaseUser } from '../declaration.js';
@@ -17,7 +17,7 @@ import { readGroups, type GroupsOptions } from './groups.js';
 import type { InputPaths } from './input-paths.js';
 import { assertKnownKeys, checkFilter, parsePassedId } from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
-import { createReadLimitError, readCosts } from './read-budget.js';
+import { createReadLimitError } from './read-budget.js';
 
 /*
  * The methods with which a project's custom operation reads a space, such as `db.users.find`. All of them read from the leader, and
@@ -61,7 +61,7 @@ export function createReadMethods(
   const { spaces, store, plainRows } = context;
   return {
     get(givenId: unknown) {
-      return runRead(readCosts.get, async () => {
+      return runRead(readCosts.row, async () => {
         const passedRow = { space, values: { id: givenId } };
         const id = inputPaths.rewriteErrorPaths(passedRow, () => parsePassedId(space, givenId));
         const row = await store.read(createRowRead(space, id, leaderMode));
@@ -72,7 +72,7 @@ export function createReadMethods(
     },
 
     find(options: FindOptions = {}) {
-      const cost = readCosts.find + computeFilterArgumentCost(options.filter, space, spaces);
+      const cost = readCosts.page + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => findRows(space, options, context));
     },
 

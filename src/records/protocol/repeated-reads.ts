@@ -15,9 +15,6 @@ interface RowsWithDigests {
   readonly digests?: readonly string[] | undefined;
 }
 
-/** The number of rows that all reads of one write may examine: write/repeated_reads.lua. */
-export const maxRepeatedRows = 10_000;
-
 const digestsByRow = new WeakMap<Row, string>();
 
 /** Parses the rows of a reply, and records their digests for `digestReadResult`. */

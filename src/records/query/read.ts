@@ -97,6 +97,9 @@ interface ParametersByKind {
 
 export type ReadKind = keyof ParametersByKind;
 
+/** The cost of each kind of read in custom code, without that of its filter. */
+export const readCosts: Readonly<Record<ReadKind, number>> = { row: 1, page: 10, count: 100, groups: 100 };
+
 /** A read of one of the given kinds, as a union that is discriminated by `kind`. It says nothing about shards or calls. */
 export type Read<Kind extends ReadKind = ReadKind> = {
   [K in Kind]: ReadSelection & { readonly kind: K } & ParametersByKind[K];
@@ -126,6 +129,9 @@ export interface ReadResults<Found extends Row = Row> {
 export interface RowReadable<Found extends Row = Row> {
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults<Found>[Kind]>;
 }
+
+/** The number of rows that all reads of one write may examine: write/repeated_reads.lua. */
+export const maxRepeatedRows = 10_000;
 
 /** A read within a transaction. */
 export interface PlacedRead {

@@ -1,6 +1,6 @@
-import { ReadNotRepeatableError } from '../model/errors.js';
-import { maxRepeatedRows } from '../protocol/repeated-reads.js';
-import type { Read, ReadKind, ReadResults } from '../query/read.js';
+import { ClusterUnavailableError, OverloadedError } from '../../replicaset/errors.js';
+import { ReadNotRepeatableError, ScanUnfinishedError } from '../model/errors.js';
+import { maxRepeatedRows, readCosts, type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import type { ReadMeter, StoreOperation } from './operation.js';
 import type { StoreServices } from './store-services.js';
 import type { DryRunSender } from './writer.js';
@@ -10,19 +10,16 @@ import type { DryRunSender } from './writer.js';
  * time, and a `ReadMeter` can stop the rest. They wait below the transaction, where each already has its place among the writes.
  */
 
-/** The total weight of the reads in flight: 200 rows by id, 20 lists, or 2 counts that each need a call. */
-const maxWeightInFlight = 200;
+/** 200 rows by id, 20 pages, or 2 counts. More scans would only lengthen the queues that all callers share. */
+const maxCostInFlight = 200;
 
-function weighRead({ kind, mode }: Read): number {
-  if (kind === 'row') return 1;
-  // A count of a serializable transaction has its own call, which waits in no queue of the scheduler.
-  const needsOwnCall = kind !== 'page' && mode.hasDigests === true;
-  return needsOwnCall ? 100 : 10;
-}
+/** After such an error, each waiting read would fail in the same way, and add load until then. */
+const overloadErrors = [ClusterUnavailableError, OverloadedError, ScanUnfinishedError];
 
 interface WaitingRead {
-  readonly weight: number;
+  readonly cost: number;
   readonly start: () => void;
+  readonly refuse: (error: unknown) => void;
 }
 
 /** Sends reads in their order. The owner of the meter limits their number. Each waits only for reads with the same deadline. */
@@ -32,7 +29,7 @@ export class MeteredReader {
   #waiting: WaitingRead[] = [];
   /** The index of the next read in `#waiting`. `shift` would copy a long array each time. */
   #nextIndex = 0;
-  #weightInFlight = 0;
+  #costInFlight = 0;
 
   constructor(reader: StoreServices['reader'], meter: ReadMeter) {
     this.#reader = reader;
@@ -42,22 +39,27 @@ export class MeteredReader {
   /** Rejects like `Reader.read`, or with the error of the meter. */
   async read<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
   async read(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
-    const weight = weighRead(read);
-    const mustWait = this.#meter.isEnforced && this.#weightInFlight >= maxWeightInFlight;
-    if (mustWait) await new Promise<void>((start) => this.#waiting.push({ weight, start }));
-    else this.#weightInFlight += weight;
+    const cost = readCosts[read.kind];
+    const mustWait = this.#meter.isEnforced && this.#costInFlight >= maxCostInFlight;
+    if (mustWait) await new Promise<void>((start, refuse) => this.#waiting.push({ cost, start, refuse }));
+    else this.#costInFlight += cost;
 
     try {
       if (this.#meter.error !== null) throw this.#meter.error;
       return await this.#reader.read(read, operation);
+    } catch (error) {
+      if (overloadErrors.some((errorClass) => error instanceof errorClass)) {
+        for (const { refuse } of this.#waiting.splice(this.#nextIndex)) refuse(error);
+      }
+      throw error;
     } finally {
-      this.#weightInFlight -= weight;
+      this.#costInFlight -= cost;
       this.#startWaitingReads();
     }
   }
 
   #startWaitingReads(): void {
-    while (this.#weightInFlight < maxWeightInFlight) {
+    while (this.#costInFlight < maxCostInFlight) {
       const next = this.#waiting[this.#nextIndex];
       if (next === undefined) {
         this.#waiting = [];
@@ -65,7 +67,7 @@ export class MeteredReader {
         return;
       }
       this.#nextIndex += 1;
-      this.#weightInFlight += next.weight;
+      this.#costInFlight += next.cost;
       next.start();
     }
   }

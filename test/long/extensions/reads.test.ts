@@ -178,9 +178,9 @@ test('a page of 100 rows with two counts each passes the default cost', async ()
   expect(data).toMatchObject({ teams: { nodes } });
 });
 
-describe('groups', () => {
-  const groups = (options: Values) => run((db) => db.orders.groups(options));
+const groups = (options: Values) => run((db) => db.orders.groups(options));
 
+describe('groups', () => {
   beforeAll(async () => {
     await run(async ({ orders }) => {
       await orders.add({ placedAt: '2026-01-10T10:00:00Z', total: '1.5', items: 1 });

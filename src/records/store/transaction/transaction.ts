@@ -3,16 +3,13 @@ import type { Id } from '../../model/ids.js';
 import type { Permissions } from '../../model/permissions.js';
 import { readRowId, type Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import {
-  digestReadResult,
-  maxRepeatedRows,
-  parseRowsAndRecordDigests,
-} from '../../protocol/repeated-reads.js';
+import { digestReadResult, parseRowsAndRecordDigests } from '../../protocol/repeated-reads.js';
 import { createIdFilter, everyRow, intersectFilters } from '../../query/filter.js';
 import { leaderMode, repeatableMode } from '../../query/read-mode.js';
 import {
   createFirstRowsRead,
   createRowRead,
+  maxRepeatedRows,
   selectsNoRows,
   type PlacedRead,
   type Read,
