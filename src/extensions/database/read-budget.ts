@@ -11,7 +11,7 @@ interface DefaultBudget {
   readonly returnedRows: number;
 }
 
-/** Either number of rows is about a second of work: for a node, and for the gateway. */
+/** Either number of rows is about a second of work: examined rows for a node, returned rows for the gateway. */
 export const requestBudget: DefaultBudget = { freeCost: 200, examinedRows: 1_000_000, returnedRows: 50_000 };
 /** No client waits for a task, but its rows must fit into the memory of the gateway. */
 const taskBudget: DefaultBudget = { freeCost: 2_000, examinedRows: 10_000_000, returnedRows: 200_000 };
