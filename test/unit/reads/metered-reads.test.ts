@@ -10,8 +10,8 @@ const count = { kind: 'count', space: findSpace('employees', spaces), filter: {}
 test.each([
   [new OverloadedError('Too many reads'), 2],
   [new TypeError('One invalid read'), 100],
-])('after "%s", %d of 100 counts are sent', async (error, sentCount) => {
-  const read = vi.fn<() => Promise<never>>().mockRejectedValue(error);
+])('after "%s", %d of 100 counts are sent', async (failure, sentCount) => {
+  const read = vi.fn<() => Promise<never>>().mockRejectedValue(failure);
   const reader = new MeteredReader({ read }, { isEnforced: true, error: null, addExamined: () => {} });
   await Promise.allSettled(Array.from({ length: 100 }, () => reader.read(count, { deadlineAt: Infinity })));
   expect(read).toHaveBeenCalledTimes(sentCount);
