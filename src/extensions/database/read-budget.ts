@@ -1,9 +1,7 @@
 import { GraphQLError } from 'graphql';
+import { maxRepeatedRows, readCosts } from '../../records/query/read.js';
 import type { ReadMeter, RowTotals } from '../../records/store/operation.js';
 import type { DatabaseUser } from '../declaration.js';
-
-/** The cost of each method of `db`, without that of its filter. */
-export const readCosts = { get: 1, find: 10, count: 100, groups: 100 } as const;
 
 /** The limits for code that declares no `cost`. */
 interface DefaultBudget {
@@ -13,26 +11,35 @@ interface DefaultBudget {
   readonly returnedRows: number;
 }
 
-/** Either number of rows is about a second of work: for a node, and for the gateway. */
+/** Either number of rows is about a second of work: examined rows for a node, returned rows for the gateway. */
 export const requestBudget: DefaultBudget = { freeCost: 200, examinedRows: 1_000_000, returnedRows: 50_000 };
 /** No client waits for a task, but its rows must fit into the memory of the gateway. */
 const taskBudget: DefaultBudget = { freeCost: 2_000, examinedRows: 10_000_000, returnedRows: 200_000 };
 
 type BudgetOwner = Pick<DatabaseUser, 'name' | 'root' | 'cost'>;
 
+interface BudgetOptions {
+  /** Runs with the same totals share the limits of rows. */
+  readonly totals?: RowTotals;
+  /** True if the commit repeats each read. The leader limits the rows of such lists, but not the number of reads by id. */
+  readonly isSerializable?: boolean;
+}
+
 /** Limits the reads of one run of custom code: by its declared `cost`, or else by the rows that they examine and return. */
 export class ReadBudget implements ReadMeter {
   readonly #owner: BudgetOwner;
   readonly #limits: DefaultBudget;
   readonly #totals: RowTotals;
+  readonly #maxReads: number;
+  #readCount = 0;
   #spentCost = 0;
   #error: Error | null = null;
 
-  /** Runs with the same `totals` share the limits of rows. */
-  constructor(owner: BudgetOwner, totals: RowTotals = { examined: 0, returned: 0 }) {
+  constructor(owner: BudgetOwner, { totals, isSerializable }: BudgetOptions = {}) {
     this.#owner = owner;
     this.#limits = owner.root === 'Task' ? taskBudget : requestBudget;
-    this.#totals = totals;
+    this.#totals = totals ?? { examined: 0, returned: 0 };
+    this.#maxReads = isSerializable ? maxRepeatedRows : Infinity;
   }
 
   get isEnforced(): boolean {
@@ -55,12 +62,13 @@ export class ReadBudget implements ReadMeter {
     if (maxCost === undefined) return this.#runAndCountRows(start);
     if (this.#spentCost <= maxCost) return start();
 
-    const prices = `get costs ${readCosts.get}, find ${readCosts.find}, count and groups ${readCosts.count}`;
+    const prices = `get costs ${readCosts.row}, find ${readCosts.page}, count and groups ${readCosts.count}`;
     const message = `The reads of ${name} cost more than ${maxCost}: read less, or raise or remove the option cost; ${prices}`;
     throw createReadLimitError(message, 'readCost', maxCost);
   }
 
   #runAndCountRows<T>(start: () => Promise<T>): Promise<T> {
+    this.#readCount += 1;
     // Each read counts as one row in advance, which limits the reads that wait, and those that find nothing.
     this.#addReturned(1);
     if (this.#error !== null) return Promise.reject(this.#error);
@@ -87,6 +95,9 @@ export class ReadBudget implements ReadMeter {
     } else if (this.#totals.returned > returnedRows) {
       const message = `The reads of ${name} return more than ${returnedRows} rows: aggregate with groups, use a task with each, or declare a cost`;
       this.#error = createReadLimitError(message, 'returnedRows', returnedRows);
+    } else if (this.#readCount > this.#maxReads) {
+      const message = `${name} is serializable, so its reads may examine ${this.#maxReads} rows at most: read less, or declare isolation: 'none'`;
+      this.#error = createReadLimitError(message, 'examinedRows', this.#maxReads);
     }
   }
 }

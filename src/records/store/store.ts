@@ -18,7 +18,14 @@ import { feedTimeoutMs } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
-import { FieldMask, maskLike, unmaskRow, type MaskedRow, type MaskedWritten } from './masks.js';
+import {
+  FieldMask,
+  listFinallyHidden,
+  maskLike,
+  unmaskRow,
+  type MaskedRow,
+  type MaskedWritten,
+} from './masks.js';
 import { meterOperation, meterServices } from './metered-reads.js';
 import type { ReadMeter, RowTotals, StoreOperation } from './operation.js';
 import type { StoreCluster } from './reader.js';
@@ -42,7 +49,7 @@ export function createStores(
     return access;
   };
 
-  const needsAccess = cluster.spaces.some(declaresRulesOrPresets);
+  const needsAccess = cluster.spaces.some(dependsOnClaims);
   return (caller, operation) => {
     openedStores += 1;
     const access = needsAccess ? getAccess(caller) : null;
@@ -50,9 +57,11 @@ export function createStores(
   };
 }
 
-/** True if a space has row-level rules, even invalid ones, or a preset. */
-const declaresRulesOrPresets = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
-  hasRules || ruleMistakes.length > 0 || fields.some(({ preset }) => preset !== null);
+/** True if a space has row-level rules, even invalid ones, or a field that a claim fills. */
+const dependsOnClaims = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
+  hasRules ||
+  ruleMistakes.length > 0 ||
+  fields.some(({ preset, updateClaim }) => preset !== null || updateClaim !== null);
 
 /**
  * Reads, writes and follows rows for one caller during one operation. It is the only way to rows, so row-level
@@ -64,7 +73,7 @@ const declaresRulesOrPresets = ({ hasRules, ruleMistakes, fields }: Space): bool
 export class Store {
   readonly #services: StoreServices;
   readonly #caller: StoreCaller;
-  /** The rules of the caller. Null if the declaration has neither rules nor presets. */
+  /** The rules of the caller. Null if the declaration has neither rules nor fields that a claim fills. */
   readonly #access: Access | null;
   readonly #operation: StoreOperation;
 
@@ -219,6 +228,14 @@ export class Store {
    */
   mask(space: Space, row: Row, original?: MaskedRow): MaskedRow {
     return original === undefined ? this.#getFieldMask(space).withhold(row) : maskLike(space, row, original);
+  }
+
+  /** Returns what a stored result keeps of a row. Its values must reach a caller only through `maskAgain`. */
+  unmaskForRetries(
+    space: Space,
+    row: Row,
+  ): { readonly unmasked: Row; readonly hiddenFields: readonly SpaceField[] } {
+    return { unmasked: unmaskRow(row), hiddenFields: listFinallyHidden(space, row) };
   }
 
   /** Masks a row of a stored result. The fields that were `hidden` stay so, because custom code can have changed what their rules test. */
