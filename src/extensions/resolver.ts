@@ -1,7 +1,7 @@
 import type { GraphQLFieldResolver } from 'graphql';
 import { parseBoth } from '../base/errors.js';
 import { beginMutation, type MutationCall } from '../records/api/mutations/mutation.js';
-import { IdempotencyKeyReusedError, ResultErasedError } from '../records/model/errors.js';
+import { FirstAttemptFailedError, ResultErasedError } from '../records/model/errors.js';
 import { listSpaceNames } from '../records/model/former-names.js';
 import { getRowClass } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
@@ -160,7 +160,7 @@ async function applyAttempt(
   // Null rows mean that the stored outcome is a failure, of this call or of an earlier call with the same key.
   // If `run` has succeeded this time, that failure belongs to an earlier call, so the client needs a new key.
   if ('error' in result) throw result.error;
-  throw new IdempotencyKeyReusedError(idempotencyKey);
+  throw new FirstAttemptFailedError(idempotencyKey);
 }
 
 /** The second argument of a mutation's `result`. `db` and `caller` are created on demand: most functions need neither. */

@@ -65,8 +65,9 @@ async function readOverview(queue: TaskQueue, query: unknown): Promise<TasksOver
     summarizeTasks(queue),
     listTasks(queue, selection, { limit: pageSize, after }),
   ]);
-  const tasks = page.tasks.map(({ error, rowId: _rowId, ...task }) => ({
+  const tasks = page.tasks.map(({ error, rowId, ...task }) => ({
     ...task,
+    ...(rowId !== undefined && { isForOneRow: true }),
     errorCode: error?.code ?? null,
   }));
   return { ...summary, tasks, next: page.next };

@@ -50,13 +50,13 @@ export const removeClosedOrganization = task(
   },
   async ({ id, space }, db): Promise<void> => {
     const rows = await findNextRows(db, id, space);
-    for (const row of rows) db[space].remove(row.id);
+    for (const row of rows) await db[space].remove(row.id);
 
     // The next step is stored in the transaction of this one, so no failure ends the chain.
     const nextSpace = rows.length > 0 ? space : spaces[spaces.indexOf(space) + 1];
     if (nextSpace) removeClosedOrganization.enqueue(db, { id, space: nextSpace });
     // The cascade takes any row that an operator has added meanwhile.
-    else db.organizations.remove(id);
+    else await db.organizations.remove(id);
   },
 );
 

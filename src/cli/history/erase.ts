@@ -29,7 +29,9 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
       `Erased ${formatPlainQuantity(changes, 'change')} and ${formatPlainQuantity(results, 'stored result')}`,
     );
     if (tasks > 0)
-      terminal.say(`Erased the rows in ${formatPlainQuantity(tasks, 'task')}, except for their ids`);
+      terminal.say(
+        `Erased the rows in ${formatPlainQuantity(tasks, 'task')}, except for their ids. These tasks no longer learn the author`,
+      );
     if (changes + results + tasks === 0)
       terminal.say('No copy was found. If these rows were not erased before, check the space and the ids');
 

@@ -7,6 +7,7 @@ import { assertKnownKeys } from '../../extensions/database/inputs.js';
 import { loadProject, type ProjectConfig } from '../../extensions/load.js';
 import { parseTaskArguments } from '../../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
+import { isNameOfSpace } from '../../records/model/former-names.js';
 import { encodeQueueLimits, type QueueReply } from '../../records/protocol/task-calls.js';
 import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { homeBucket } from '../../shards/bucket-router.js';
@@ -38,8 +39,10 @@ export async function runTask(
   session: RunSession,
 ): Promise<number> {
   const { terminal, summary, signal } = session;
-  const kind = await loadKind(name, session);
+  const { tasks } = await loadProject(session.project);
+  const kind = findKind(name, tasks);
   checkArguments(kind, argsJson);
+  for (const effect of describeSideEffects(kind, tasks)) terminal.say(effect);
 
   const id = randomUUID();
   try {
@@ -60,8 +63,20 @@ export async function runTask(
   }
 }
 
-async function loadKind(name: string, { project }: RunSession): Promise<TaskKind> {
-  const { tasks } = await loadProject(project);
+/** Says what the writes of a task with `each` do besides. */
+function describeSideEffects({ each, writes }: TaskKind, tasks: readonly TaskKind[]): readonly string[] {
+  if (each === undefined) return [];
+  return writes.flatMap((space) => {
+    const authorFields = space.fields.filter(({ updateClaim }) => updateClaim !== null);
+    const changeTasks = tasks.filter(({ on }) => on !== undefined && isNameOfSpace(on.space.name, space));
+    return [
+      ...authorFields.map(({ name }) => `Each update of ${space.name} sets ${name} to null`),
+      ...changeTasks.map(({ name }) => `Each change of ${space.name} can cause a task of ${name}`),
+    ];
+  });
+}
+
+function findKind(name: string, tasks: readonly TaskKind[]): TaskKind {
   const kind = tasks.find((candidate) => candidate.name === name);
   if (kind?.on !== undefined)
     throw new OperatorError(`Cannot run ${name}`, ['it has on, so only changes make its tasks']);

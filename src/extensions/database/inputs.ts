@@ -1,5 +1,6 @@
 import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
+import { LazyPromise } from '../../base/lazy-promise.js';
 import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
 import { formatId, toCanonicalIdKey, parseId, type Id } from '../../records/model/ids.js';
 import { listGraphqlNames } from '../../records/model/names.js';
@@ -51,6 +52,11 @@ export function pickByGraphqlName<T extends { graphqlName: string }>(
   });
 }
 
+function assertAwaited(value: unknown, name: string): void {
+  if (value instanceof LazyPromise)
+    throw new TypeError(`${name} is a promise: await the result of add or upsert`);
+}
+
 function checkFieldNamesAndTypes(space: Space, row: Input): void {
   const fieldNames = new Set(['id', ...listGraphqlNames(space.fields)]);
   assertKnownKeys(row, [...fieldNames], `field of ${space.name}`);
@@ -61,6 +67,7 @@ function checkFieldNamesAndTypes(space: Space, row: Input): void {
     if (isEnum) continue;
 
     const value = row[field.graphqlName];
+    assertAwaited(value, field.graphqlName);
     const { scalar } = getFieldType(field);
     if (value == null || isAcceptedBy(scalar, toPlainValue(value))) continue;
     const path = `${space.names.one}.${field.graphqlName}`;
@@ -78,6 +85,7 @@ function suggestFormat(field: SpaceField, value: unknown): string {
 
 /** Parses an id that an operation has passed. @throws BadInputError */
 export function parsePassedId(space: Space, id: unknown): Id {
+  assertAwaited(id, 'id');
   const path = `${space.names.one}.id`;
   // For a string key, a missing id would become the valid id "undefined". If the ids are generated numbers, `parseId`
   // refuses a missing id itself.
@@ -192,6 +200,7 @@ function checkConditions(conditions: unknown, field: SpaceField): void {
   const operatorNames = listGraphqlNames(listFieldOperators(field));
   assertKnownKeys(conditions, operatorNames, `operator of ${field.graphqlName}`);
   for (const [operator, operand] of Object.entries(conditions)) {
+    assertAwaited(operand, `${field.graphqlName}.${operator}`);
     if (operand == null) throw createMissingValueError(`${field.graphqlName}.${operator}`);
   }
 }

@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { IdempotencyKeyReusedError } from '../../records/model/errors.js';
+import { FirstAttemptFailedError } from '../../records/model/errors.js';
 import type { Input } from '../../records/query/inputs.js';
 import { KeyUnusedError, type Write } from '../../records/query/write.js';
 import {
@@ -163,7 +163,7 @@ async function applyAttempt(
 
   if (storedResponse === ownResponse) return unwrap(result);
   // The first request has thrown an error, and this request has not. As with a mutation, the client needs a new key.
-  if (storedResponse === undefined) throw new IdempotencyKeyReusedError(idempotencyKey);
+  if (storedResponse === undefined) throw new FirstAttemptFailedError(idempotencyKey);
   return parseStoredResponse(storedResponse);
 }
 

@@ -78,8 +78,18 @@ export const listRecordErrorCodes = ({ names }: Space): readonly string[] =>
 
 /** The idempotency key was already used with another operation or other arguments. Nothing was applied now. */
 export class IdempotencyKeyReusedError extends StoreError {
+  constructor(idempotencyKey: string, message = 'This idempotency key was used for another request') {
+    super('IDEMPOTENCY_KEY_REUSED', message, { idempotencyKey });
+  }
+}
+
+/** Custom code has failed in the first request with this key, and would now succeed. Nothing was applied. */
+export class FirstAttemptFailedError extends IdempotencyKeyReusedError {
   constructor(idempotencyKey: string) {
-    super('IDEMPOTENCY_KEY_REUSED', 'This idempotency key was used for another request', { idempotencyKey });
+    super(
+      idempotencyKey,
+      'The first request with this idempotency key has failed: to try again, use a new key',
+    );
   }
 }
 

@@ -94,6 +94,7 @@ export interface BulkResult {
 /** A task without the id of its row, and without the message of its error, which can quote arguments and rows. */
 export interface ConsoleTask extends Omit<ListedTask, 'error' | 'rowId'> {
   readonly errorCode: string | null;
+  readonly isForOneRow?: boolean;
 }
 
 export interface TasksOverview extends TaskSummary {

@@ -3,6 +3,7 @@ import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
+import { savePicture, useBrowser } from '../../support/browser/browser.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
@@ -227,6 +228,27 @@ test('the next gateway continues with the same ids, unless it declares the task 
   expect(await waitForEnd('pay')).toEqual([]);
   expect(await listPaid()).toEqual(range(300));
   expect(new Set(probe.calls.map(({ id }) => id)).size).toBe(300);
+});
+
+const visit = useBrowser();
+
+test('the console follows the progress, and marks the task of a failed row', async () => {
+  await addPeople(700);
+  const [firstGate, secondGate] = [createGate(), createGate()];
+  const behaviors: Record<string, unknown> = { 2: 'refuse', 250: firstGate.promise, 650: secondGate.promise };
+  probe.behave = ({ input }) => behaviors[String(input['id'])];
+  await start('pay');
+  await probe.waitForCalls('pay', 250);
+
+  const { page } = await visit(gateway.url, { width: 1280, height: 900 });
+  await page.getByRole('link', { name: 'Tasks' }).click();
+  await page.getByText('of 700 rows done').waitFor();
+  firstGate.resolve();
+  await page.getByText(/[3-6]\d\d of 700 rows done, 1 failed/).waitFor();
+  await savePicture(page, 'tasks-progress');
+  secondGate.resolve();
+  await page.getByRole('progressbar').waitFor({ state: 'detached' });
+  expect(await page.getByText('pay, one row').count()).toBe(1);
 });
 
 test('tasks run reports its rows, and fails if one has failed', async () => {

@@ -167,6 +167,11 @@ describe('custom code', alsoOnTarantool2, () => {
       'INTERNAL_SERVER_ERROR',
       (db) => void db.notes.add({ text: 'a' }).then(() => 1),
     ],
+    [
+      'an id that is not awaited',
+      'INTERNAL_SERVER_ERROR',
+      (db) => db.notes.add({ text: db.notes.add({ text: 'a' }) }),
+    ],
     ['a result that is no JSON', 'INTERNAL_SERVER_ERROR', () => 1n],
     ['a result that is too large', 'LIMIT_EXCEEDED', () => 'x'.repeat(3e6)],
   ])('applies nothing after %s', async (_name, code, script) => {

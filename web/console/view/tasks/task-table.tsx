@@ -60,7 +60,7 @@ function TaskRow({ task, isBusy, onRetry, onCancel }: Actions & { readonly task:
   return (
     <tr>
       <th scope="row">
-        {kind}
+        {task.isForOneRow ? `${kind}, one row` : kind}
         <code class="muted">{id}</code>
         {progress && <Progress progress={progress} />}
       </th>

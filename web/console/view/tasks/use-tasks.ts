@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { TaskCommand, TasksOverview } from '../../../../src/tasks/admin/model.js';
+import type { ConsoleTask, TaskCommand, TasksOverview } from '../../../../src/tasks/admin/model.js';
 import { fetchTasks, runTaskCommand } from '../../api/tasks.js';
 import { formatCountWithNoun } from '../../state/format.js';
 import { describeTaskResult, type TaskFilter } from '../../state/tasks.js';
@@ -15,7 +15,19 @@ const toProblem = (error: unknown): TaskNotice => ({
   text: error instanceof Error ? error.message : String(error),
 });
 
-/** Loads the counts and one page of tasks, and runs commands. Loads again only on request, so that no row moves under the pointer. */
+const progressIntervalMs = 1_000;
+
+const isProgressing = ({ progress, state }: ConsoleTask): boolean =>
+  progress !== undefined && state !== 'failed';
+
+/** Updates the shown tasks in their places. If a task with progress has left the page, returns the new page. */
+function updateInPlace(shown: TasksOverview, loaded: TasksOverview): TasksOverview {
+  const loadedById = new Map(loaded.tasks.map((task) => [task.id, task]));
+  if (shown.tasks.some((task) => isProgressing(task) && !loadedById.has(task.id))) return loaded;
+  return { ...shown, kinds: loaded.kinds, tasks: shown.tasks.map((task) => loadedById.get(task.id) ?? task) };
+}
+
+/** Loads the counts and one page of tasks, and runs commands. Only progress is followed by itself, so that no row moves under the pointer. */
 export function useTasks(filter: TaskFilter, after: string) {
   const [overview, setOverview] = useState<TasksOverview | null>(null);
   const [loadProblem, setLoadProblem] = useState<TaskNotice | null>(null);
@@ -43,6 +55,21 @@ export function useTasks(filter: TaskFilter, after: string) {
       isCurrent = false;
     };
   }, [filter.kind, filter.state, after, loadCount]);
+
+  useEffect(() => {
+    if (overview === null || !overview.tasks.some(isProgressing)) return undefined;
+    let isCurrent = true;
+    async function followProgress(shown: TasksOverview): Promise<void> {
+      // After a failure, as in a failover, the next poll tries again.
+      const loaded = await fetchTasks({ ...filter, after }).catch(() => shown);
+      if (isCurrent) setOverview(updateInPlace(shown, loaded));
+    }
+    const timer = setTimeout(() => void followProgress(overview), progressIntervalMs);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [overview, filter.kind, filter.state, after]);
 
   async function run(command: TaskCommand): Promise<void> {
     setNotice({ tone: 'pending', text: 'Working…' });

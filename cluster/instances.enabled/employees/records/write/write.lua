@@ -68,14 +68,16 @@ local function parse(request, options, hash)
     if step.problem ~= nil then
         error(step.problem, 0)
     end
+    -- Not looked up in the transaction: building a catalog reads memtx, which a transaction in vinyl cannot.
+    step.catalog = spaces.catalog(hash)
     step.authorize = (request.access ~= nil or catalog.have_rules) and guards.parse(request.access, steps.targets(step, {}))
-    step.authors = request.authors and authors.parse(request.authors, spaces.catalog(hash))
-    step.transaction = request.transaction and transactions.parse(request.transaction, step, spaces.catalog(hash))
+    step.authors = request.authors and authors.parse(request.authors, step.catalog)
+    step.transaction = request.transaction and transactions.parse(request.transaction, step, step.catalog)
     if request.dry_run ~= nil then
-        dry_runs.check(request.dry_run, spaces.catalog(hash))
+        dry_runs.check(request.dry_run, step.catalog)
         return step
     end
-    step.fingerprint, step.columns = fingerprint_of(request, spaces.catalog(hash)), columns
+    step.fingerprint, step.columns = fingerprint_of(request, step.catalog), columns
     return step
 end
 
@@ -304,7 +306,7 @@ local function serve(request, options, hash, author, extras)
         is_dry_run = request.dry_run ~= nil,
         can_be_forwarded = request.dry_run ~= nil or tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
         apply = function()
-            local read_scope = repeated_reads.new_scope(spaces.catalog(hash), is_vinyl)
+            local read_scope = repeated_reads.new_scope(step.catalog, is_vinyl)
             reserved_ids.mark(chosen_ids)
             if write.is_dry_run then
                 return step.authorize and step.authorize() or dry_runs.apply(request, step.transaction, read_scope)
