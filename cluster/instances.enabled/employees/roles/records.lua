@@ -10,6 +10,7 @@ local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
 local entries = require('records.declaration.entries')
 local expiry = require('records.expiry.expiry')
+local fiber = require('fiber')
 local globals = require('records.schema.globals')
 local grants = require('replicaset.grants')
 local layout = require('records.catalog.layout')
@@ -127,6 +128,10 @@ local SWEEPERS = {
 -- size, so the node would compile them again every second.
 local JIT_LIMITS = {'maxmcode=16384', 'sizemcode=256', 'maxtrace=8000'}
 
+-- Tarantool 3 ends a fiber that has not yielded for a second, and with it a starting node. On a busy host, loading the modules and
+-- the declaration can take that long.
+local APPLY_SLICE_SECONDS = 60
+
 local role = {}
 local running = {}
 
@@ -205,6 +210,9 @@ end
 function role.apply_as(name, config)
     if running.name ~= nil and running.name ~= name then
         error('roles.employees is the former name of roles.records: remove it from `roles`', 0)
+    end
+    if fiber.extend_slice ~= nil then
+        fiber.extend_slice(APPLY_SLICE_SECONDS)
     end
     jit.opt.start(unpack(JIT_LIMITS))
     synchronous_schema.start()

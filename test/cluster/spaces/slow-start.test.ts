@@ -1,0 +1,19 @@
+import { describe, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
+import { useCluster } from '../../support/cluster.js';
+import { needs } from '../../support/needs.js';
+
+describe('on a busy host', needs('Tarantool 3'), () => {
+  const cluster = useCluster({ names: ['instance001'] });
+
+  test('the role is applied although loading it has used up the slice of its fiber', async () => {
+    await waitForSchema(cluster());
+    const applyLate = `local clock = require('clock')
+      local settings = require('config'):get('roles_cfg')['roles.records']
+      require('fiber').set_slice(0.001)
+      local loaded_at = clock.monotonic() + 0.2
+      while clock.monotonic() < loaded_at do end
+      return (pcall(require('roles.records').apply, settings))`;
+    expect(await cluster().evaluate('instance001', applyLate)).toBe(true);
+  });
+});
