@@ -8,8 +8,15 @@ describe('on a busy host', needs('Tarantool 3'), () => {
 
   test('the role is applied although loading it has used up the slice of its fiber', async () => {
     await waitForSchema(cluster());
+    // At a start, the role reads spaces before its first yield, which checks the slice. A reload does not, so the test adds a check.
     const applyLate = `local clock = require('clock')
       local settings = require('config'):get('roles_cfg')['roles.records']
+      local declaration = require('records.declaration.declaration')
+      local parse = declaration.parse
+      declaration.parse = function(...)
+        require('fiber').check_slice()
+        return parse(...)
+      end
       require('fiber').set_slice(0.001)
       local loaded_at = clock.monotonic() + 0.2
       while clock.monotonic() < loaded_at do end
