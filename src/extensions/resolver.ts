@@ -85,7 +85,7 @@ interface ExecutionScope {
   readonly turns: TurnQueue;
   /** Names the result in errors. */
   readonly path: string;
-  /** Its store has the rules of the caller, even with `rows: 'all'`. */
+  /** The store of this context applies the caller's rules, even if the mutation has `rows: 'all'`. */
   readonly requestContext: CustomOperationContext;
 }
 

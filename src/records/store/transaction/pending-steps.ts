@@ -41,7 +41,7 @@ export class PendingSteps {
     this.#spaces = spaces;
   }
 
-  /** The same list grows with each step. */
+  /** The queued steps. The returned array is no copy, so it also gets later steps. */
   get steps(): readonly WriteStep[] {
     return this.#steps;
   }

@@ -211,7 +211,12 @@ end
 
 -- `write` is {id, step, fingerprint, apply, expires_at, is_vinyl, is_dry_run, space, author}, and with sharding {targets, bucket}.
 local function run(write)
-    local attempt_once = write.is_dry_run and attempt_dry_run or write.is_vinyl and attempt_in_vinyl or attempt
+    local attempt_once = attempt
+    if write.is_dry_run then
+        attempt_once = attempt_dry_run
+    elseif write.is_vinyl then
+        attempt_once = attempt_in_vinyl
+    end
     local reply, is_pending
     repeat
         reply, is_pending = attempt_once(write)
