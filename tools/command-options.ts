@@ -61,3 +61,19 @@ export function readPositiveNumber(
     problems.push(`--${name} is ${JSON.stringify(text)}: use a number above 0, up to ${upTo}`);
   return value;
 }
+
+/** Some of the known names, separated by commas, in the order of `known`; null if the option is absent. */
+export function readNames<Name extends string>(
+  given: ReadonlyMap<string, string>,
+  option: string,
+  known: readonly Name[],
+  problems: string[],
+): readonly Name[] | null {
+  const text = given.get(option) ?? '';
+  if (text === '') return null;
+  const wanted = new Set(text.split(','));
+  const names = known.filter((name) => wanted.has(name));
+  if (names.length < wanted.size)
+    problems.push(`--${option} is ${JSON.stringify(text)}: use some of ${known.join(',')}`);
+  return names;
+}

@@ -5,6 +5,7 @@ import type { ChangesPlan } from './changes/live.js';
 import type { ComparePlan } from './harness/compare.js';
 import type { FanOutPlan } from './changes/fan-out.js';
 import { type PagesPlan, pagesUsage, parsePagesArguments } from './pages/arguments.js';
+import { type ScansPlan, parseScansArguments, scansUsage } from './scans/arguments.js';
 import type { TasksPlan } from './tasks/measure-tasks.js';
 
 export type BenchArguments =
@@ -17,6 +18,7 @@ export type BenchArguments =
   | { readonly kind: 'filters'; readonly rounds: number }
   | { readonly kind: 'memory' }
   | ({ readonly kind: 'pages' } & PagesPlan)
+  | ({ readonly kind: 'scans' } & ScansPlan)
   | ({ readonly kind: 'shards' } & ComparePlan)
   | ({ readonly kind: 'tasks' } & TasksPlan)
   | ({ readonly kind: 'writes' } & ComparePlan)
@@ -36,6 +38,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --filters [--rounds N]
        npm run bench -- --memory
        npm run bench -- --pages [--quick] [--parts A,B] [--only A,B] [--rounds N] [--seconds S]
+       npm run bench -- --scans [--parts A,B] [--rows N] [--rounds N]
        npm run bench -- --shards [--rounds N] [--seconds S]
        npm run bench -- --tasks [--rounds N] [--seconds S] [--rows N]
        npm run bench -- --writes [--rounds N] [--seconds S]
@@ -67,6 +70,8 @@ Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
 
 ${pagesUsage}
 
+${scansUsage}
+
 TARANTOOL names the binary for the nodes. Exit code: 0 if all responses are correct, 1 if not,
 2 for invalid arguments, 130 after Ctrl-C. For a CPU profile: node --cpu-prof dist/bundled/employee-gateway.js serve`;
 
@@ -90,6 +95,7 @@ const optionsByMode = {
 export function parseArguments(args: readonly string[]): BenchArguments {
   if (args.includes('--help')) return { kind: 'help' };
   if (args.includes('--pages')) return { kind: 'pages', ...parsePagesArguments(args) };
+  if (args.includes('--scans')) return { kind: 'scans', ...parseScansArguments(args) };
   const problems: string[] = [];
   const mode =
     (

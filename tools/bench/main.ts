@@ -32,6 +32,7 @@ import {
   renderSummary,
 } from './report.js';
 import { summarize } from './harness/results.js';
+import { measureScans } from './scans/measure-scans.js';
 import { measureShards } from './shards.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { measureTasks } from './tasks/measure-tasks.js';
@@ -95,6 +96,7 @@ function measure(
   output: Output,
 ): Promise<string> {
   if (plan.kind === 'pages') return measurePages(plan, options, output);
+  if (plan.kind === 'scans') return measureScans(plan, options, output);
   if (plan.kind === 'archive') return measureArchive(plan, options, output);
   if (plan.kind === 'tasks') return measureTasks(plan, options, output);
   if (plan.kind === 'memory') return measureMemory(options, output);
@@ -103,7 +105,7 @@ function measure(
 
 /** For the modes that begin with one cluster of employees. Resolves to the report. */
 async function measureOnCluster(
-  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' | 'archive' | 'memory' | 'tasks' }>,
+  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' | 'scans' | 'archive' | 'memory' | 'tasks' }>,
   { tarantool, directory, releases }: ClusterOptions,
   output: Output,
 ): Promise<string> {

@@ -26,6 +26,7 @@ export type GraphQLResult =
 interface GraphQLRequest {
   readonly query: string;
   readonly variables?: Readonly<Record<string, unknown>>;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
 }
 
@@ -49,11 +50,11 @@ export class GraphQLClient {
   }
 
   /** Sends a request without retries. Never rejects. */
-  async ask({ query, variables, signal }: GraphQLRequest): Promise<GraphQLResult> {
+  async ask({ query, variables, headers, signal }: GraphQLRequest): Promise<GraphQLResult> {
     try {
       const response = await fetch(this.#url, {
         method: 'POST',
-        headers: { 'content-type': 'application/json' },
+        headers: { 'content-type': 'application/json', ...headers },
         body: JSON.stringify({ query, variables }),
         ...(signal && { signal }),
       });

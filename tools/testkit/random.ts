@@ -20,6 +20,12 @@ export class SeededRandom {
     return min + Math.floor(this.next() * (max - min + 1));
   }
 
+  /** Up to `count` different items, in random order. */
+  sample<T>(items: readonly T[], count: number): T[] {
+    const ranked = items.map((item) => ({ item, rank: this.next() })).toSorted((a, b) => a.rank - b.rank);
+    return ranked.slice(0, count).map(({ item }) => item);
+  }
+
   pick<T>(choices: readonly [T, ...T[]]): T {
     return choices[this.between(0, choices.length - 1)] ?? choices[0];
   }

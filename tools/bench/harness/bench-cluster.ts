@@ -135,6 +135,11 @@ export class BenchCluster {
     return { host: node.host, port: node.port, user, password: users.get(user) ?? '' };
   }
 
+  /** Only without shards. */
+  get followers(): readonly string[] {
+    return this.#cluster.names.filter((name) => name !== this.#leader);
+  }
+
   get tarantool(): TarantoolBinary {
     return this.#cluster.tarantool;
   }

@@ -1,5 +1,5 @@
 import { ConfigError } from '../../../src/base/errors.js';
-import { readInteger, readOptions, readPositiveNumber } from '../../command-options.js';
+import { readInteger, readNames, readOptions, readPositiveNumber } from '../../command-options.js';
 import type { ComparePlan } from '../harness/compare.js';
 import { type PageName, pageNames } from './queries.js';
 
@@ -37,19 +37,9 @@ export function parsePagesArguments(args: readonly string[]): PagesPlan {
   const rest = args.filter((arg) => arg !== '--pages' && arg !== '--quick');
   const given = readOptions(rest, { withValue: ['parts', 'only', 'rounds', 'seconds'] }, problems);
 
-  function readNames<Name extends string>(option: string, known: readonly Name[]): readonly Name[] | null {
-    const text = given.get(option) ?? '';
-    if (text === '') return null;
-    const wanted = new Set(text.split(','));
-    const names = known.filter((name) => wanted.has(name));
-    if (names.length < wanted.size)
-      problems.push(`--${option} is ${JSON.stringify(text)}: use some of ${known.join(',')}`);
-    return names;
-  }
-
   const usual = args.includes('--quick') ? quick : full;
-  const parts = readNames('parts', partNames) ?? ['peer'];
-  const pages = readNames('only', pageNames) ?? pageNames;
+  const parts = readNames(given, 'parts', partNames, problems) ?? ['peer'];
+  const pages = readNames(given, 'only', pageNames, problems) ?? pageNames;
   const rounds = readInteger(given, 'rounds', { usual: usual.rounds, from: 1, to: 100 }, problems);
   const seconds = readPositiveNumber(given, 'seconds', { usual: usual.seconds, upTo: 60 }, problems);
   if (parts.includes('serve') && parts.length > 1)

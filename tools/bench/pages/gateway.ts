@@ -1,15 +1,15 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { asObject } from '../../../src/base/json.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { writeOperations } from '../../testkit/private-config.js';
+import { Tokens } from '../../testkit/tokens.js';
 import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
 import { type BenchTarget, startGateway } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
 import type { Table } from './dataset.js';
 import { probe } from './requests.js';
-import { Tokens, issuer } from './tokens.js';
 
 /** A gateway on three nodes that have the rows of the pages. */
 export interface LoadedGateway {
@@ -80,14 +80,10 @@ export async function startLoadedGateway(
     CLUSTER_CONFIG: cluster.configPath,
     RATE_LIMIT: '0',
     MAX_CONNECTIONS_PER_SUBJECT: '0',
-    JWT_KEY_FILE: join(directory, 'key.json'),
-    JWT_ALGORITHMS: 'HS256',
-    JWT_ISSUER: issuer,
-    JWT_AUDIENCE: issuer,
+    ...(await tokens.writeKey(directory)),
     ANONYMOUS_PERMISSIONS: filmPermissions,
     JWT_ROLE_PERMISSIONS: `user=${filmPermissions},${trackerPermissions}`,
   };
-  await writeFile(settings.JWT_KEY_FILE, tokens.jwk);
   const target = await startGateway({ cluster, directory, releases, probe }, settings);
   return { target, databasePids: cluster.leaderPids, tokens, settings };
 }

@@ -4,7 +4,7 @@ import { type CheckedRequest, anyData } from '../harness/check-response.js';
 import type { Workload } from '../harness/workloads.js';
 import { RandomValues, type Visit, filmCount, pickUsualVisit, reviewerCount } from './dataset.js';
 import { type PageName, type Queries, gatewayQueries, publicPages } from './queries.js';
-import type { Tokens } from './tokens.js';
+import type { Tokens } from '../../testkit/tokens.js';
 
 /** Decides which users send requests, and in which dialect. */
 export interface RequestOptions {

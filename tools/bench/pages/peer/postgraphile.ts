@@ -8,8 +8,8 @@ import { createTarget, startLoadProcess, waitUntilCorrect } from '../../harness/
 import { peerQueries } from '../queries.js';
 import { probe } from '../requests.js';
 import { type PageServer, busyConnections } from '../rounds.js';
-import { Tokens } from '../tokens.js';
-import { startPostgres } from './postgres.js';
+import { Tokens } from '../../../testkit/tokens.js';
+import { startLoadedPostgres } from './postgres.js';
 import type { PeerPrograms } from './programs.js';
 
 const name = 'PostGraphile';
@@ -19,7 +19,7 @@ export async function startPeer(
   programs: PeerPrograms,
   { directory, releases }: ClusterOptions,
 ): Promise<PageServer> {
-  const postgres = await startPostgres(programs.postgresFolder, releases);
+  const postgres = await startLoadedPostgres(programs.postgresFolder, releases);
   const tokens = new Tokens();
   const keyPath = join(directory, 'peer-key.json');
   await writeFile(keyPath, tokens.jwk);

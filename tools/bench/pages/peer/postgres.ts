@@ -1,110 +1,27 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { chown, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { DisposeStack } from '../../../../src/base/dispose-stack.js';
-import { OperatorError } from '../../../../src/base/errors.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
-import { type NodeProcess, startNode } from '../../../../src/local/node-process.js';
-import { findParentDeathWrapper } from '../../../../src/local/parent-death-signal.js';
-import { findFreePorts } from '../../../testkit/free-ports.js';
-import { waitFor } from '../../../testkit/wait-for.js';
+import { runPsql, startPostgres } from '../../harness/postgres.js';
 import { type Table, generateTables, usualOrgCount } from '../dataset.js';
 
-interface Instance {
-  readonly programFolder: string;
-  /** Has the data, and the Unix socket through which the superuser needs no password. */
-  readonly directory: string;
-  readonly port: string;
-}
-
-const timeoutMs = 120_000;
-/** The user and group `nobody`. PostgreSQL refuses to run as root. */
-const unprivilegedId = 65_534;
-/** Tarantool does not call fsync either, and the JIT of PostgreSQL slows down short queries. */
-const settings = ['--fsync=off', '--jit=off', '--listen_addresses=127.0.0.1'];
-
-const isRoot = (): boolean => process.getuid?.() === 0;
-
 /** Starts a private PostgreSQL, and resolves when it has the rows of the pages. */
-export async function startPostgres(
+export async function startLoadedPostgres(
   programFolder: string,
   releases: DisposeStack,
 ): Promise<{ readonly pid: number; readonly url: string }> {
-  // Outside the directory of the run, which only its owner can enter.
-  const directory = await mkdtemp(join(tmpdir(), 'bench-postgres-'));
-  releases.push(() => rm(directory, { recursive: true, force: true }));
+  const server = await startPostgres(programFolder, { releases });
   for (const table of generateTables(usualOrgCount))
-    await writeFile(join(directory, `${table.name}.csv`), formatCsv(table));
-  if (isRoot()) await chown(directory, unprivilegedId, unprivilegedId);
-
-  const [port] = await findFreePorts(1);
-  const instance = { programFolder, directory, port: String(port) };
-  const server = await startServer(instance);
-  releases.push(async () => {
-    // The immediate shutdown, which does not wait for clients.
-    server.signal('SIGQUIT');
-    await server.exited;
-  });
-  await waitFor(
-    'PostgreSQL accepts connections',
-    async () => server.hasExited() || runPsql(instance, ['--command=select 1']),
-    { timeoutMs },
-  );
-  if (server.hasExited()) throw new OperatorError('PostgreSQL has exited', [await server.lastLogLines()]);
+    await writeFile(join(server.directory, `${table.name}.csv`), formatCsv(table));
 
   const password = randomUUID();
-  await runPsql(instance, [
+  await runPsql(server, [
     `--set=password=${password}`,
     '--file',
     join(packageRoot, 'tools/bench/pages/peer/tables.sql'),
   ]);
-  return { pid: server.pid, url: `postgres://app:${password}@127.0.0.1:${port}/postgres` };
-}
-
-async function startServer({ programFolder, directory, port }: Instance): Promise<NodeProcess> {
-  const authentication = ['--username=postgres', '--auth-local=trust', '--auth-host=scram-sha-256'];
-  const initdb = [join(programFolder, 'initdb'), '--no-sync', '--encoding=UTF8', ...authentication, 'data'];
-  await run(withoutRoot(initdb), directory);
-
-  const command = {
-    name: 'PostgreSQL',
-    program: join(programFolder, 'postgres'),
-    args: ['-D', 'data', '-k', directory, '-p', port, ...settings],
-    cwd: directory,
-    environment: { PATH: process.env['PATH'] },
-    logPath: join(directory, 'postgres.log'),
-  };
-  // A change of the user clears the parent death signal, so the user changes first.
-  const withParentDeathSignal = await findParentDeathWrapper();
-  return startNode(command, (words) => withoutRoot(withParentDeathSignal(words)));
-}
-
-function withoutRoot(command: readonly string[]): readonly string[] {
-  if (!isRoot()) return command;
-  return [
-    'setpriv',
-    `--reuid=${unprivilegedId}`,
-    `--regid=${unprivilegedId}`,
-    '--clear-groups',
-    '--',
-    ...command,
-  ];
-}
-
-function runPsql({ programFolder, directory, port }: Instance, args: readonly string[]): Promise<object> {
-  const connection = [`--host=${directory}`, `--port=${port}`, '--username=postgres'];
-  return run(
-    [join(programFolder, 'psql'), '--no-psqlrc', '--set=ON_ERROR_STOP=1', ...connection, ...args],
-    directory,
-  );
-}
-
-/** Passes on no PG variables, which could lead to another database. */
-function run([program = '', ...args]: readonly string[], cwd: string): Promise<object> {
-  return promisify(execFile)(program, args, { cwd, env: { PATH: process.env['PATH'] }, timeout: timeoutMs });
+  return { pid: server.pid, url: `postgres://app:${password}@127.0.0.1:${server.port}/postgres` };
 }
 
 /** No generated value needs quotes. */

@@ -46,7 +46,8 @@ export async function preparePeerPrograms(
   return { postgresFolder, node, script: join(folder, 'server.js'), versions };
 }
 
-async function findPostgres({ POSTGRES_BIN, PATH = '' }: NodeJS.ProcessEnv): Promise<string> {
+/** Resolves to the folder of initdb, postgres and psql. Rejects with an OperatorError that says what to install. */
+export async function findPostgres({ POSTGRES_BIN, PATH = '' }: NodeJS.ProcessEnv): Promise<string> {
   const folders = POSTGRES_BIN
     ? [POSTGRES_BIN]
     : [...PATH.split(delimiter), ...(await listBinFolders('/usr/lib/postgresql'))];

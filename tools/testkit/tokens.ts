@@ -1,6 +1,8 @@
 import { createHmac, randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 
-export const issuer = 'pages';
+const issuer = 'pages';
 /** Longer than any run. */
 const lifetimeSeconds = 7 * 24 * 3_600;
 
@@ -18,6 +20,13 @@ export class Tokens {
   /** The content of JWT_KEY_FILE. */
   get jwk(): string {
     return JSON.stringify({ kty: 'oct', k: this.#key.toString('base64url') });
+  }
+
+  /** Resolves to the settings with which a gateway accepts the tokens. Their role is `user`. */
+  async writeKey(directory: string): Promise<Readonly<Record<string, string>>> {
+    const path = join(directory, 'key.json');
+    await writeFile(path, this.jwk);
+    return { JWT_KEY_FILE: path, JWT_ALGORITHMS: 'HS256', JWT_ISSUER: issuer, JWT_AUDIENCE: issuer };
   }
 
   sign(user: number): string {

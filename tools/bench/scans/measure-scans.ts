@@ -1,0 +1,166 @@
+import { join } from 'node:path';
+import { DisposeStack } from '../../../src/base/dispose-stack.js';
+import { writeTable } from '../../testkit/generated-table.js';
+import { releaseSpaces, runToEnd } from '../../testkit/project-commands.js';
+import { Tokens } from '../../testkit/tokens.js';
+import type { ClusterOptions } from '../harness/bench-cluster.js';
+import { gatewayName, startGateway } from '../harness/bench-targets.js';
+import type { Output } from '../harness/compare.js';
+import { format } from '../harness/format-results.js';
+import type { Question } from './answers.js';
+import type { PartName, ScansPlan } from './arguments.js';
+import {
+  createOrderTables,
+  generateOrderTables,
+  member,
+  orderQuestions,
+  restrictToMember,
+  spacesWithRules,
+} from './orders.js';
+import { renderImport, renderSlowdowns, renderSpeeds } from './report.js';
+import { type Ask, compareSides, createReader } from './rounds.js';
+import { type Site, gatewaySettings, importOrders, startSite } from './site.js';
+import { type SqlSession, startSqlSession } from './sql-session.js';
+import { generateVariedQueries, generateVariedSpaces } from './varied-queries.js';
+import { loadWideTable, wideQuestions } from './wide-table.js';
+
+interface Run extends ScansPlan {
+  readonly site: Site;
+  readonly sql: SqlSession;
+  readonly askPostgres: Ask;
+  readonly output: Output;
+}
+
+/** Resolves to its report. `releases` stops what only this part needs. */
+type Part = (run: Run, releases: DisposeStack) => Promise<string>;
+
+const parts: Readonly<Record<PartName, Part>> = {
+  peer: (run) => measureBesidePostgres(run, orderQuestions),
+  growth: measureGrowth,
+  rule: measureRule,
+  lasting: measureLasting,
+  wide: measureWide,
+};
+
+/** The targets for the relative time of each question. */
+const maxSlowdowns = { growth: 12, rule: 2, lasting: 1.3 };
+
+/** `npm run bench -- --scans`. All parts share one cluster and one import of the orders. Resolves to the report. */
+export async function measureScans(
+  plan: ScansPlan,
+  options: ClusterOptions,
+  output: Output,
+): Promise<string> {
+  const sql = await output.terminal.showProgress('Starting PostgreSQL', startSqlSession(options));
+  const site = await startSite(options, output);
+  const run: Run = { ...plan, site, sql, output, askPostgres: (question) => sql.query(question.sql) };
+  const version = await sql.query('show server_version');
+  const reports = [`PostgreSQL ${version.join()}, ${format(plan.rows)} orders, ${plan.rounds} rounds`];
+  if (plan.parts.some((name) => name !== 'wide'))
+    reports.push(await output.terminal.showProgress('Importing the orders', measureImport(run)));
+  for (const name of plan.parts) {
+    const releases = new DisposeStack();
+    reports.push(await parts[name](run, releases).finally(() => releases.releaseAll()));
+  }
+  return [...reports, '', 'The compared answers were equal.'].join('\n');
+}
+
+async function measureImport({ site, sql, rows }: Run): Promise<string> {
+  const cost = await importOrders(site, rows);
+  await sql.query(createOrderTables);
+  await sql.copy('customers', join(site.directory, 'customers.csv'));
+  const startedAt = performance.now();
+  await sql.copy('orders', join(site.directory, 'orders.csv'));
+  const copyMs = performance.now() - startedAt;
+  // Leaves PostgreSQL no background work for the rounds.
+  await sql.query('vacuum analyze; checkpoint');
+  return renderImport(cost, copyMs);
+}
+
+async function measureBesidePostgres(
+  { site, askPostgres, rounds, output }: Run,
+  questions: readonly Question[],
+): Promise<string> {
+  const subject = { name: gatewayName, ask: createReader(site), reference: askPostgres };
+  const baseline = { name: 'PostgreSQL', ask: askPostgres };
+  return renderSpeeds(await compareSides({ questions, subject, baseline, rounds }, output));
+}
+
+async function measureGrowth(
+  { site, askPostgres, rows, rounds, output }: Run,
+  releases: DisposeStack,
+): Promise<string> {
+  const tenth = Math.round(rows / 10);
+  const directory = join(site.directory, 'tenth');
+  const small = await startSite({ tarantool: site.cluster.tarantool, directory, releases }, output);
+  await output.terminal.showProgress('Importing a tenth of the orders', importOrders(small, tenth));
+
+  const subject = { name: `${format(rows)} rows`, ask: createReader(site), reference: askPostgres };
+  const baseline = { name: `${format(tenth)} rows`, ask: createReader(small) };
+  const timings = await compareSides({ questions: orderQuestions, subject, baseline, rounds }, output);
+  return renderSlowdowns(timings, maxSlowdowns.growth);
+}
+
+/** A second gateway asks for tokens, and so applies the rules to the same rows. */
+async function measureRule(
+  { site, sql, askPostgres, rows, rounds, output }: Run,
+  releases: DisposeStack,
+): Promise<string> {
+  await output.terminal.showProgress('Releasing the rules', releaseSpaces(site, spacesWithRules));
+  const { memberships } = generateOrderTables(rows);
+  await runToEnd(site, ['import', memberships.name, await writeTable(site.directory, memberships)]);
+  const tokens = new Tokens();
+  const settings = {
+    ...gatewaySettings,
+    ...(await tokens.writeKey(site.directory)),
+    JWT_ROLE_PERMISSIONS: 'user=orders:read,customers:read',
+    // For the request that tells when the gateway is ready.
+    ANONYMOUS_PERMISSIONS: 'employees:read,salaries:read',
+  };
+  const { url } = await startGateway({ ...site, releases }, settings);
+
+  const subject = {
+    name: 'with the rule',
+    ask: createReader({ ...site, url }, { headers: { authorization: `Bearer ${tokens.sign(member)}` } }),
+    reference: (question: Question) => sql.query(restrictToMember(question.sql)),
+  };
+  const baseline = { name: 'without a rule', ask: createReader(site), reference: askPostgres };
+  const timings = await compareSides({ questions: orderQuestions, subject, baseline, rounds }, output);
+  return renderSlowdowns(timings, maxSlowdowns.rule);
+}
+
+/** Compares the two followers, which have served no reads yet. Unlike "before" and "after" on one node, they can take turns. */
+async function measureLasting({ site, askPostgres, rows, rounds, output }: Run): Promise<string> {
+  const { terminal } = output;
+  const spaces = generateVariedSpaces(Math.round(rows / 25));
+  const folder = join(site.directory, 'varied');
+  for (const space of spaces) await writeTable(folder, space);
+  await releaseSpaces(site, Object.fromEntries(spaces.map(({ name, declaration }) => [name, declaration])));
+  await terminal.showProgress(`Importing ${spaces.length} spaces`, runToEnd(site, ['import', folder]));
+
+  const [usedNode = '', freshNode = ''] = site.cluster.followers;
+  const askUsed = createReader(site, { node: usedNode });
+  const queries = generateVariedQueries(spaces);
+  const sendQueries = async () => {
+    for (const query of queries) await askUsed(query);
+  };
+  await terminal.showProgress('Sending other queries', sendQueries());
+
+  const subject = { name: `after ${format(queries.length)} queries`, ask: askUsed, reference: askPostgres };
+  const baseline = {
+    name: 'fresh node',
+    ask: createReader(site, { node: freshNode }),
+    reference: askPostgres,
+  };
+  const timings = await compareSides({ questions: orderQuestions, subject, baseline, rounds }, output);
+  return renderSlowdowns(timings, maxSlowdowns.lasting);
+}
+
+async function measureWide(run: Run): Promise<string> {
+  const rowCount = Math.round(run.rows / 5);
+  await run.output.terminal.showProgress(
+    'Importing the wide table',
+    loadWideTable(run.site, run.sql, { rowCount }),
+  );
+  return `\nThe wide table, ${format(rowCount)} rows:${await measureBesidePostgres(run, wideQuestions)}`;
+}

@@ -1,0 +1,70 @@
+import { writeTable } from '../../testkit/generated-table.js';
+import { type Project, runToEnd, startCommand, waitForSuccess } from '../../testkit/project-commands.js';
+import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
+import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
+import { type TargetOptions, startGateway } from '../harness/bench-targets.js';
+import type { Output } from '../harness/compare.js';
+import { readUsage } from '../harness/process-usage.js';
+import { generateOrderTables, orderSpaces } from './orders.js';
+
+/** Three nodes, and a gateway without authentication, to whose requests no rule applies. */
+export interface Site extends Project, TargetOptions {
+  readonly url: string;
+}
+
+/** What the import of the orders took. */
+export interface ImportCost {
+  readonly elapsedMs: number;
+  readonly commandCpuMs: number;
+  readonly leaderCpuMs: number;
+  /** The resident memory of the command and its children. */
+  readonly peakBytes: number;
+}
+
+/** A slow scan is a result, and must not end the run. */
+export const gatewaySettings = { REQUEST_TIMEOUT_MS: '120000', RATE_LIMIT: '0' };
+/** Enough for all parts with a million orders. A node takes only what it needs. */
+const memoryBytes = 2 ** 31;
+const samplePauseMs = 50;
+
+/** Resolves when the gateway serves the empty spaces of the orders. */
+export async function startSite(
+  { tarantool, directory, releases }: ClusterOptions,
+  { terminal, signal }: Output,
+): Promise<Site> {
+  const starting = BenchCluster.start(tarantool, directory, { spaces: orderSpaces, memoryBytes });
+  const cluster = await terminal.showProgress(
+    `Starting three nodes of Tarantool ${tarantool.version}`,
+    starting,
+  );
+  releases.push(() => cluster.stop());
+  const { url } = await startGateway({ cluster, directory, releases }, gatewaySettings);
+  return { cluster, directory, releases, url, signal, configPath: cluster.configPath };
+}
+
+/** Leaves customers.csv and orders.csv in the directory of the site. */
+export async function importOrders(site: Site, orderCount: number): Promise<ImportCost> {
+  const { customers, orders } = generateOrderTables(orderCount);
+  await runToEnd(site, ['import', customers.name, await writeTable(site.directory, customers)]);
+  const path = await writeTable(site.directory, orders);
+
+  const [leaderPid = 0] = site.cluster.leaderPids;
+  const leaderBefore = await readUsage(leaderPid);
+  const startedAt = performance.now();
+  const command = await startCommand(site, ['import', orders.name, path]);
+  const ended = new AbortController();
+  let commandCpuMs = 0;
+  let peakBytes = 0;
+  const sampling = repeatUntilAborted(ended.signal, samplePauseMs, async () => {
+    // The command can exit at any time, and has no memory then.
+    const usage = await readUsage(command.pid).catch(() => null);
+    if (usage === null) return;
+    commandCpuMs = usage.cpuMs;
+    if (usage.residentBytes > peakBytes) peakBytes = usage.residentBytes;
+  });
+  await waitForSuccess(command, site.signal).finally(() => ended.abort());
+  const elapsedMs = performance.now() - startedAt;
+  await sampling;
+  const leaderAfter = await readUsage(leaderPid);
+  return { elapsedMs, commandCpuMs, peakBytes, leaderCpuMs: leaderAfter.cpuMs - leaderBefore.cpuMs };
+}
