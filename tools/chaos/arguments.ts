@@ -1,11 +1,12 @@
 import { ConfigError } from '../../src/base/errors.js';
 import { readOptions, readInteger, readPositiveNumber } from '../command-options.js';
 import type { RunPlan } from './run.js';
+import type { ScanPlan } from './scans/scan-trial.js';
 import { type FaultKind, faultDescriptions, faultKinds, isFaultKind } from './faults/schedule.js';
 
-interface ChaosArguments {
+export interface ChaosArguments<Plan = RunPlan | ScanPlan> {
   readonly kind: 'run';
-  readonly plan: RunPlan;
+  readonly plan: Plan;
   /** File for the results; null for none. */
   readonly json: string | null;
   /** Keeps data, logs and history; null for a temporary directory, which is kept if a check fails. */
@@ -26,6 +27,7 @@ fails, 2 for invalid arguments. Ctrl-C ends the faults early; recovery and check
 export const usage = {
   chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--archive]
                         [--tasks] [--clocks] [--json FILE] [--keep DIR]
+       npm run chaos -- --scans [--minutes M] [--seed N] [--rows N] [--json FILE] [--keep DIR]
 
 Starts three nodes with a proxy on each link, a gateway and its clients, injects faults, and
 compares the responses that the clients received with the final state of the nodes.
@@ -44,6 +46,9 @@ ${Object.entries(faultDescriptions)
                  which are killed and frozen now and then
   --clocks       also steps the clocks of nodes and gateways, while rows expire. Includes
                  --archive and --tasks, and needs libfaketime
+  --scans        injects no faults, but checks long reads on two shards under writes, removals,
+                 releases and moving buckets
+  --rows N       the rows of each scanned space, from 1,000 to 1,000,000 (default 100,000)
 ${commonUsage}`,
   drill: `Usage: npm run drill -- [--kills N] [--signal NAME] [--seconds S] [--json FILE] [--keep DIR]
 
@@ -61,6 +66,12 @@ starts three private ones.
 ${commonUsage}`,
 } as const;
 
+const optionsByMode = {
+  chaos: { withValue: ['minutes', 'seed', 'faults', 'starve'], flags: ['archive', 'tasks', 'clocks'] },
+  scans: { withValue: ['minutes', 'seed', 'rows'], flags: ['scans'] },
+  drill: { withValue: ['kills', 'signal', 'seconds'], flags: [] },
+};
+
 /** @throws ConfigError with every problem in it */
 export function parseArguments(
   mode: RunPlan['mode'],
@@ -68,30 +79,44 @@ export function parseArguments(
   newSeed: () => number,
 ): ChaosArguments | { readonly kind: 'help' } {
   const problems: string[] = [];
-  const own = mode === 'chaos' ? ['minutes', 'seed', 'faults', 'starve'] : ['kills', 'signal', 'seconds'];
-  const flags = mode === 'chaos' ? ['archive', 'tasks', 'clocks'] : [];
-  const given = readOptions(args, { withValue: [...own, 'json', 'keep'], flags }, problems);
+  const planMode = mode === 'chaos' && args.includes('--scans') ? 'scans' : mode;
+  const { withValue, flags } = optionsByMode[planMode];
+  const given = readOptions(args, { withValue: [...withValue, 'json', 'keep'], flags }, problems);
   if (given.has('help')) return { kind: 'help' };
-  const plan: RunPlan =
-    mode === 'chaos'
-      ? {
-          mode,
-          durationMs: readPositiveNumber(given, 'minutes', { usual: 2, upTo: 600 }, problems) * 60_000,
-          seed: readInteger(given, 'seed', { usual: newSeed(), from: 0, to: maxSeed }, problems),
-          kinds: readKinds(given.get('faults'), problems),
-          busyProcesses: readInteger(given, 'starve', { usual: 0, from: 0, to: 64 }, problems),
-          hasArchive: given.has('archive') || given.has('clocks'),
-          hasTasks: given.has('tasks') || given.has('clocks'),
-          stepsClocks: given.has('clocks'),
-        }
-      : {
-          mode,
-          kills: readInteger(given, 'kills', { usual: 1, from: 1, to: 100 }, problems),
-          kind: readSignal(given.get('signal'), problems),
-          writingMs: readPositiveNumber(given, 'seconds', { usual: 1, upTo: 60 }, problems) * 1_000,
-        };
+  const plan = readPlan(given, { mode: planMode, newSeed }, problems);
   if (problems.length > 0) throw new ConfigError('Invalid arguments (see --help)', problems);
   return { kind: 'run', plan, json: given.get('json') ?? null, directory: given.get('keep') ?? null };
+}
+
+function readPlan(
+  given: ReadonlyMap<string, string>,
+  { mode, newSeed }: { readonly mode: keyof typeof optionsByMode; readonly newSeed: () => number },
+  problems: string[],
+): RunPlan | ScanPlan {
+  if (mode === 'drill')
+    return {
+      mode,
+      kills: readInteger(given, 'kills', { usual: 1, from: 1, to: 100 }, problems),
+      kind: readSignal(given.get('signal'), problems),
+      writingMs: readPositiveNumber(given, 'seconds', { usual: 1, upTo: 60 }, problems) * 1_000,
+    };
+  const durationMs = readPositiveNumber(given, 'minutes', { usual: 2, upTo: 600 }, problems) * 60_000;
+  const seed = readInteger(given, 'seed', { usual: newSeed(), from: 0, to: maxSeed }, problems);
+  if (mode === 'scans') {
+    // A scan of the usual rows yields many times, and an index is still built within seconds.
+    const rows = readInteger(given, 'rows', { usual: 100_000, from: 1_000, to: 1_000_000 }, problems);
+    return { mode, durationMs, seed, rows };
+  }
+  return {
+    mode,
+    durationMs,
+    seed,
+    kinds: readKinds(given.get('faults'), problems),
+    busyProcesses: readInteger(given, 'starve', { usual: 0, from: 0, to: 64 }, problems),
+    hasArchive: given.has('archive') || given.has('clocks'),
+    hasTasks: given.has('tasks') || given.has('clocks'),
+    stepsClocks: given.has('clocks'),
+  };
 }
 
 // An option without a value has been reported by readOptions.

@@ -6,13 +6,14 @@ import { OperatorError } from '../../src/base/errors.js';
 import { type Shutdown, readOrReport, runCommand } from '../../src/cli/run-command.js';
 import { type Terminal, openTerminal } from '../../src/base/terminal.js';
 import { assertCanArchive } from '../testkit/archive/commands.js';
-import { parseArguments, usage } from './arguments.js';
+import { type ChaosArguments, parseArguments, usage } from './arguments.js';
 import type { Check } from './checks/check.js';
 import { evaluate } from './evaluation.js';
 import { type Target, findBinary, findRunningCluster, startPrivateCluster } from './open-cluster.js';
-import { renderReport, renderSummary } from './report.js';
+import { renderChecks, renderReport, renderSummary } from './report.js';
 import { summarize } from './results.js';
 import { type Run, type RunPlan, runFaults } from './run.js';
+import { type ScanPlan, runScanTrial } from './scans/scan-trial.js';
 import { tarantool3Kinds } from './faults/schedule.js';
 
 /** `npm run chaos`, and `npm run drill` with `drill` as the first argument. */
@@ -28,6 +29,7 @@ await runCommand(async (shutdown) => {
     terminal.say(usage[mode]);
     return 0;
   }
+  if (wanted.plan.mode === 'scans') return runScans({ ...wanted, plan: wanted.plan }, terminal, signal);
   const { json } = wanted;
   const plan = await fitToEngine(wanted.plan, terminal, signal);
   if (plan.mode === 'chaos')
@@ -64,6 +66,31 @@ await runCommand(async (shutdown) => {
     if (!isEvidence) await rm(directory, { recursive: true, force: true });
   }
 });
+
+/** Resolves to the exit code. */
+async function runScans(
+  wanted: ChaosArguments<ScanPlan>,
+  terminal: Terminal,
+  signal: AbortSignal,
+): Promise<number> {
+  const { plan, json } = wanted;
+  const tarantool = await findBinary(terminal, signal);
+  const directory = await createDirectory(wanted.directory);
+  terminal.say(`Seed ${plan.seed}, ${plan.durationMs / 60_000} min of scans, in ${directory}`);
+  const checks = await runScanTrial(plan, { tarantool, directory, terminal, signal });
+  const passed = checks.every(({ problems }) => problems.length === 0);
+  const results = `${JSON.stringify({ mode: plan.mode, passed, checks }, null, 2)}\n`;
+  terminal.say(renderChecks(checks, terminal.paint).join('\n'));
+  if (json !== null) await writeFile(json, results);
+  if (passed && wanted.directory === null) await rm(directory, { recursive: true, force: true });
+  else await writeFile(join(directory, 'checks.json'), results);
+  terminal.say(
+    passed
+      ? terminal.paint('green', 'Passed')
+      : terminal.paint('red', `Failed: checks and logs are in ${directory}`),
+  );
+  return passed ? 0 : 1;
+}
 
 /** Leaves out the faults that the engine is not meant to handle. Rejects with OperatorError if none remains, or if the engine cannot have the archive. */
 async function fitToEngine(plan: RunPlan, terminal: Terminal, signal: AbortSignal): Promise<RunPlan> {

@@ -53,7 +53,7 @@ export function renderSummary({ passed, checks, ...results }: Results, paint: Pa
 const inMs = ({ p50Ms, p99Ms, worstMs }: Percentiles): string[] =>
   [p50Ms, p99Ms, worstMs].map((ms) => `${ms} ms`);
 
-function renderChecks(checks: readonly Check[], paint: Paint): string[] {
+export function renderChecks(checks: readonly Check[], paint: Paint): string[] {
   const [header = '', ...lines] = renderTable(paint, [
     ['check', '', 'basis'],
     ...checks.map(({ name, basis, problems }) => [

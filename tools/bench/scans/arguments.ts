@@ -11,7 +11,7 @@ export interface ScansPlan {
   readonly rounds: number;
 }
 
-/** A larger file would exceed the limit of an import. */
+/** With the most rows, all parts still fit into the memory of a node. */
 const rowLimits = { usual: 500_000, from: 1_000, to: 1_000_000 };
 /** The median then ignores three disturbed rounds. */
 const roundLimits = { usual: 7, from: 1, to: 100 };

@@ -60,7 +60,9 @@ export async function measureScans(
     reports.push(await output.terminal.showProgress('Importing the orders', measureImport(run)));
   for (const name of plan.parts) {
     const releases = new DisposeStack();
-    reports.push(await parts[name](run, releases).finally(() => releases.releaseAll()));
+    options.releases.push(() => releases.releaseAll());
+    reports.push(await parts[name](run, releases));
+    await releases.releaseAll();
   }
   return [...reports, '', 'The compared answers were equal.'].join('\n');
 }

@@ -53,10 +53,7 @@ export function createReader(
   };
 }
 
-/**
- * Each round asks all questions of both sides in turn, one request at a time. A first round warms up, and is not counted.
- * Rejects with LoadError if an answer of any round differs from the reference.
- */
+/** `runRounds` with a line of progress. */
 export function compareSides(comparison: Comparison, { terminal }: Output): Promise<Timings> {
   return terminal.showProgress(
     `Measuring: ${comparison.subject.name}, ${comparison.baseline.name}`,
@@ -64,7 +61,11 @@ export function compareSides(comparison: Comparison, { terminal }: Output): Prom
   );
 }
 
-async function runRounds({ questions, subject, baseline, rounds }: Comparison): Promise<Timings> {
+/**
+ * Each round asks all questions of both sides in turn, one request at a time. A first round warms up, and is not counted.
+ * Rejects with LoadError if an answer of any round differs from the reference.
+ */
+export async function runRounds({ questions, subject, baseline, rounds }: Comparison): Promise<Timings> {
   const pairs: (readonly [Series, Series])[] = [];
   for (const question of questions)
     pairs.push([await startSeries(subject, question), await startSeries(baseline, question)]);
