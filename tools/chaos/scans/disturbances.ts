@@ -33,7 +33,8 @@ export class Disturbances {
   readonly #removed = new Set<string>();
   #shape = firstShape;
   #releaseCount = 0;
-  #isReleasing = false;
+  /** The change of the release in flight. */
+  #change: Partial<Shape> | undefined;
   #hasExtraField = false;
   #pauseWritesAt = Infinity;
 
@@ -44,12 +45,16 @@ export class Disturbances {
 
   /** Different for each pause between two releases; null during a release. */
   get schemaVersion(): number | null {
-    return this.#isReleasing ? null : this.#releaseCount;
+    return this.#change === undefined ? this.#releaseCount : null;
   }
 
   /** True from the end of the release that adds the field to the start of the release that erases it. */
   get hasExtraField(): boolean {
     return this.#hasExtraField;
+  }
+
+  get isChangingRankIndex(): boolean {
+    return this.#change?.hasRankIndex !== undefined;
   }
 
   get areWritesPaused(): boolean {
@@ -59,14 +64,14 @@ export class Disturbances {
   async release(): Promise<void> {
     const change = releaseCycle[this.#releaseCount++ % releaseCycle.length];
     this.#shape = { ...this.#shape, ...change };
-    this.#isReleasing = true;
+    this.#change = change;
     if (change?.extraField === 'erased') this.#hasExtraField = false;
     if (change?.hasRankIndex === true) this.#pauseWritesAt = performance.now() + contestedBuildMs;
     try {
       await releaseSpaces(this.#site, declareSpaces(this.#shape));
       this.#hasExtraField = this.#shape.extraField === 'present';
     } finally {
-      this.#isReleasing = false;
+      this.#change = undefined;
       this.#pauseWritesAt = Infinity;
     }
   }

@@ -96,6 +96,9 @@ export class Scanner {
   #planScan(kind: ScanKind, required: readonly Condition[]): Scan {
     const random = this.#random;
     const conditions = [...required, ...random.sample(generateConditions(random), random.between(0, 2))];
+    // An index appears or vanishes in one moment, at which a scan should be using it.
+    if (this.#disturbances.isChangingRankIndex)
+      conditions.push(byMinimumRank(random.between(0, Math.floor(rankCount / 2))));
     if (kind === 'counts') conditions.push(onlyStable);
     // With a rare substring, even a page in the order of an index examines many rows.
     if (kind === 'exports' || (kind === 'pages' && random.next() < 0.5))
@@ -189,6 +192,11 @@ async function read(
   return Object.values(list).flat();
 }
 
+const byMinimumRank = (gte: number): Condition => ({
+  filter: { rank: { gte } },
+  matches: ({ rank }) => rank >= gte,
+});
+
 const bySubstring = (contains: string): Condition => ({
   filter: { label: { contains } },
   matches: ({ label }) => label.includes(contains),
@@ -200,7 +208,7 @@ function generateConditions(random: SeededRandom): readonly Condition[] {
   const slot = random.between(0, slotCount - 1);
   const region = random.between(0, regionCount - 1);
   const color = random.pick(colors);
-  const byRank: Condition = { filter: { rank: { gte: rank } }, matches: (item) => item.rank >= rank };
+  const byRank = byMinimumRank(rank);
   const bySlot: Condition = { filter: { slot: { eq: slot } }, matches: (item) => item.slot === slot };
   return [
     byRank,
