@@ -54,6 +54,7 @@ const listFields = workFields.extend({
   scanned_to: listSchema.nullable().default(null),
 });
 export const countFields = listFields.extend({
+  key_fields: z.string().optional(),
   count: z.number().optional(),
   groups: partialGroupsSchema.optional(),
 });
@@ -88,6 +89,7 @@ const answerFields = z.object({
   results: listSchema,
   /** The key at which the node has stopped. Set if the last result is incomplete. */
   scanned_to: listSchema.nullish(),
+  key_fields: z.string().optional(),
   /** True if the node has stopped because the next id or parent needs a long call. */
   is_deferred: z.boolean().nullish(),
   /** True if a long call has reached its timeout while it was working on the next id or parent. */
@@ -122,6 +124,8 @@ export interface ListReply extends ShardReply {
   readonly answeredBy: string;
   /** The key at which the node has stopped. Null if it has reached the end. */
   readonly scanned_to: readonly unknown[] | null;
+  /** Names the order of a count or groups that take several calls. Older nodes omit it. */
+  readonly key_fields?: string | undefined;
   readonly examined: number;
   readonly missing_index?: MissingIndex | undefined;
   /** True if the list has proved expensive, so that the gateway reads the rest of the list with long calls. */

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { GraphQLError } from 'graphql';
 import { InvalidStoredValueError } from '../model/errors.js';
 import type { Row } from '../model/row.js';
@@ -37,6 +38,8 @@ const maxGroups = 100_000;
 const maxTotalKeyLength = 16 * mebibyte;
 /** Estimated memory of a group and of each of its totals, without their strings. */
 const overheadBytes = { group: 300, total: 50 };
+/** Merging this many groups takes about a millisecond. Other requests get a turn between such parts of a larger reply. */
+export const groupsPerTurn = 500;
 
 /**
  * Takes the first reply of each shard (`parts`), fetches all further replies, and returns the merged groups, unsorted.
@@ -48,7 +51,12 @@ export async function mergePartialGroups(
   budget: GroupBudget,
 ): Promise<readonly RowGroup[]> {
   const table = new GroupTable(grouping, budget);
-  await forEachReply(parts, ({ groups }) => table.add(groups));
+  await forEachReply(parts, async ({ groups }) => {
+    for (let start = 0; start < groups.length; start += groupsPerTurn) {
+      if (groups.length > groupsPerTurn) await setImmediate();
+      table.add(groups.slice(start, start + groupsPerTurn));
+    }
+  });
   return table.finish();
 }
 
@@ -78,6 +86,10 @@ export async function groupRows(
   return table.finish();
 }
 
+const zero: ExactDecimal = { amount: 0n, exponent: 0 };
+/** Shared by all groups without minimums or maximums. */
+const noExtremes: unknown[] = [];
+
 /**
  * The running sum of one field in one group. Integers and decimals are summed exactly. Without values, the results
  * are null.
@@ -86,7 +98,7 @@ class SumAccumulator {
   readonly #field: SpaceField;
   #count = 0;
   #float = 0;
-  #exact: ExactDecimal = { amount: 0n, exponent: 0 };
+  #exact = zero;
 
   constructor(field: SpaceField) {
     this.#field = field;
@@ -110,7 +122,7 @@ class SumAccumulator {
 
   #addExact(term: ExactDecimal | null): void {
     if (term === null) throw new InvalidStoredValueError(this.#field, 'has too large an exponent for a sum');
-    this.#exact = addExact(this.#exact, term);
+    this.#exact = this.#exact === zero ? term : addExact(this.#exact, term);
   }
 
   get total(): string | number | null {
@@ -137,8 +149,8 @@ class MergedGroup implements RowGroup {
   constructor(by: readonly unknown[], { sum, min, max }: RowGrouping) {
     this.by = by;
     this.accumulators = sum.map((field) => new SumAccumulator(field));
-    this.min = min.map(() => null);
-    this.max = max.map(() => null);
+    this.min = min.length === 0 ? noExtremes : min.map(() => null);
+    this.max = max.length === 0 ? noExtremes : max.map(() => null);
   }
 
   get sum(): RowGroup['sum'] {
@@ -152,25 +164,30 @@ class MergedGroup implements RowGroup {
   }
 }
 
+type NormalKey = string | number | null;
+
 /**
- * Maps the values of one group key to strings, so that values of the same group get the same string. Null stays
+ * Maps the values of one group key to strings or numbers, which are equal for the values of one group. Null stays
  * null.
  */
-type KeyNormalizer = (value: unknown) => string | null;
+type KeyNormalizer = (value: unknown) => NormalKey;
 
 function createKeyNormalizer({ field, period }: RowGroupKey): KeyNormalizer {
   // With a collation, different spellings such as "Ann" and "ann" can be equal.
   const toCanonicalSpelling = field.collation === null ? String : createSpellingUnifier();
   // A number can normally be used as it is. But the same decimal can arrive as a number or as a string, so it needs `toEqualityKey`.
   const hasCanonicalNumbers = period !== null || field.type !== 'decimal';
+  const isNumeric = field.type === 'unsigned' || field.type === 'integer' || isFloat(field.type);
 
   return (value) => {
     if (value === null) return null;
-    // Nodes send an object in place of a stored value of a wrong type. It maps to '', whereas all valid values begin with "=".
+    // Nodes send an object in place of a stored value of a wrong type. It maps to '', whereas all valid strings begin with "=".
     if (typeof value === 'object') return '';
-    if (typeof value === 'number' && hasCanonicalNumbers) return `=${value}`;
+    if (typeof value === 'number' && hasCanonicalNumbers) return value;
 
     const key = toEqualityKey(toStored(value), field);
+    // An integer can also arrive as a bigint or a string.
+    if (isNumeric && String(Number(key)) === key) return Number(key);
     return `=${toCanonicalSpelling(key)}`;
   };
 }
@@ -210,7 +227,7 @@ class GroupTable {
   readonly #keyNormalizers: readonly KeyNormalizer[];
   readonly #updateMinimums: ExtremesUpdater;
   readonly #updateMaximums: ExtremesUpdater;
-  readonly #groups = new Map<string, MergedGroup>();
+  readonly #groups = new Map<NormalKey, MergedGroup>();
   #totalKeyLength = 0;
 
   constructor(grouping: RowGrouping, budget: GroupBudget) {
@@ -227,7 +244,8 @@ class GroupTable {
     for (const [by, count, sums, min, max] of parts) {
       const group = this.#findOrAddGroup(by);
       group.count += count;
-      for (const [index, sum] of sums.entries()) group.accumulators[index]?.add(sum);
+      sums.forEach((sum, index) => group.accumulators[index]?.add(sum));
+      if (min.length === 0 && max.length === 0) continue;
 
       const bytesBefore = countExtremeBytes(group);
       this.#updateMinimums(group.min, min);
@@ -243,18 +261,19 @@ class GroupTable {
 
   #findOrAddGroup(by: readonly unknown[]): MergedGroup {
     const keyParts = this.#keyNormalizers.map((normalize, index) => normalize(by[index] ?? null));
-    const key = keyParts.length > 1 ? JSON.stringify(keyParts) : (keyParts[0] ?? 'null');
+    const key = keyParts.length > 1 ? JSON.stringify(keyParts.map(String)) : (keyParts[0] ?? null);
     const known = this.#groups.get(key);
     if (known !== undefined) return known;
 
-    this.#totalKeyLength += key.length;
+    const text = typeof key === 'string' ? key : '';
+    this.#totalKeyLength += text.length;
     if (this.#groups.size === maxGroups || this.#totalKeyLength > maxTotalKeyLength) {
       const message = `The rows may form ${maxGroups} groups at most, with ${maxTotalKeyLength / mebibyte} MiB of keys: narrow the filter, or group by fewer fields`;
       throw new GraphQLError(message, {
         extensions: { code: 'LIMIT_EXCEEDED', limit: 'formedGroups', max: maxGroups },
       });
     }
-    this.#budget.charge(this.#groupOverheadBytes + Buffer.byteLength(key) + countStringBytes(by));
+    this.#budget.charge(this.#groupOverheadBytes + Buffer.byteLength(text) + countStringBytes(by));
 
     const group = new MergedGroup(by, this.#grouping);
     this.#groups.set(key, group);

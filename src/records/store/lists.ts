@@ -48,23 +48,50 @@ async function continuePart<Kind extends ListKind>({ resume, result }: ListPart<
   }
 }
 
-/** Visits the replies for all rows of a list, in no order. After a failure, no part is continued. */
+/**
+ * A count or groups cannot be continued, and must begin again. Nodes read them in the order of an index, so a release that builds or
+ * drops an index can change their order between two calls.
+ */
+export class ContinuationRefusedError extends NodeOutdatedError {}
+
+/** Sends the next request of a count or groups. */
+async function continueInOrder<Kind extends 'count' | 'groups'>(part: ListPart<Kind>) {
+  const { key_fields: order, answeredBy } = part.result;
+  const nextParts = await continuePart(part, createNextStep(part.step, part.result)).catch(
+    (error: unknown) => {
+      throw error instanceof NodeOutdatedError ? new ContinuationRefusedError(error.node, { cause: error }) : error;
+    },
+  );
+  const hasOtherOrder =
+    order !== undefined && nextParts.some(({ result }) => (result.key_fields ?? order) !== order);
+  if (hasOtherOrder) throw new ContinuationRefusedError(answeredBy);
+  return nextParts;
+}
+
+/**
+ * Visits the replies for all rows of a list, in no order, while the nodes already compute the next replies. After a failure, no further
+ * request is sent.
+ */
 export async function forEachReply<Kind extends 'count' | 'groups'>(
   first: readonly ListPart<Kind>[],
-  visit: (reply: RepliesByKind[Kind]) => void,
+  visit: (reply: RepliesByKind[Kind]) => Promise<void> | void,
 ): Promise<void> {
+  const visitAll = async (parts: readonly ListPart<Kind>[]) => {
+    for (const { result } of parts) await visit(result);
+  };
   for (let parts = first; parts.length > 0;) {
-    for (const { result } of parts) visit(result);
     const stopped = parts.filter(({ result }) => result.scanned_to !== null);
-    parts = concatLists(
-      await Promise.all(stopped.map((part) => continuePart(part, createNextStep(part.step, part.result)))),
-    );
+    const continued = stopped.map(continueInOrder);
+    const [nextParts] = await Promise.all([Promise.all(continued), visitAll(parts)]);
+    parts = concatLists(nextParts);
   }
 }
 
 export async function sumCounts(parts: readonly ListPart<'count'>[]): Promise<number> {
   let sum = 0;
-  await forEachReply(parts, ({ count }) => (sum += count));
+  await forEachReply(parts, ({ count }) => {
+    sum += count;
+  });
   return sum;
 }
 

@@ -26,6 +26,8 @@ export interface ReadStep {
   readonly limit?: number;
   /** The number of rows that the previous steps have examined. */
   readonly examined?: number;
+  /** In a first step: how often the list has begun before. */
+  readonly restarts?: number;
   /** The index that a node has advised in the previous steps. */
   readonly missingIndex?: MissingIndex | undefined;
   /** True if the read has proved expensive. It then continues as a scan, whose calls have their own queue and may take longer. */

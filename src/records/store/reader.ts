@@ -14,7 +14,7 @@ import {
 import { withOrderFields } from '../query/projection.js';
 import { toPageRead, selectsNoRows, type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import { canReadBatches } from './batches/support.js';
-import { completeGroups, mergePartialGroups } from './groups.js';
+import { completeGroups, groupsPerTurn, mergePartialGroups } from './groups.js';
 import { Join } from './joins/join.js';
 import { NodeReach } from './joins/reach.js';
 import {
@@ -24,6 +24,7 @@ import {
   mergePages,
   sumCounts,
   type ListPart,
+  ContinuationRefusedError,
 } from './lists.js';
 import { skipRows } from './offsets.js';
 import { beginAggregation, type StoreOperation } from './operation.js';
@@ -34,6 +35,9 @@ import { ShardReader } from './shard-reader.js';
 import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js';
 import { withTestedFields } from './tested-fields.js';
 import { createTextJudge, type TextJudge } from './text-judge.js';
+
+/** A release changes the order of a count once on each shard, and a bucket can move between shards that differ. */
+const maxRestarts = 5;
 
 /** The declared spaces, and the replica sets that store them. */
 export interface StoreCluster {
@@ -195,10 +199,12 @@ export class Reader {
     if (read.space.shardingKey === null) return this.#readHomeList(read, step, operation);
     if (selectsNoRows(read)) return createEmptyList(read, operation);
 
-    if (read.kind === 'count') return sumCounts(await sharded.readParts(read, step, operation));
+    const restart = this.#createRestart(requested, { step, operation });
+    if (read.kind === 'count')
+      return sumCounts(await sharded.readParts(read, step, operation)).catch(restart);
     if (read.kind === 'groups') {
       const parts = await sharded.readParts(read, step, operation);
-      return mergePartialGroups(read.grouping, parts, beginAggregation(operation));
+      return mergePartialGroups(read.grouping, parts, beginAggregation(operation)).catch(restart);
     }
     if (read.offset !== undefined) return this.#readAndSkipOffset(read, step, operation);
     return sharded.readPage(withOrderFields(read), step, operation);
@@ -218,15 +224,31 @@ export class Reader {
     if (read.kind === 'count') {
       return this.#home.read(read, step, operation).then((reply) => {
         if (reply.scanned_to === null) return reply.count;
-        return sumCounts([this.#toHomePart(read, reply, { step, operation })]);
+        const scope = { step, operation };
+        return sumCounts([this.#toHomePart(read, reply, scope)]).catch(this.#createRestart(read, scope));
       });
     }
 
     return this.#home.read(read, step, operation).then((reply) => {
       const budget = beginAggregation(operation);
-      if (reply.scanned_to === null) return completeGroups(read.grouping, reply.groups, budget);
-      return mergePartialGroups(read.grouping, [this.#toHomePart(read, reply, { step, operation })], budget);
+      const isSmall = reply.scanned_to === null && reply.groups.length <= groupsPerTurn;
+      if (isSmall) return completeGroups(read.grouping, reply.groups, budget);
+      const scope = { step, operation };
+      const parts = [this.#toHomePart(read, reply, scope)];
+      return mergePartialGroups(read.grouping, parts, budget).catch(this.#createRestart(read, scope));
     });
+  }
+
+  /** Returns the error handler that reads a count or groups again from the start, if they cannot be continued. */
+  #createRestart(
+    read: Read<ListKind>,
+    { step, operation }: StepScope,
+  ): (error: unknown) => Promise<ListResult> {
+    return (error) => {
+      const { restarts = 0 } = step;
+      if (!(error instanceof ContinuationRefusedError) || restarts === maxRestarts) throw error;
+      return this.#readList(read, { ...step, restarts: restarts + 1 }, operation);
+    };
   }
 
   /** Turns the first reply of the home shard into a page. Returns a promise only if the page needs further calls. */

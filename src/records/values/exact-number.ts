@@ -80,12 +80,19 @@ export function isPortableDecimal(text: string): boolean {
   return Math.max(digits.length, point, fractionLength) <= maxPortableDigits;
 }
 
+const isCanonical = (value: unknown): boolean => typeof value === 'string' && canonicalPattern.test(value);
+
 /**
  * Compares integers and decimals of any length, given as numbers or strings, without rounding. Returns NaN if a value
  * cannot be parsed.
  */
 export function compareExactly(first: unknown, second: unknown): number {
   if (typeof first === 'number' && typeof second === 'number') return first - second;
+  if (isCanonical(first) && isCanonical(second)) {
+    // Rounding can make two numbers equal, but never reverses their order.
+    const difference = Number(first) - Number(second);
+    if (difference !== 0) return difference;
+  }
 
   const a = parseDecimal(String(first).trim());
   const b = parseDecimal(String(second).trim());

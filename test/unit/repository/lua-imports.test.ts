@@ -20,6 +20,7 @@ const order = [
   'records/tasks',
   'records/constraints',
   'records/read',
+  'records/blocks',
   'records/changes',
   'records/compat',
   'records/storage',

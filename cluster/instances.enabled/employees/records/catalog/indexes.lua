@@ -252,25 +252,26 @@ function indexes.peek(handle, key)
     return borrowed(ffi.C.box_index_get(handle.space_id, handle.id, key_start, key_end, next_tuple))
 end
 
--- Returns a function that returns the next row, or nil at the end. In vinyl, it yields.
+-- Returns a function that returns the next row, or nil at the end. In vinyl, it yields. The second result is Tarantool's iterator,
+-- which is valid as long as that function is kept.
 function indexes.open(index, key, options)
     local step, parameter, state = index.handle:pairs(binary.pack(key), options):unwrap()
     if index.is_borrowing then
         -- The iterator points into `parameter`, its key, which must not be collected.
-        return function() return parameter and indexes.borrow_next(state) end
+        return function() return parameter and indexes.borrow_next(state) end, state
     end
     return function()
         local row
         state, row = step(parameter, state)
         return row
-    end
+    end, state
 end
 
--- Like open(), after a value for each column. A key can have only the parts of the index. Where these are not unique,
--- Tarantool 2.6 begins with the earlier rows that have equal parts: the second result is true then.
-function indexes.open_after(index, position, direction)
+-- The key and the options with which open() begins after a value for each column. A key can have only the parts of the index. Where
+-- these are not unique, Tarantool 2.6 begins with the earlier rows that have equal parts: the third result is true then.
+function indexes.start_after(index, position, direction)
     if #position == index.width then
-        return indexes.open(index, position, {iterator = direction.exclusive})
+        return position, {iterator = direction.exclusive}
     end
     local key, row, has_null = {unpack(position, 1, index.width)}, {}, false
     for i, column in ipairs(index.columns) do
@@ -282,9 +283,9 @@ function indexes.open_after(index, position, direction)
     -- In memtx, `after` searches without hints.
     local is_misled = index.has_time_hints and not index.is_vinyl and time_hints.has_misplaced_row(index)
     if index.handle.tuple_pos ~= nil and (has_null or not index.handle.unique) and not is_misled then
-        return indexes.open(index, key, {iterator = direction.inclusive, after = row})
+        return key, {iterator = direction.inclusive, after = row}
     end
-    return indexes.open(index, key, {iterator = direction.inclusive}), true
+    return key, {iterator = direction.inclusive}, true
 end
 
 return indexes

@@ -24,6 +24,7 @@ local answers = {}
 ---@class Answer
 ---@field results any[] One result for each id or parent that the read has reached, or one result for a single list.
 ---@field scanned_to any[]? The key from which the last result must be continued.
+---@field key_fields string? For a count or groups that take several calls: the fields of that key, and of the key `after`.
 ---@field has_skipped boolean[]? For each page with an offset: true if the node has skipped the rows of the offset.
 ---@field bytes integer
 ---@field examined integer The steps of the meter.
@@ -112,6 +113,10 @@ local function add_outcome(answer, query, outcome, options)
         answer.is_collated = answer.is_collated or (query.kind == 'page' and merging.is_collated(query) or nil)
     end
 
+    if query.kind ~= 'page' and (outcome.last_row or query.after ~= nil) then
+        answer.key_fields = indexes.names_of(query.order, ' ')
+    end
+
     local is_full_page = query.kind == 'page' and #outcome.result >= query.limit
     if outcome.last_row and (options.continues_full_pages or not is_full_page) then
         answer.scanned_to = wire.key(query.order, outcome.last_row)
@@ -124,7 +129,12 @@ local function answer_list(answer, query, meter, options)
     query.max_bytes = options.max_bytes - answer.bytes
     meter.query = query
     meter.plan = nil
-    return add_outcome(answer, query, executor.run(query, meter), options)
+    local last_change = query.kind ~= 'page' and rules.find_last_change(query.filter, meter)
+    local outcome = executor.run(query, meter)
+    if last_change then
+        rules.confirm_written(query.filter, last_change, meter)
+    end
+    return add_outcome(answer, query, outcome, options)
 end
 
 -- Answers the list of one parent with the plan that all parents share. If there is no such plan, or the executor gives it up, the

@@ -47,8 +47,7 @@ local function check_batch(requests, options)
     end
 end
 
-local function answer_as_short_read(query, answer_options)
-    local meter = answers.new_short_meter(query)
+local function answer_as_short_read(query, meter, answer_options)
     query.is_packed = packing.can_pack(query, meter)
     local answer = answers.build(query, meter, answer_options)
     if query.is_packed then
@@ -58,13 +57,16 @@ local function answer_as_short_read(query, answer_options)
     return answer
 end
 
--- Answers a read that may take long. It tries a short read first, which is several times as fast because it takes no references to
--- its rows. A page that no index sorts skips that attempt: it cannot stop before it has seen all rows.
+-- Answers a read that may take long. A continued page tries a short read first, which sends its rows several times as fast. If that
+-- runs out of time, few rows match, and a long read gets much further.
 local function answer_until(deadline_at, query, answer_options)
-    local needs_sort = query.kind == 'page' and query.path ~= nil and query.path.depth == 0
-    local answer = not needs_sort and answer_as_short_read(query, answer_options)
-    if answer and not answer.is_deferred then
-        return answer
+    if query.kind == 'page' and query.after ~= nil and (query.path == nil or query.path.depth > 0) then
+        local meter = answers.new_short_meter(query)
+        local answer = answer_as_short_read(query, meter, answer_options)
+        local is_out_of_time = answer.is_deferred or (meter.should_stop and answer.scanned_to ~= nil)
+        if not is_out_of_time then
+            return answer
+        end
     end
     return answers.build(query, meters.long({deadline_at = deadline_at}), answer_options)
 end
@@ -85,7 +87,12 @@ local function answer_reads(requests, options, catalog)
             calls.add_positions(reply.positions, query)
         end
 
-        local answer = deadline_at and answer_until(deadline_at, query, answer_options) or answer_as_short_read(query, answer_options)
+        local answer
+        if deadline_at then
+            answer = answer_until(deadline_at, query, answer_options)
+        else
+            answer = answer_as_short_read(query, answers.new_short_meter(query), answer_options)
+        end
         answer.seconds = clock.monotonic() - started_at
         answer_options.max_bytes = answer_options.max_bytes - answer.bytes
         reply.answers[i] = answer

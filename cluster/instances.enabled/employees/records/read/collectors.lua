@@ -3,6 +3,8 @@
 --
 --   new(query, meter)          returns an empty collection
 --   add(collection, row, query)  adds a row, and returns true if the reply is full. Only a page gets its rows in order
+--   add_block(collection, block, query, meter)
+--                              adds the selected rows of a block. If the reply is full, returns the position up to which it has taken them
 --   finish(collection, query, meter, last_row)
 --                              returns the Outcome. `last_row` is where the read has stopped, or nil if no rows remain
 --
@@ -11,8 +13,12 @@
 --
 -- A meter (read/meters.lua) limits the work of a read. A read that `can_borrow` never yields, and uses its rows without a reference.
 -- A 'bounded' read must be complete in one call.
+local cursors = require('records.read.cursors')
+local hot_loops = require('records.values.hot_loops')
 local rules = require('records.read.rules')
 local selections = require('records.read.selections')
+
+hot_loops.add_module()
 
 local page = {}
 local count = {}
@@ -35,6 +41,17 @@ function page.add(collection, row)
     local length = #collection.rows + 1
     collection.rows[length] = row
     return length >= collection.max_rows
+end
+
+function page.add_block(collection, block, _, meter)
+    local selection = block.selection
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        if page.add(collection, cursors.keep(block, position, meter)) then
+            return position
+        end
+    end
+    return nil
 end
 
 -- Converts the first rows, until they have `query.max_bytes`.
@@ -84,9 +101,24 @@ function count.add(collection, row, query)
     return false
 end
 
+function count.add_block(collection, block, query)
+    local selection = block.selection
+    local by_bucket = collection.by_bucket
+    if by_bucket then
+        local buckets = query.coverage:read_buckets(block, selection)
+        for i = 1, selection.count do
+            local bucket = buckets[selection.positions[i]]
+            by_bucket[bucket] = (by_bucket[bucket] or 0) + 1
+        end
+    else
+        collection.count = collection.count + selection.count
+    end
+    return nil
+end
+
 function count.finish(collection, query, _, last_row)
     if collection.by_bucket then
-        local is_covered = query.coverage:finish()
+        local is_covered = query.coverage:update()
         for bucket, row_count in pairs(collection.by_bucket) do
             if is_covered[bucket] then
                 collection.count = collection.count + row_count

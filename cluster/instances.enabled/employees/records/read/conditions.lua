@@ -1,9 +1,11 @@
 -- The conditions of a filter (read/filter.lua) on one field: {operator = operand}. All of them must match.
 local collation = require('records.values.collation')
+local prechecks = require('records.blocks.prechecks')
 local spellings = require('records.read.spellings')
 local texts = require('records.values.texts')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
+local verdicts = require('records.blocks.verdicts')
 
 local conditions = {}
 
@@ -92,11 +94,24 @@ local function has_part(text, part)
     return false
 end
 
+local function precheck_member(field, set)
+    return prechecks.outside(field, set, verdicts.NO)
+end
+
+local function precheck_above(field, low)
+    return prechecks.compare(field, low, {less = verdicts.NO, greater = verdicts.YES})
+end
+
+local function precheck_below(field, high)
+    return prechecks.compare(field, high, {less = verdicts.YES, greater = verdicts.NO})
+end
+
 -- The filter operators. A new one is an entry here, and one in src/records/values/filter-operators.ts for the gateway.
 --
 --   group                          the types with this group have the operator (values/types.lua); without one, all types do
 --   parse(field, operand)          converts the operand; the default is one value of the field
 --   matches(value, operand, field) for a value that is not null
+--   precheck(field, operand)       returns a faster test for the clear cases in a block of rows (blocks/prechecks.lua)
 --   matches_null(operand)          the default is false
 --   matches_other(operand)         for NaN and a value of another type; the default is false
 --   narrow(bounds, operand)        lets an index serve the condition: sets `values`, `prefixes`, `low` or `high`; optional
@@ -106,6 +121,7 @@ local OPERATORS = {
         group = 'equality',
         parse = parse_single,
         matches = is_in_set,
+        precheck = precheck_member,
         is_interval = true,
         narrow = function(bounds, set) bounds.values = set end,
     },
@@ -113,6 +129,7 @@ local OPERATORS = {
         group = 'list',
         parse = parse_set,
         matches = is_in_set,
+        precheck = precheck_member,
         is_interval = true,
         narrow = function(bounds, set) bounds.values = set end,
     },
@@ -120,30 +137,35 @@ local OPERATORS = {
         group = 'equality',
         parse = parse_single,
         matches = function(value, set, field) return not is_in_set(value, set, field) end,
+        precheck = function(field, set) return prechecks.outside(field, set, verdicts.YES) end,
         matches_null = function() return true end,
         matches_other = function() return true end,
     },
     gt = {
         group = 'range',
         matches = function(value, low, field) return field.type.less(low, value) end,
+        precheck = precheck_above,
         is_interval = true,
         narrow = function(bounds, low) bounds.low = {value = low, is_exclusive = true} end,
     },
     gte = {
         group = 'range',
         matches = function(value, low, field) return not field.type.less(value, low) end,
+        precheck = precheck_above,
         is_interval = true,
         narrow = function(bounds, low) bounds.low = bounds.low or {value = low} end,
     },
     lt = {
         group = 'range',
         matches = function(value, high, field) return field.type.less(value, high) end,
+        precheck = precheck_below,
         is_interval = true,
         narrow = function(bounds, high) bounds.high = {value = high, is_exclusive = true} end,
     },
     lte = {
         group = 'range',
         matches = function(value, high, field) return not field.type.less(high, value) end,
+        precheck = precheck_below,
         is_interval = true,
         narrow = function(bounds, high) bounds.high = bounds.high or {value = high} end,
     },
@@ -151,6 +173,7 @@ local OPERATORS = {
         group = 'text',
         parse = parse_part(function(prefix) return function(text) return text:sub(1, #prefix) == prefix end end, collation.starting_with),
         matches = has_part,
+        precheck = function(field, part) return prechecks.starts_with(field, part.forms) end,
         is_interval = true,
         narrow = function(bounds, part) bounds.prefixes = part.forms end,
     },
@@ -158,10 +181,12 @@ local OPERATORS = {
         group = 'text',
         parse = parse_part(function(part) return function(text) return text:find(part, 1, true) ~= nil end end, collation.containing),
         matches = has_part,
+        precheck = function(field, part) return prechecks.contains(field, part.forms) end,
     },
     is_null = {
         parse = function(_, is_null) return is_null end,
         matches = function(_, is_null) return not is_null end,
+        precheck = function(_, is_null) return prechecks.not_null(verdicts.of(not is_null)) end,
         matches_null = function(is_null) return is_null end,
         matches_other = function(is_null) return not is_null end,
         is_interval = true,
@@ -190,7 +215,7 @@ function conditions.compile(space, field, given)
         elseif operand ~= nil then
             operator, operand = restate(field, name, operand)
             local parsed = (operator.parse or parse_value)(field, operand)
-            table.insert(compiled.conditions, {matches = operator.matches, operand = parsed})
+            table.insert(compiled.conditions, {matches = operator.matches, precheck = operator.precheck, operand = parsed})
             compiled.matches_null = compiled.matches_null and operator.matches_null ~= nil and operator.matches_null(parsed)
             compiled.matches_other = compiled.matches_other and operator.matches_other ~= nil and operator.matches_other(parsed)
             compiled.searches_text = compiled.searches_text or operator.group == 'text'

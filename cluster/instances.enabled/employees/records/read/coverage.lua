@@ -1,12 +1,18 @@
 -- The buckets that a read of a sharded space covers: those that the gateway has named, and that are readable from its
 -- beginning to its end. A read can yield, and a bucket can leave meanwhile. Its rows are then dropped from the result,
 -- and the gateway asks their new shard. So reads never hold up a move, and moves never make a read start again.
+local blocks = require('records.blocks.blocks')
 local buckets = require('records.catalog.buckets')
+local columns = require('records.blocks.columns')
+local hot_loops = require('records.values.hot_loops')
 local needs = require('records.catalog.needs')
 local row_versions = require('records.storage.row_versions')
 local slices = require('records.storage.slices')
 local tuple_fields = require('records.values.tuple_fields')
+local types = require('records.values.types')
 local validation = require('records.values.validation')
+
+hot_loops.add_module()
 
 local coverage = {}
 
@@ -76,11 +82,12 @@ function Coverage:check_unchanged()
     end
 end
 
--- Ends the read, and returns the set of the buckets that are still covered.
-function Coverage:finish()
+-- Returns the set of the buckets that are still covered. A bucket that has left stays out of this read, even if it comes back.
+function Coverage:update()
     local readable = buckets.readable()
-    if readable ~= self.readable then
+    if readable ~= (self.restricted_to or self.readable) then
         self.covered = restrict(self.covered.text, readable)
+        self.restricted_to = readable
     end
     return self.covered.has
 end
@@ -89,6 +96,24 @@ end
 function Coverage:bucket_of(row)
     local stored = self.space.bucket_number and tuple_fields.read(row, self.space.bucket_number)
     return stored ~= nil and stored or buckets.of_row(self.space, row)
+end
+
+-- Like bucket_of(), for the selected rows of a block. Returns the buckets by position, which are valid until the next yield.
+function Coverage:read_buckets(block, selection)
+    local found = columns.numbers
+    local is_stored = self.space.bucket_number ~= nil
+    if is_stored then
+        local field = {number = self.space.bucket_number, type = types.unsigned}
+        columns.locate(block, selection, field)
+        columns.read_numbers(selection, field)
+    end
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        if not is_stored or found[position] ~= found[position] then
+            found[position] = self:bucket_of(blocks.get_row(block, position))
+        end
+    end
+    return found
 end
 
 function Coverage:has(row)
@@ -100,7 +125,7 @@ function Coverage:finish_rows(found)
     if buckets.readable() == self.readable then
         return found
     end
-    local has, kept = self:finish(), {}
+    local has, kept = self:update(), {}
     for _, row in ipairs(found) do
         kept[#kept + 1] = has[self:bucket_of(row)] and row or nil
     end

@@ -5,6 +5,7 @@
 --
 -- Test a row with `if row`: `row == nil` calls the metamethod of tuples.
 local binary = require('records.values.binary')
+local blocks = require('records.blocks.blocks')
 local ffi = require('ffi')
 local indexes = require('records.catalog.indexes')
 local integer_keys = require('records.values.integer_keys')
@@ -14,6 +15,7 @@ local cursors = {}
 
 ---@class Cursor
 ---@field next fun(cursor: Cursor): cdata?
+---@field fill fun(cursor: Cursor, block: Block, max_count: integer)? See cursors.fill().
 
 ffi.cdef('box_iterator_t *box_index_iterator(uint32_t space_id, uint32_t index_id, int type, const char *key, const char *key_end);')
 
@@ -47,6 +49,22 @@ local function next_borrowed(cursor)
     return (indexes.borrow_next(open_iterators[cursor.position]))
 end
 
+local function fill_borrowed(cursor, block, max_count)
+    blocks.fill(block, open_iterators[cursor.position], max_count)
+end
+
+local function fill_from_iterator(cursor, block, max_count)
+    blocks.fill(block, cursor.iterator, max_count)
+end
+
+--- Opens a cursor with the options of index:pairs().
+---@return Cursor
+function cursors.open_with(index, key, options)
+    local next_row, iterator = indexes.open(index, key, options)
+    local can_fill = indexes.CAN_BORROW and not index.is_vinyl
+    return {next = next_row, iterator = iterator, fill = can_fill and fill_from_iterator or nil}
+end
+
 --- Opens a cursor at a key. Its rows are borrowed if the meter allows that.
 ---@param iterator string A type of iterator, such as 'EQ'.
 ---@param meter Meter
@@ -57,7 +75,7 @@ function cursors.open(index, key, iterator, meter)
         key_start, key_size = encode_key(key)
     end
     if key_size == nil then
-        return {next = indexes.open(index, key, {iterator = iterator})}
+        return cursors.open_with(index, key, {iterator = iterator})
     end
 
     local opened = ffi.C.box_index_iterator(index.handle.space_id, index.handle.id, box.index[iterator], key_start, key_start + key_size)
@@ -67,7 +85,7 @@ function cursors.open(index, key, iterator, meter)
     local position = open_count
     open_iterators[position] = opened
     open_count = position + 1
-    borrowing_cursors[position] = borrowing_cursors[position] or {next = next_borrowed, position = position}
+    borrowing_cursors[position] = borrowing_cursors[position] or {next = next_borrowed, fill = fill_borrowed, position = position}
     return borrowing_cursors[position]
 end
 
@@ -89,11 +107,59 @@ function cursors.retain(row)
     return (bless(row))
 end
 
+--- Returns a row of a block that stays valid until the end of the read.
+---@param meter Meter
+function cursors.keep(block, position, meter)
+    local row = blocks.get_row(block, position)
+    if meter.can_borrow then
+        return row
+    end
+    meter.garbage = meter.garbage + 1
+    return (cursors.retain(row))
+end
+
+--- Adds rows to a block that next() would return, as far as they come from the same iterator as the row that it has just returned.
+---@param cursor Cursor
+---@param block Block
+function cursors.fill(cursor, block, max_count)
+    if cursor.fill ~= nil then
+        cursor:fill(block, max_count)
+    end
+end
+
+--- The `fill` of a cursor that passes on the rows of the cursor `current`.
+function cursors.fill_from_current(cursor, block, max_count)
+    cursors.fill(cursor.current, block, max_count)
+end
+
+--- Replaces the rows of a block with up to `max_count` next rows of a cursor, and selects them. Returns false if the cursor has ended.
+---@param cursor Cursor
+---@param block Block
+---@param meter Meter
+function cursors.read_block(cursor, block, max_count, meter)
+    blocks.clear(block)
+    local has_more = true
+    while has_more and blocks.has_room(block, max_count) do
+        local row = cursor:next()
+        if row then
+            blocks.append(block, row)
+            local count = block.count
+            cursors.fill(cursor, block, max_count)
+            meter:step()
+            meter:step_in_block(block.count - count)
+        else
+            has_more = false
+        end
+    end
+    blocks.select_all(block)
+    return has_more
+end
+
 local function next_wanted(cursor)
-    local row = cursor.source:next()
+    local row = cursor.current:next()
     while cursor.is_wanted ~= nil and row and not cursor.is_wanted(row) do
         cursor.meter:pause()
-        row = cursor.source:next()
+        row = cursor.current:next()
     end
     cursor.is_wanted = nil
     return row
@@ -104,7 +170,7 @@ end
 ---@param meter Meter
 ---@return Cursor
 function cursors.skip_until(source, is_wanted, meter)
-    return {next = next_wanted, source = source, is_wanted = is_wanted, meter = meter}
+    return {next = next_wanted, fill = cursors.fill_from_current, current = source, is_wanted = is_wanted, meter = meter}
 end
 
 return cursors

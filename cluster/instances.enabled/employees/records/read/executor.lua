@@ -4,8 +4,10 @@
 --
 -- A path (read/paths.lua) is the parts of one index to read. Its rows arrive sorted by the first `path.depth` parts of the query's
 -- order. A meter (read/meters.lua) counts rows and index lookups as steps, and yields or ends the read at its limits. A borrowed row
--- has no reference, which is faster, but is valid only until the next yield.
+-- has no reference, which is faster, but is valid only until the next yield. A long scan reads blocks of rows (blocks/blocks.lua).
 local best_rows = require('records.read.best_rows')
+local block_filters = require('records.read.block_filters')
+local blocks = require('records.blocks.blocks')
 local collectors = require('records.read.collectors')
 local cursors = require('records.read.cursors')
 local filter = require('records.read.filter')
@@ -13,7 +15,6 @@ local groups = require('records.read.groups')
 local indexes = require('records.catalog.indexes')
 local orders = require('records.read.orders')
 local planner = require('records.read.planner')
-local ranges = require('records.read.ranges')
 local ranks = require('records.read.ranks')
 local residuals = require('records.read.residuals')
 local row_versions = require('records.storage.row_versions')
@@ -26,6 +27,8 @@ local executor = {}
 local COLLECTORS = {page = collectors.page, count = collectors.count, groups = groups}
 -- The most rows that METHODS.buckets reads.
 local MAX_BUCKET_ROWS = 500
+-- A scan reads this many rows one by one, and the others in blocks. Most scans end before preparing a filter for blocks would pay off.
+local SINGLE_ROWS = 128
 
 ---@class Run The state of a plan that is being executed. It is also the Scan (read/ranges.lua) for its paths.
 ---@field query Query
@@ -35,7 +38,10 @@ local MAX_BUCKET_ROWS = 500
 ---@field best BestRows? The rows of a page that do not arrive in order.
 ---@field cursor Cursor?
 ---@field is_seeking boolean? True until a continued scan has found its first row. The time of the read then starts again.
----@field is_peeking boolean? True if the cursor borrows its rows although the read yields: see can_peek().
+---@field row_count integer The rows that the scan has read.
+---@field block Block? The latest of these rows, once the scan reads blocks.
+---@field keep_after function? See block_filters.new_bound().
+---@field keep_before function?
 
 ---@return Run
 local function new_run(query, meter)
@@ -50,6 +56,7 @@ local function new_run(query, meter)
         collector = collector,
         collection = collector.new(query, meter),
         cursor = false,
+        row_count = 0,
     }
 end
 
@@ -84,91 +91,159 @@ local function keep_if_matching(run, compiled, row)
     return true
 end
 
--- Scans a path that is sorted by the whole order. Such a scan can stop at any row, and be continued by another call.
-local function scan_sorted(run, plan, last_step)
-    local query = run.query
+-- Reads the next rows into `run.block`, and returns false if they are the last. A block has at most half as many rows as were read
+-- before it. So the scan passes the end of a page, or of its time, by at most that share, however slow its rows are.
+local function read_block(run, plan)
     local meter = run.meter
-    local needs_test = not residuals.matches_all(plan.filter)
-    -- A plan with `max_steps` is only a trial. If it stopped early, each following call would begin with the same trial, and the
-    -- planner would never get to its other plans.
-    local may_stop = plan.max_steps == nil
+    sources.list_busy_relations(plan.filter, meter)
+    run.block = run.block or meter:take_block()
+    local max_count = math.min(math.floor(run.row_count / 2), blocks.MAX_ROWS, math.max(1, math.ceil(run.last_step - meter.steps)))
+    local has_more = cursors.read_block(run.cursor, run.block, max_count, meter)
+    run.row_count = run.row_count + run.block.count
+    if run.query.coverage ~= nil then
+        run.query.coverage:update()
+    end
+    return has_more
+end
 
-    while meter.steps < last_step do
-        local row = run.cursor:next()
-        if not row or (query.before ~= nil and orders.compare_row(query.parts, row, query.before) >= 0) then
-            return finish(run)
-        elseif run.is_seeking then
-            run.is_seeking = false
-            meter:renew()
-        end
+local function is_before_end(query, row)
+    return query.before == nil or orders.compare_row(query.parts, row, query.before) < 0
+end
 
-        meter:step()
-        local is_match = not needs_test or filter.examine(plan.filter, row, meter)
-        local is_full = is_match and run.collector.add(run.collection, row, query)
-        if is_full or (may_stop and meter.should_stop) then
-            return finish(run, row)
-        end
+-- A plan with `max_steps` is only a trial. If it stopped early, each following call would begin with the same trial, and the
+-- planner would never get to its other plans.
+local function should_stop(run, plan)
+    return plan.max_steps == nil and run.meter.should_stop
+end
+
+-- The steps of a scan. Each takes a row or a block, and returns the outcome if the scan ends there.
+---@alias ScanSteps table<'take_row'|'take_block', fun(run: Run, plan: Plan): Outcome?>
+
+-- For a path that is sorted by the whole order. Such a scan can stop at any row, and be continued by another call.
+---@type ScanSteps
+local SORTED = {}
+
+function SORTED.take_row(run, plan)
+    local meter = run.meter
+    local row = run.cursor:next()
+    if not row or not is_before_end(run.query, row) then
+        return (finish(run))
+    elseif run.is_seeking then
+        run.is_seeking = false
+        meter:renew()
+    end
+
+    meter:step()
+    local is_match = residuals.matches_all(plan.filter) or filter.examine(plan.filter, row, meter)
+    local is_full = is_match and run.collector.add(run.collection, row, run.query)
+    if is_full or should_stop(run, plan) then
+        return (finish(run, row))
     end
     return nil
 end
 
--- Scans a path that is sorted only by the first `depth` parts of the order, or not at all. For a page, it keeps the rows that sort first.
-local function scan_and_sort(run, plan, last_step)
-    local query = run.query
-    local meter = run.meter
-    local depth = plan.path.depth
-    prepare_for_any_order(run)
+function SORTED.take_block(run, plan)
+    local has_more = read_block(run, plan)
+    local block = run.block
+    if blocks.cut(block, 0, function(row) return is_before_end(run.query, row) end) then
+        has_more = false
+        blocks.select_all(block)
+    end
 
-    while meter.steps < last_step do
-        local garbage_rows = run.is_peeking and 0 or 1
-        meter:step(garbage_rows)
-        local row = run.cursor:next()
-        if not row then
-            return finish(run)
-        end
-
-        local is_rejected = false
-        if is_too_late(run, row) then
-            if depth > 0 and orders.compare_row(query.parts, row, run.best.end_key, depth) > 0 then
-                return finish(run)
-            end
-        elseif orders.has_begun(run, row) then
-            if run.is_peeking then
-                row = cursors.retain(row)
-                meter.garbage = meter.garbage + 1
-            end
-            is_rejected = not keep_if_matching(run, plan.filter, row)
-        end
-        -- The budget of a read counts the rows that it examines for lack of an index. A rejected row is already charged to the filter.
-        if not is_rejected then
-            meter:charge('order', 1, query.space)
-        end
+    block_filters.keep_matches(block, plan.filter, run.meter)
+    local full_at = block.count > 0 and run.collector.add_block(run.collection, block, run.query, run.meter)
+    if full_at then
+        return finish(run, cursors.keep(block, full_at, run.meter))
+    elseif not has_more then
+        return finish(run)
+    elseif should_stop(run, plan) then
+        return finish(run, cursors.keep(block, block.count, run.meter))
     end
     return nil
 end
 
--- True if a sort in a read that yields can still borrow each row, just to compare it with the end of the page. Most rows are dropped
--- after that comparison, and so never need a reference. Nothing may yield between reading a row and comparing it.
-local function can_peek(run, path)
-    local is_long_sort = run.meter.kind == 'long' and run.query.kind == 'page' and path.depth == 0
-    if not is_long_sort or not indexes.CAN_BORROW or path.index.is_vinyl or not ranges.are_whole(path) then
-        return false
+-- For a path that is sorted only by the first `depth` parts of the order, or not at all. A page keeps the rows that sort first.
+---@type ScanSteps
+local UNSORTED = {}
+
+-- True if a row and all rows that follow it in a path sort after the end of the page.
+local function ends_page(run, path, row)
+    local end_key = run.best and run.best.end_key
+    return path.depth > 0 and end_key ~= nil and orders.compare_row(run.parts, row, end_key, path.depth) > 0
+end
+
+function UNSORTED.take_row(run, plan)
+    run.meter:step()
+    local row = run.cursor:next()
+    if not row then
+        return (finish(run))
     end
-    for _, part in ipairs(run.parts) do
-        -- Comparing such strings has yield points.
-        if part.field.collation ~= nil then
-            return false
+
+    local is_rejected = false
+    if is_too_late(run, row) then
+        if ends_page(run, plan.path, row) then
+            return (finish(run))
         end
+    elseif orders.has_begun(run, row) then
+        is_rejected = not keep_if_matching(run, plan.filter, row)
     end
-    return true
+    -- The budget of a read counts the rows that it examines for lack of an index. A rejected row is already charged to the filter.
+    if not is_rejected then
+        run.meter:charge('order', 1, run.query.space)
+    end
+    return nil
+end
+
+-- Moves the last selected rows of a block to the page, unless they sort after its end.
+local function add_last_rows(run, block, count)
+    local selection = block.selection
+    for _ = 1, math.min(count, selection.count) do
+        local position = selection.positions[selection.count]
+        selection.count = selection.count - 1
+        if not is_too_late(run, blocks.get_row(block, position)) then
+            best_rows.add(run.best, run.query, cursors.keep(block, position, run.meter))
+        end
+        run.meter:pause()
+    end
+end
+
+local function add_best_rows(run, block)
+    -- If the path runs against the order, all rows of a block sort before the page so far. The last rows then rule out the others.
+    add_last_rows(run, block, run.query.limit)
+    run.keep_before(block, run.best.end_key)
+    add_last_rows(run, block, block.count)
+end
+
+function UNSORTED.take_block(run, plan)
+    local has_more = read_block(run, plan)
+    local block = run.block
+    run.keep_before = run.keep_before or block_filters.new_bound(run.query, 'before', run.meter)
+    run.keep_after = run.keep_after or block_filters.new_bound(run.query, 'after', run.meter)
+
+    run.keep_before(block, run.best and run.best.end_key)
+    run.keep_after(block, run.after)
+    block_filters.keep_matches(block, plan.filter, run.meter)
+    if run.best ~= nil then
+        add_best_rows(run, block)
+    else
+        run.collector.add_block(run.collection, block, run.query, run.meter)
+    end
+    if not has_more or ends_page(run, plan.path, blocks.get_row(block, block.count)) then
+        return finish(run)
+    end
+    return nil
+end
+
+-- Returns the number of rows after which a scan reads blocks.
+local function count_single_rows(run, plan, steps)
+    local sends_each_row = steps == SORTED and run.query.kind == 'page' and residuals.matches_all(plan.filter)
+    if sends_each_row or not run.meter:can_read_ahead(run.query.space) then
+        return math.huge
+    end
+    return SINGLE_ROWS
 end
 
 local function open_scan(run, path)
-    if can_peek(run, path) then
-        run.is_peeking = true
-        path = table.copy(path)
-        path.index = indexes.borrowing(path.index)
-    end
     run.cursor = scans.open(run, path, run.value)
     if run.after ~= nil and run.query.each == nil then
         run.is_seeking = true
@@ -190,11 +265,24 @@ function METHODS.scan(run, plan)
     if not run.cursor then
         open_scan(run, path)
     end
-    local last_step = run.meter.steps + (plan.max_steps or math.huge)
-    if path.depth > 0 and path.depth == #run.parts then
-        return scan_sorted(run, plan, last_step)
+    local steps = SORTED
+    if path.depth == 0 or path.depth < #run.parts then
+        steps = UNSORTED
+        prepare_for_any_order(run)
     end
-    return scan_and_sort(run, plan, last_step)
+
+    local meter = run.meter
+    local single_rows = count_single_rows(run, plan, steps)
+    run.last_step = meter.steps + (plan.max_steps or math.huge)
+    local outcome
+    while outcome == nil and meter.steps < run.last_step and run.row_count < single_rows do
+        run.row_count = run.row_count + 1
+        outcome = steps.take_row(run, plan)
+    end
+    while outcome == nil and meter.steps < run.last_step do
+        outcome = steps.take_block(run, plan)
+    end
+    return outcome
 end
 
 -- Tests the candidates: a few rows from other indexes, in any order, among which all matches are (read/sources.lua).
@@ -325,6 +413,7 @@ function executor.run_for_parent(run, id)
     local each = run.query.each
     run.value = id
     run.cursor = false
+    run.row_count = 0
     run.best = nil
     run.collection = run.collector.new(run.query, run.meter)
     run.parent_row[each.field.number] = id

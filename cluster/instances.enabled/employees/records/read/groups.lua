@@ -7,52 +7,67 @@
 --
 -- A meter (read/meters.lua) limits the work of a read. Once the time is over, its pause() yields in a 'long' read. A 'short' read never
 -- yields, and is deferred instead: abandoned, to be repeated as a long read. A 'bounded' read cannot be continued by another call.
+local block_filters = require('records.read.block_filters')
+local blocks = require('records.blocks.blocks')
+local columns = require('records.blocks.columns')
+local group_keys = require('records.read.group_keys')
+local hot_loops = require('records.values.hot_loops')
 local msgpack = require('msgpack')
+local packing = require('records.read.packing')
 local periods = require('records.values.periods')
 local ranks = require('records.read.ranks')
-local sums = require('records.values.sums')
-local tuple_fields = require('records.values.tuple_fields')
+local row_versions = require('records.storage.row_versions')
+local totals = require('records.read.totals')
 local validation = require('records.values.validation')
-local wire = require('records.values.wire')
+
+hot_loops.add_module()
 
 local groups = {}
 
 ---@class Aggregation The parsed request. A query has it as `query.groups`.
 ---@field by table[] the fields to group by
----@field periods table<integer, function> by the position in `by`: maps a date or time to its period
+---@field calendars table<integer, Calendar> by the position in `by`, for the fields with a period
 ---@field sum table[] the fields to add up
 ---@field min table[] the fields whose minimum is wanted
 ---@field max table[] the fields whose maximum is wanted
 ---@field has_only_counts boolean true if an index of `by` could count the groups without reading their rows (read/ranks.lua)
 ---@field work integer the cost of one row, as a multiple of the cost of reading it
 
----@class GroupTotals
----@field groups {row: table, count: integer}[] each group, with its first row
----@field tree table the groups by their keys, with one level for each key: tree[key1][key2]
----@field sum table[] for each field of Aggregation.sum: {group -> sum}
----@field min table[] for each field of Aggregation.min: {group -> minimum}
----@field max table[] for each field of Aggregation.max: {group -> maximum}
+---@class GroupCollection
+---@field grouping Grouping
+---@field totals Total[] The sums, then the minimums, then the maximums.
+---@field meter Meter
+---@field row_count integer
+---@field max_rows number
+---@field max_groups number
+---@field waiting Block[] Rows that are not in the totals yet.
+---@field waiting_bytes integer Their size. Each of these rows can become a group, with a long string as its key.
+---@field can_lose_buckets boolean True if all rows must wait until the end of the read, when it is known which buckets have stayed.
 
 local REQUEST_KEYS = validation.set({'by', 'sum', 'min', 'max', 'offsets'})
 local GROUP_BY_KEYS = validation.set({'field', 'period'})
-local ADD_BY_NUMBER_KIND = {integer = sums.add, decimal = sums.add, float = sums.add_float}
 -- How an error message names each use of a field.
 local USAGE_LABELS = {by = 'groups by', sum = 'a sum of', min = 'a minimum of', max = 'a maximum of'}
 local MAX_GROUP_BY_FIELDS = 3
 -- Decoding and comparing a decimal takes as long as reading this many rows.
 local COMPARISON_COST = 4
--- The total size of the rows of one call. It limits the reply, because each row can be its own group with a long string as key.
+-- A call ends once its groups have this many values, or strings of this size. That limits its reply.
+local MAX_VALUES = 150000
 local MAX_BYTES = 4 * 2 ^ 20
--- The limit of a short read on its number of rows times Aggregation.work: about 2 ms.
+-- Replaces MAX_VALUES if the rows of each group are adjacent, so that the next call does not send the same groups again. The gateway
+-- then merges one reply while the node computes the next.
+local MAX_ADJACENT_VALUES = 4500
+-- The limit of a short read on its number of rows times Aggregation.work: about 2 ms if each row is a group.
 local SHORT_READ_WORK = 5000
--- The number of rows that are aggregated between two chances to yield.
-local CHUNK_ROWS = 250
--- Tarantool encodes a reply without a yield, at about 5 microseconds for a group. More groups than this are encoded one by one.
+-- Sums are exact for nine million rows (values/sums.lua).
+local MAX_ROWS = 6e6
+-- Fewer rows fit into the caches of the CPU, so the order in which they are read hardly matters.
+local SCATTERED_ROWS = 100000
+-- Tarantool encodes a reply without a yield, at about 5 microseconds for a group. More groups than this are encoded between yields.
 local MANY_GROUPS = 2000
--- The group key for null, because nil cannot be a table key.
-local NULL_KEY = {}
--- Stands for NaN, and for a stored value that does not have the type of its field.
-local INVALID = {}
+local GROUPS_PER_PAUSE = 50
+local TOTAL_KINDS = {'sum', 'min', 'max'}
+local NONE = {}
 
 -- Returns the field with this name. Refuses the request if the field is unknown, or its type does not allow the usage.
 ---@param usage 'by'|'sum'|'min'|'max'
@@ -73,25 +88,25 @@ local function parse_fields(space, names, usage)
     return fields
 end
 
--- Returns Aggregation.by and Aggregation.periods.
+-- Returns Aggregation.by and Aggregation.calendars.
 local function parse_group_by(space, request)
     if #request.by > MAX_GROUP_BY_FIELDS then
         validation.refuse('groups by %d fields', #request.by)
     end
 
     local fields = {}
-    local period_mappers = {}
+    local calendars = {}
     for i, key in ipairs(request.by) do
         validation.check_keys(key, GROUP_BY_KEYS, 'a key of groups')
         fields[i] = parse_field(space, key.field, 'by')
         if key.period ~= nil then
-            period_mappers[i] = periods.new_mapper(fields[i], key.period, request.offsets)
-            if period_mappers[i] == nil then
+            calendars[i] = periods.new_calendar(fields[i], key.period, request.offsets)
+            if calendars[i] == nil then
                 validation.refuse('groups by %s', key.period)
             end
         end
     end
-    return fields, period_mappers
+    return fields, calendars
 end
 
 -- Validates the `groups` of a count request.
@@ -103,235 +118,198 @@ function groups.parse(space, request)
         min = parse_fields(space, request.min, 'min'),
         max = parse_fields(space, request.max, 'max'),
     }
-    aggregation.by, aggregation.periods = parse_group_by(space, request)
+    aggregation.by, aggregation.calendars = parse_group_by(space, request)
 
     local comparison_count = #aggregation.min + #aggregation.max
     aggregation.work = 1 + #aggregation.by + #aggregation.sum + COMPARISON_COST * comparison_count
 
     local only_counts = #aggregation.sum == 0 and comparison_count == 0
-    local has_periods = next(aggregation.periods) ~= nil
+    local has_periods = next(aggregation.calendars) ~= nil
     aggregation.has_only_counts = only_counts and not has_periods
     return aggregation
 end
 
--- Returns the value of a field as clients see it, nil for null, or INVALID.
-local function read_value(space, field, row)
-    local value = tuple_fields.read(row, field.number)
-    if value == nil then
-        return field.default
-    end
-
-    local is_nan = value ~= value
-    -- Other types occur in a space that another program has created, and in a field whose type has changed.
-    local can_have_other_types = space.is_existing or field.type.convert ~= nil
-    if is_nan or (can_have_other_types and not field.type.has(value)) then
-        return INVALID
-    end
-    return value
-end
-
-local function can_aggregate(value)
-    return value ~= nil and not rawequal(value, INVALID)
-end
-
--- Returns the table key of a row for the field at `position` in Aggregation.by.
-local function read_group_key(query, position, row)
-    local field = query.groups.by[position]
-    local to_period = query.groups.periods[position]
-    local value = read_value(query.space, field, row)
-    if value == nil then
-        return NULL_KEY
-    elseif rawequal(value, INVALID) then
-        return INVALID
-    elseif to_period ~= nil then
-        return to_period(value)
-    end
-    -- A table compares cdata keys by identity, not by value.
-    return type(value) == 'cdata' and field.type.key(value) or value
-end
-
-local function get_or_create_table(parent, key)
-    local child = parent[key]
-    if child == nil then
-        child = {}
-        parent[key] = child
-    end
-    return child
-end
-
--- Returns the group of a row. The loop over the keys is unrolled, because LuaJIT compiles short inner loops badly.
----@param totals GroupTotals
-local function get_or_create_group(query, totals, row)
-    local key_count = #query.groups.by
-    local group = totals.tree
-    if key_count >= 1 then
-        group = get_or_create_table(group, read_group_key(query, 1, row))
-    end
-    if key_count >= 2 then
-        group = get_or_create_table(group, read_group_key(query, 2, row))
-    end
-    if key_count >= 3 then
-        group = get_or_create_table(group, read_group_key(query, 3, row))
-    end
-
-    if group.count == nil then
-        group.row = row
-        group.count = 0
-        table.insert(totals.groups, group)
-    end
-    return group
-end
-
--- Adds one field of each row to the sum of its group. `row_groups[i]` is the group of `rows[i]`.
-local function update_sums(space, field, rows, row_groups, sum_by_group)
-    local add = ADD_BY_NUMBER_KIND[field.type.number_kind]
-    local convert = field.type.convert
-    for i, group in ipairs(row_groups) do
-        local sum = sum_by_group[group]
-        if sum == nil then
-            sum = sums.new()
-            sum_by_group[group] = sum
-        end
-        if not sums.try_add_encoded(sum, rows[i], field) then
-            local value = read_value(space, field, rows[i])
-            if can_aggregate(value) then
-                add(sum, convert and convert(value) or value)
-            end
+local function new_totals(aggregation)
+    local list = {}
+    for _, kind in ipairs(TOTAL_KINDS) do
+        for _, field in ipairs(aggregation[kind]) do
+            list[#list + 1] = totals.new(kind, field)
         end
     end
+    return list
 end
 
--- True if `value` replaces the `current` minimum or maximum, which is nil before the first value.
----@param kind 'min'|'max'
-local function is_new_extreme(kind, field, value, current)
-    if current == nil then
-        return true
-    elseif kind == 'max' then
-        return field.type.less(current, value)
-    end
-    return field.type.less(value, current)
+local function find_max_values(query)
+    local are_adjacent = query.order ~= nil and query.order[1] == query.groups.by[1]
+    -- Each call evaluates its relations anew.
+    return are_adjacent and not query.filter.has_relations and MAX_ADJACENT_VALUES or MAX_VALUES
 end
 
--- Updates the minimum or maximum of one field in each group. `row_groups[i]` is the group of `rows[i]`.
-local function update_extremes(kind, space, field, rows, row_groups, extreme_by_group)
-    for i, group in ipairs(row_groups) do
-        local value = read_value(space, field, rows[i])
-        if can_aggregate(value) and is_new_extreme(kind, field, value, extreme_by_group[group]) then
-            extreme_by_group[group] = value
-        end
-    end
-end
-
--- Adds rows to the totals, one field at a time: that keeps the loops over the rows simple.
----@param totals GroupTotals
-local function add_to_totals(query, totals, rows)
-    local row_groups = {}
-    for i, row in ipairs(rows) do
-        local group = get_or_create_group(query, totals, row)
-        group.count = group.count + 1
-        row_groups[i] = group
-    end
-
-    for i, field in ipairs(query.groups.sum) do
-        update_sums(query.space, field, rows, row_groups, get_or_create_table(totals.sum, i))
-    end
-    for _, kind in ipairs({'min', 'max'}) do
-        for i, field in ipairs(query.groups[kind]) do
-            update_extremes(kind, query.space, field, rows, row_groups, get_or_create_table(totals[kind], i))
-        end
-    end
-end
-
--- Returns the keys of the group of a row, in the format of the reply.
-local function encode_keys(query, row)
-    local keys = {}
-    for i, field in ipairs(query.groups.by) do
-        local value = read_value(query.space, field, row)
-        local to_period = query.groups.periods[i]
-        if rawequal(value, INVALID) then
-            -- The marker by which the gateway recognizes a value of a wrong type.
-            keys[i] = wire.MISFIT
-        elseif value ~= nil and to_period ~= nil then
-            keys[i] = to_period(value)
-        else
-            keys[i] = wire.value(field.type, value)
-        end
-    end
-    return keys
-end
-
-local function sum_lengths(values)
-    local bytes = 0
-    for i = 1, #values do
-        if type(values[i]) == 'string' then
-            bytes = bytes + #values[i]
-        end
-    end
-    return bytes
-end
-
--- Returns a group in the format of the reply, and the size of its strings.
----@param totals GroupTotals? can be nil if the request asks only for counts
-local function encode_group(query, totals, group)
-    local keys = encode_keys(query, group.row)
-    local group_sums = {}
-    for i = 1, #query.groups.sum do
-        group_sums[i] = sums.to_wire(totals.sum[i][group])
-    end
-    local minimums = {}
-    for i, field in ipairs(query.groups.min) do
-        minimums[i] = wire.value(field.type, totals.min[i][group])
-    end
-    local maximums = {}
-    for i, field in ipairs(query.groups.max) do
-        maximums[i] = wire.value(field.type, totals.max[i][group])
-    end
-    return {keys, group.count, group_sums, minimums, maximums}, sum_lengths(keys) + sum_lengths(minimums) + sum_lengths(maximums)
-end
-
+---@return GroupCollection
 function groups.new(query, meter)
-    local max_rows = meter.kind == 'short' and SHORT_READ_WORK / query.groups.work or math.huge
-    return {rows = {}, bytes = 0, max_rows = max_rows}
+    return {
+        grouping = group_keys.new(query),
+        totals = new_totals(query.groups),
+        meter = meter,
+        row_count = 0,
+        max_rows = meter.kind == 'short' and SHORT_READ_WORK / query.groups.work or MAX_ROWS,
+        max_groups = find_max_values(query) / query.groups.work,
+        waiting = {},
+        waiting_bytes = 0,
+        can_lose_buckets = query.coverage ~= nil and not meter.can_borrow,
+    }
+end
+
+local function is_full(collection)
+    local grouping = collection.grouping
+    local bytes = grouping.bytes + collection.waiting_bytes
+    return collection.row_count >= collection.max_rows or #grouping.counts >= collection.max_groups or bytes >= MAX_BYTES
 end
 
 -- Keeps a row for finish(). Returns true if this call should take no more rows.
+---@param collection GroupCollection
 function groups.add(collection, row)
-    local length = #collection.rows + 1
-    collection.rows[length] = row
-    collection.bytes = collection.bytes + tuple_fields.measure(row)
-    return length >= collection.max_rows or collection.bytes >= MAX_BYTES
+    local block = collection.waiting[#collection.waiting]
+    if block == nil or not blocks.has_room(block, blocks.MAX_ROWS) then
+        block = collection.meter:take_block()
+        table.insert(collection.waiting, block)
+    end
+    collection.waiting_bytes = collection.waiting_bytes + blocks.append(block, row)
+    collection.row_count = collection.row_count + 1
+    return (is_full(collection))
 end
 
--- Aggregates the collected rows, except those of buckets that have left this shard during the read.
+-- A short read that has about `max_rows` is almost done, so it skips meter:pause(), which could defer it and waste its work.
+local function pause(collection)
+    if collection.meter.kind ~= 'short' or collection.row_count > 2 * collection.max_rows then
+        collection.meter:pause()
+    end
+end
+
+local function add_to_totals(collection, block)
+    group_keys.add(collection.grouping, block)
+    pause(collection)
+    for _, total in ipairs(collection.totals) do
+        totals.add(total, block, collection.grouping)
+        pause(collection)
+    end
+end
+
+local function add_waiting_rows(collection, query)
+    for _, block in ipairs(collection.waiting) do
+        blocks.select_all(block)
+        if collection.can_lose_buckets then
+            block_filters.keep_covered(block, query.coverage)
+        end
+        add_to_totals(collection, block)
+        collection.meter:give_back(block)
+    end
+    collection.waiting = {}
+    collection.waiting_bytes = 0
+end
+
+---@param collection GroupCollection
+---@param block Block
+function groups.add_block(collection, block, query)
+    local selection = block.selection
+    if collection.can_lose_buckets then
+        for i = 1, selection.count do
+            groups.add(collection, blocks.get_row(block, selection.positions[i]))
+        end
+    else
+        add_waiting_rows(collection, query)
+        collection.row_count = collection.row_count + selection.count
+        add_to_totals(collection, block)
+    end
+    return is_full(collection) and block.count or nil
+end
+
+-- The positions of the lists in a group of the reply.
+local REPLY_POSITIONS = {keys = 1, sum = 3, min = 4, max = 5}
+
+local function append(entry, position, value)
+    local list = entry[position]
+    if list == NONE then
+        entry[position] = {value}
+    else
+        list[#list + 1] = value
+    end
+end
+
+-- Returns the groups from `first` to `last` in the format of the reply. The inner loops are the long ones, as LuaJIT needs it.
+local function encode_groups(grouping, all_totals, first, last)
+    local entries = table.new(last - first + 1, 0)
+    for group = first, last do
+        entries[group - first + 1] = {NONE, grouping.counts[group], NONE, NONE, NONE}
+    end
+    for _, keys in ipairs(grouping.keys) do
+        for i, entry in ipairs(entries) do
+            append(entry, REPLY_POSITIONS.keys, keys[first + i - 1])
+        end
+    end
+    for _, total in ipairs(all_totals) do
+        local values = totals.encode(total, first, last)
+        for i, entry in ipairs(entries) do
+            append(entry, REPLY_POSITIONS[total.kind], values[i])
+        end
+    end
+    return entries
+end
+
+local function encode_reply(collection)
+    local group_count = #collection.grouping.counts
+    if group_count <= GROUPS_PER_PAUSE then
+        return (encode_groups(collection.grouping, collection.totals, 1, group_count))
+    end
+
+    -- Tarantool 2.6 cannot send raw bytes.
+    local packs = group_count > MANY_GROUPS and msgpack.object_from_raw ~= nil
+    local parts = {}
+    for first = 1, group_count, GROUPS_PER_PAUSE do
+        pause(collection)
+        local entries = encode_groups(collection.grouping, collection.totals, first, math.min(first + GROUPS_PER_PAUSE - 1, group_count))
+        if packs then
+            table.insert(parts, packing.encode_items(entries))
+        else
+            table.move(entries, 1, #entries, first, parts)
+        end
+    end
+    return packs and packing.join(parts, group_count) or parts
+end
+
+-- Returns the groups, without the rows of buckets that have left this shard during the read.
+---@param collection GroupCollection
 ---@return Outcome
-function groups.finish(collection, query, meter, last_row)
-    local rows = query.coverage and query.coverage:finish_rows(collection.rows) or collection.rows
-    -- A short read that has kept to `max_rows` is almost done, so it skips meter:pause(), which could defer it and waste its work.
-    -- `max_rows` can be a fraction, which the last row exceeds.
-    local can_take_long = meter.kind ~= 'short' or #rows > collection.max_rows + 1
+function groups.finish(collection, query, _, last_row)
+    if query.coverage ~= nil then
+        query.coverage:update()
+    end
+    add_waiting_rows(collection, query)
+    return {result = encode_reply(collection), bytes = collection.grouping.bytes, last_row = last_row}
+end
 
-    local totals = {groups = {}, tree = {}, sum = {}, min = {}, max = {}}
-    for first = 1, #rows, CHUNK_ROWS do
-        if can_take_long then
-            meter:pause()
+--- True if groups by a reference should be read in the order by id, which is about three times as fast: the index of the reference
+--- leads to rows that are scattered over the memory. No call can continue that scan, so all groups must fit into one reply.
+---@param query Query
+---@param meter Meter
+function groups.prefer_one_scan(query, meter)
+    local aggregation = query.groups
+    local space = query.space
+    local target = #aggregation.by == 1 and box.space[aggregation.by[1].references or '']
+    if not target or query.after ~= nil or query.coverage ~= nil or space.is_existing or not meter:can_read_ahead(space) then
+        return false
+    end
+    for _, fields in ipairs({aggregation.by, aggregation.min, aggregation.max}) do
+        for _, field in ipairs(fields) do
+            if not columns.has_numbers(field) and field.type_name ~= 'uuid' then
+                return false
+            end
         end
-        local last = math.min(#rows, first + CHUNK_ROWS - 1)
-        add_to_totals(query, totals, #rows <= CHUNK_ROWS and rows or table.move(rows, first, last, 1, {}))
     end
 
-    -- msgpack.object() encodes a group now, between yields. Tarantool 2.6 lacks that function.
-    local encodes_early = #totals.groups > MANY_GROUPS and msgpack.object ~= nil
-    local entries = {}
-    local bytes = 0
-    for i, group in ipairs(totals.groups) do
-        if can_take_long then
-            meter:pause()
-        end
-        local entry, entry_bytes = encode_group(query, totals, group)
-        bytes = bytes + entry_bytes
-        entries[i] = encodes_early and msgpack.object(entry) or entry
-    end
-    return {result = entries, bytes = bytes, last_row = last_row}
+    local row_count = row_versions.estimate_length(space.indexes[1].handle)
+    local has_fitting_rows = row_count >= SCATTERED_ROWS and row_count <= math.min(MAX_ROWS, meter.max_steps / 2)
+    return has_fitting_rows and row_versions.estimate_length(target.index[0]) * aggregation.work <= MAX_VALUES
 end
 
 -- Counts the groups by their positions in an index (read/ranks.lua). Returns nil if the rows must be read instead.
@@ -345,17 +323,14 @@ function groups.count_by_ranks(ranking)
         return nil
     end
 
-    local entries = {}
-    local bytes = 0
+    local grouping = group_keys.new(query)
     local is_counted, last_row = ranks.visit_groups(ranking, function(row, count)
-        local entry, entry_bytes = encode_group(query, nil, {row = row, count = count})
-        bytes = bytes + entry_bytes
-        entries[#entries + 1] = entry
+        group_keys.add_counted(grouping, row, count)
     end)
     if not is_counted or (last_row ~= nil and not can_continue) then
         return nil
     end
-    return {result = entries, bytes = bytes, last_row = last_row}
+    return {result = encode_groups(grouping, NONE, 1, #grouping.counts), bytes = grouping.bytes, last_row = last_row}
 end
 
 return groups

@@ -6,9 +6,11 @@
 --   bounded  must see one snapshot, as in a transaction, and fails at its limits
 --
 -- A meter ends a read by raising a table: {is_deferred}, {is_timed_out}, {exceeded}, {too_expensive}, or a reply with a `status`.
+local blocks = require('records.blocks.blocks')
 local clock = require('clock')
 local cursors = require('records.read.cursors')
 local garbage = require('records.storage.garbage')
+local hot_loops = require('records.values.hot_loops')
 local long_reads = require('records.storage.long_reads')
 local slices = require('records.storage.slices')
 local turns = require('records.read.turns')
@@ -30,6 +32,8 @@ local LONG_SLICES = 50
 local SCAN_SLICES_PER_PLANNING_SLICE = 8
 -- A long read forgets the results of relations after this many steps, which limits its memory to a few megabytes.
 local STEPS_PER_CACHE = 200000
+-- The memory in which a read may remember the verdicts for values (blocks/field_tests.lua).
+local MAX_RESERVED_BYTES = 8 * 2 ^ 20
 local STEPS_PER_CHECK = 16
 
 ---@class Meter
@@ -41,6 +45,7 @@ local STEPS_PER_CHECK = 16
 ---@field should_stop boolean True if the read should end at the next key from which it can be continued.
 ---@field can_borrow boolean See read/cursors.lua.
 ---@field is_slowed boolean? True if row versions have kept the read from counting by ranks (read/ranks.lua).
+---@field blocks table<Block, true>? The blocks that the read has taken.
 ---@field budget Budget?
 ---@field list_if_cheaper (fun(relation: table, rows_read: integer, meter: Meter): boolean)? See read/rules.lua.
 ---@field query Query? The last single list that the read has begun, for the report of slow requests.
@@ -60,6 +65,8 @@ local function new_meter(kind, seconds)
         can_borrow = false,
         slice = slices.start(seconds),
         caches = {},
+        cached_at_step = 0,
+        reserved_bytes = 0,
     }, Meter)
 end
 
@@ -75,11 +82,11 @@ end
 ---@param limits {deadline_at: number?, steps: integer?} `deadline_at` is on the monotonic clock.
 ---@return Meter
 function meters.long(limits)
+    hot_loops.retry()
     local meter = new_meter('long', LONG_SLICE_SECONDS)
     meter.deadline_at = limits.deadline_at or math.huge
     meter.max_steps = limits.steps or math.huge
     meter.stop_at_yield = LONG_SLICES
-    meter.cached_at_step = 0
     return meter
 end
 
@@ -110,6 +117,34 @@ function Meter:cache(subject)
     return cache
 end
 
+--- Counts memory for a cache. Returns false if the read has none left.
+function Meter:reserve(bytes)
+    self.reserved_bytes = self.reserved_bytes + bytes
+    return self.reserved_bytes <= MAX_RESERVED_BYTES
+end
+
+--- True if the read may examine more rows of a space than it needs, as a scan in blocks does. A bounded read and a budget count each row,
+--- and a row of vinyl can cost a read from the disk.
+---@param source {is_vinyl: boolean} A space or an index.
+function Meter:can_read_ahead(source)
+    return self.kind ~= 'bounded' and self.budget == nil and not source.is_vinyl
+end
+
+--- Returns an empty block (blocks/blocks.lua), which the read has until give_back() or close().
+---@return Block
+function Meter:take_block()
+    local block = blocks.acquire()
+    self.blocks = self.blocks or {}
+    self.blocks[block] = true
+    return block
+end
+
+---@param block Block
+function Meter:give_back(block)
+    self.blocks[block] = nil
+    blocks.release(block)
+end
+
 --- Lets other requests run. Only for a long read.
 function Meter:yield()
     garbage.collect_after(self.garbage)
@@ -121,6 +156,7 @@ function Meter:yield()
 
     if self.steps >= self.cached_at_step + STEPS_PER_CACHE then
         self.caches = {}
+        self.reserved_bytes = 0
         self.cached_at_step = self.steps
     end
     self.yield_count = self.yield_count + 1
@@ -177,6 +213,13 @@ function Meter:step(garbage_rows)
     end
 end
 
+--- Counts rows that were read directly into a block. They leave no garbage, and add nothing to the caches.
+function Meter:step_in_block(count)
+    self.steps = self.steps + count
+    self.cached_at_step = self.cached_at_step + count
+    self:check()
+end
+
 --- Gives a continued read its full time from now on. Finding the key where it had stopped can take longer than a whole call.
 function Meter:renew()
     self.should_stop = false
@@ -219,6 +262,11 @@ end
 
 --- Must be called at the end of a read, also after an error.
 function Meter:close()
+    if self.blocks ~= nil then
+        for block in pairs(self.blocks) do
+            self:give_back(block)
+        end
+    end
     if self.can_borrow then
         cursors.close_all()
     end

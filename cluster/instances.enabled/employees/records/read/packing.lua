@@ -4,6 +4,7 @@
 local buffer = require('buffer')
 local ffi = require('ffi')
 local msgpack = require('msgpack')
+local pickle = require('pickle')
 local selections = require('records.read.selections')
 local tuple_fields = require('records.values.tuple_fields')
 
@@ -14,6 +15,7 @@ local FIXARRAY = 0x90
 local MAX_FIXARRAY_LENGTH = 15
 local ARRAY_16 = 0xdc
 local MAX_ARRAY_16_LENGTH = 0xffff
+local ARRAY_32 = 0xdd
 local NIL = 0xc0
 local STR_8 = 0xd9
 
@@ -101,6 +103,18 @@ function packing.pack(query, results)
     end
     local size = output:size()
     return msgpack.object_from_raw(output.rpos, size), size
+end
+
+--- Returns the items of a list of up to 65,535 items as MessagePack, for join().
+function packing.encode_items(list)
+    local header_size = #list <= MAX_FIXARRAY_LENGTH and 1 or 3
+    return (msgpack.encode(list):sub(header_size + 1))
+end
+
+--- Returns the list of `count` items from some results of encode_items(), as one object that Tarantool sends as it is.
+---@param parts string[]
+function packing.join(parts, count)
+    return msgpack.object_from_raw(pickle.pack('bN', ARRAY_32, count) .. table.concat(parts))
 end
 
 return packing

@@ -9,6 +9,7 @@
 -- (read/paths.lua) is the parts of one index to read. A meter (read/meters.lua) counts rows and index lookups as steps.
 -- `try(plan)` executes a plan, and returns its outcome (the result), or nil if it has given the plan up.
 local binary = require('records.values.binary')
+local groups = require('records.read.groups')
 local needs = require('records.catalog.needs')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
@@ -178,6 +179,8 @@ local function try_rounds(query, compiled, path, meter, try)
         local found = find_candidates(effort)
         if found ~= nil and round > 1 and has_no_more_rows(path, found, meter) then
             return nil
+        elseif found ~= nil and sources.is_scan_faster(query.space, found, meter) and not sources.can_count(found, query) then
+            return nil
         elseif found ~= nil then
             return try(plan_candidates(query, found))
         elseif round == #EFFORTS then
@@ -242,6 +245,11 @@ function planner.propose(query, meter, try)
     if resolved ~= compiled then
         path = choose_path(query, resolved)
         outcome = try_ranks(query, resolved, try)
+    end
+
+    local groups_all_rows = query.kind == 'groups' and paths.count_restricted_columns(path) == 0
+    if outcome == nil and groups_all_rows and groups.prefer_one_scan(query, meter) then
+        path = paths.whole(query.space.indexes[1])
     end
 
     if query.offset ~= nil then

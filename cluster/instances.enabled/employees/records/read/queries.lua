@@ -4,6 +4,7 @@ local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
 local filter = require('records.read.filter')
 local groups = require('records.read.groups')
+local indexes = require('records.catalog.indexes')
 local merging = require('records.read.merging')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
@@ -85,7 +86,7 @@ end
 local function find_index_by_field(space, field)
     for _, index in ipairs(space.indexes) do
         -- True if a call can start exactly at a key: the index has the primary key among its parts, or Tarantool can start after a
-        -- tuple. Otherwise each call would have to pass all earlier rows with the same value again: see indexes.open_after().
+        -- tuple. Otherwise each call would have to pass all earlier rows with the same value again: see indexes.start_after().
         local can_seek = #index.columns == index.width or index.handle.tuple_pos ~= nil
         if index.is_tree and index.is_complete and can_seek and index.columns[1].field == field then
             return index
@@ -113,12 +114,34 @@ local function choose_counting_index(query)
     return index
 end
 
+local function fits_column(column, value)
+    if value == nil then
+        return column.is_nullable
+    end
+    return column.ordering ~= indexes.DECLARED_ORDERING or column.field.type.has(value)
+end
+
+-- Returns the key from which a count or groups continue. If a release has built or dropped an index since the previous call, the key
+-- belongs to another order. The gateway learns that from a refusal or from `key_fields` of the answer, and begins again.
+local function parse_counting_key(query)
+    local key = wire.parse_key(query.order, query.request.after)
+    if key == nil or query.counting_index == nil then
+        return key
+    end
+    for _, column in ipairs(query.counting_index.columns) do
+        if not fits_column(column, key[query.order.slots[column.number]]) then
+            validation.refuse('a key of another order')
+        end
+    end
+    return key
+end
+
 -- Completes the query for a single list.
 local function prepare_list(query)
     if query.kind ~= 'page' then
         query.counting_index = choose_counting_index(query)
         query.order = orders.of_index(query.space, query.counting_index)
-        query.after = wire.parse_key(query.order, query.request.after)
+        query.after = parse_counting_key(query)
     end
     time_hints.check_scan(query.space, query.order, query.filter)
     planner.prepare(query, query.filter)

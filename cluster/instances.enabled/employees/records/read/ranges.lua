@@ -3,6 +3,7 @@
 -- A path is the parts of one index to read. A prefix has values for the first columns of the index, and the ranges restrict the next
 -- column. A range is {low, high}; each bound is {value, is_exclusive}, or nil for an open end.
 local binary = require('records.values.binary')
+local blocks = require('records.blocks.blocks')
 local cursors = require('records.read.cursors')
 local indexes = require('records.catalog.indexes')
 local orders = require('records.read.orders')
@@ -153,14 +154,15 @@ local function open_after(scan, path, prefix, range)
     end
 
     -- `starts_early` is true if the iterator starts at the first row with the same indexed values, which can be before the position.
-    local next_row, starts_early = indexes.open_after(scan.meter.can_borrow and indexes.borrowing(index) or index, position, direction)
+    local key, options, starts_early = indexes.start_after(index, position, direction)
+    local cursor = cursors.open_with(scan.meter.can_borrow and indexes.borrowing(index) or index, key, options)
     if not starts_early then
-        return {next = next_row}, false
+        return cursor, false
     end
     local function is_behind_position(row)
         return not has_prefix(index, {position[1]}, row) or has_begun(row)
     end
-    return cursors.skip_until({next = next_row}, is_behind_position, scan.meter), false
+    return cursors.skip_until(cursor, is_behind_position, scan.meter), false
 end
 
 local function open_next_range(cursor)
@@ -174,6 +176,7 @@ local function open_next_range(cursor)
     local is_cut_at_spans = cursor.ranges ~= cursor.path.ranges
     cursor.first_bound = is_cut_at_spans and range[direction.first] or nil
     cursor.last_bound = range[direction.last]
+    cursor.filled_count = 0
 
     -- Many empty ranges take time, too.
     scan.meter:check()
@@ -208,6 +211,16 @@ local function next_in_ranges(cursor)
     return next_in_ranges(cursor)
 end
 
+-- The iterator can run past the end of the range. So that many small ranges waste little, each call at most doubles the rows of a range.
+local function fill_in_ranges(cursor, block, max_count)
+    local count = block.count
+    cursors.fill(cursor.current, block, math.min(max_count, count + cursor.filled_count))
+    cursor.filled_count = cursor.filled_count + 1 + block.count - count
+    if blocks.cut(block, count, function(row) return is_in_range(cursor, row) end) then
+        cursor.current = nil
+    end
+end
+
 --- True if the rows of each prefix of a path are exactly those of one EQ iterator.
 ---@param path Path
 function ranges.are_whole(path)
@@ -226,6 +239,7 @@ function ranges.open(scan, path, prefix)
     end
     return {
         next = next_in_ranges,
+        fill = fill_in_ranges,
         scan = scan,
         direction = direction,
         path = path,

@@ -2,9 +2,11 @@
 -- `is_list`. A parsed relation is {space, near, far, index, collation, is_exact}: a row is related to those rows of `space` whose
 -- field `far` equals its field `near`, as `index` compares them. With `is_exact`, a condition on `near` compares them alike.
 local buckets = require('records.catalog.buckets')
+local columns = require('records.blocks.columns')
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
 local cursors = require('records.read.cursors')
+local hot_loops = require('records.values.hot_loops')
 local indexes = require('records.catalog.indexes')
 local needs = require('records.catalog.needs')
 local paths = require('records.read.paths')
@@ -12,6 +14,8 @@ local residuals = require('records.read.residuals')
 local scans = require('records.read.scans')
 local tuple_fields = require('records.values.tuple_fields')
 local validation = require('records.values.validation')
+
+hot_loops.add_module()
 
 local relations = {}
 
@@ -56,6 +60,19 @@ function relations.parse(space, given)
     }
 end
 
+-- Calls visit(relation) for each relation of a filter, also inside $or and $not, but not inside another relation.
+function relations.visit(compiled_filter, visit)
+    for _, clause in ipairs(compiled_filter.clauses or {}) do
+        if clause.kind == 'related' then
+            visit(clause)
+        else
+            for _, branch in ipairs(clause.filters or {}) do
+                relations.visit(branch, visit)
+            end
+        end
+    end
+end
+
 -- The value of `near` or `far` as a key for an index. Nil for null, and for a value of another type.
 function relations.value_of(field, row)
     local value, field_type = tuple_fields.read(row, field.number), field.type
@@ -71,7 +88,16 @@ end
 
 -- A table key for a value of a relation.
 function relations.key_of(relation, value)
+    if type(value) == 'number' and relation.near.type.number_kind == 'integer' and math.abs(value) < columns.MAX_NUMERIC_KEY then
+        return value + columns.KEY_OFFSET
+    end
     return type(value) == 'cdata' and relation.near.type.key(value) or value
+end
+
+-- True if two values of a relation are equal only if they have the same key_of().
+function relations.can_list(relation)
+    local near, far = relation.near.type, relation.far.type
+    return relation.collation == nil and near.has_one_encoding and near.convert == nil and far.convert == nil and relation.far.default == nil
 end
 
 -- True if sources.find_related_values() has found a value.

@@ -5,7 +5,9 @@
 -- A meter (read/meters.lua) counts the rows that an evaluation reads, and caches the result of each relation by the joined value.
 local bit = require('bit')
 local filter = require('records.read.filter')
+local log = require('records.changes.log')
 local meters = require('records.read.meters')
+local recorder = require('records.changes.recorder')
 local relations = require('records.read.relations')
 local sources = require('records.read.sources')
 
@@ -18,6 +20,10 @@ local rules = {
 local FEW_ROWS = 8
 -- The most matches of a relation that are read in place of long lists of related rows.
 local MAX_LISTED_ROWS = 500
+-- The part of the change log that confirm_written() reads at a time.
+local LOG_LIMITS = {entries = 100, bytes = 2 ^ 18}
+-- The fields of an entry of that log.
+local ENTRY = {number = 2, kind = 4, row = 6}
 -- The metatable of a cache that has all matches of its relation: any other value does not match.
 local COMPLETE_CACHE = {__index = function() return false end}
 
@@ -41,19 +47,6 @@ function rules.new_meter()
     return meter
 end
 
--- Calls visit(relation) for each relation of a filter, also inside $or and $not, but not inside another relation.
-function rules.visit_relations(compiled_filter, visit)
-    for _, clause in ipairs(compiled_filter.clauses or {}) do
-        if clause.kind == 'related' then
-            visit(clause)
-        else
-            for _, branch in ipairs(clause.filters or {}) do
-                rules.visit_relations(branch, visit)
-            end
-        end
-    end
-end
-
 -- True if a filter has a relation, at any depth, to a space of the given engine: vinyl if `is_vinyl`, otherwise memtx.
 function rules.reads_engine(compiled_filter, is_vinyl)
     for i = 1, compiled_filter.clauses and #compiled_filter.clauses or 0 do
@@ -73,7 +66,7 @@ end
 -- True if a filter has a relation, at any depth, to the space with this stored name.
 function rules.reads_space(compiled_filter, name)
     local is_read = false
-    rules.visit_relations(compiled_filter, function(relation)
+    relations.visit(compiled_filter, function(relation)
         is_read = is_read or relation.space.name == name or rules.reads_space(relation.filters[1], name)
     end)
     return is_read
@@ -81,7 +74,7 @@ end
 
 -- Caches in the meter all matches of each one-to-many relation that few rows match, such as "a department that has this employee".
 function rules.prepare(compiled_filter, meter)
-    rules.visit_relations(compiled_filter, function(relation)
+    relations.visit(compiled_filter, function(relation)
         rules.prepare(relation.filters[1], meter)
         local values = relation.is_list and sources.find_related_values(relation, FEW_ROWS, meter)
         if values then
@@ -116,6 +109,36 @@ function rules.confirm(compiled_filter, rows, meter)
     local is_evaluated, holds = pcall(rules.hold, rule, rows)
     if is_evaluated and not holds then
         error({status = 'not_applied', code = 'TRY_AGAIN', message = 'The rows of a rule have changed during the read'}, 0)
+    end
+end
+
+--- Returns the number of the last change of a space, if a count or groups with this filter need confirm_written(). Otherwise nil.
+---@param meter Meter
+function rules.find_last_change(compiled_filter, meter)
+    local rule = meter.kind == 'long' and filter.get_rule(compiled_filter)
+    local position = rule and rule.has_relations and recorder.position(compiled_filter.space.name)
+    return position and position[1] or nil
+end
+
+--- Like confirm(), for a count or groups, which do not keep their rows. Only the rows that were written during the read can be new to
+--- the caller, and the change log has these rows.
+---@param since integer The result of find_last_change() at the start of the read.
+---@param meter Meter
+function rules.confirm_written(compiled_filter, since, meter)
+    local last = rules.find_last_change(compiled_filter, meter) or since
+    while since < last do
+        local entries = log.read(compiled_filter.space.name, since, LOG_LIMITS)
+        local accepted_rows = {}
+        for _, entry in ipairs(entries) do
+            local row = entry[ENTRY.kind] == 'change' and entry[ENTRY.row]
+            -- This test uses the same cached relations as the read.
+            if type(row) == 'table' and filter.matches(compiled_filter, row, meter) then
+                table.insert(accepted_rows, row)
+            end
+            meter:step()
+        end
+        rules.confirm(compiled_filter, accepted_rows, meter)
+        since = #entries > 0 and entries[#entries][ENTRY.number] or last
     end
 end
 

@@ -139,7 +139,7 @@ function scans.open(scan, path, value)
     elseif path.depth > 0 then
         return open_merge(scan, path, prefixes)
     end
-    return {next = next_chained, scan = scan, path = path, prefixes = prefixes, opened_count = 0}
+    return {next = next_chained, fill = cursors.fill_from_current, scan = scan, path = path, prefixes = prefixes, opened_count = 0}
 end
 
 return scans

@@ -144,6 +144,7 @@ local function to_reply(query, answer)
     return {
         [RESULT_KEYS[query.kind]] = answer.results[1],
         scanned_to = answer.scanned_to,
+        key_fields = answer.key_fields,
         has_skipped = answer.has_skipped and answer.has_skipped[1],
         too_expensive = answer.too_expensive,
         examined = answer.spent or answer.examined,
@@ -291,7 +292,8 @@ function single_reads.read_in_transaction(read, scope)
         answer.digests = digests.of(answer.rows)
         answer.result = table.concat(answer.digests)
     elseif answer.groups ~= nil then
-        answer.result = digests.of_set(answer.groups)
+        -- Many groups are packed already (read/packing.lua).
+        answer.result = digests.of_set(type(answer.groups) == 'table' and answer.groups or answer.groups:decode())
     else
         answer.result = answer.count
     end

@@ -15,6 +15,9 @@ local sizes = {}
 local FEW_ROWS = 16
 -- The most rows that an estimate probes in vinyl. A probe cannot be interrupted, and vinyl skips rows slowly.
 local MAX_VINYL_ROWS = 2000
+-- Probing more values takes as long as scanning tens of thousands of rows, so a sample is probed first.
+local MANY_VALUES = 250
+local SAMPLE_SIZE = 16
 
 -- Returns the number of rows with a prefix, or FEW_ROWS if there are more.
 local function count_few(index, prefix, meter)
@@ -82,6 +85,30 @@ end
 -- Stands for the values of a path without a parameter, which is read once.
 local ONCE = {true}
 
+-- Estimates the rows of a path for one value of its parameter. The estimate is above `max` only if the true number is above `max`.
+local function estimate_for_value(path, value, max, meter)
+    local size = 0
+    for _, prefix in ipairs(paths.bind(path, value)) do
+        for _, range in ipairs(path.ranges) do
+            size = size + estimate_range(path, prefix, range, max - size, meter)
+            if size > max then
+                return size
+            end
+        end
+    end
+    return size
+end
+
+-- Estimates the rows of a path for many values from a sample. It takes the median, so a few large values do not inflate the result.
+local function extrapolate(path, values, max, meter)
+    local sample = {}
+    for i = 1, SAMPLE_SIZE do
+        sample[i] = estimate_for_value(path, values[math.ceil(i * #values / SAMPLE_SIZE)], max, meter)
+    end
+    table.sort(sample)
+    return sample[SAMPLE_SIZE / 2] * #values
+end
+
 --- Estimates the rows and lookups of a path, for all `values` of its parameter. Returns nil if they are more than `max`.
 ---@param path Path
 ---@param values any[]?
@@ -98,17 +125,15 @@ function sizes.estimate(path, values, max, meter)
         return nil
     elseif path.is_lookup or not path.index.is_tree then
         return lookup_count
+    elseif #values > MANY_VALUES and meter:can_read_ahead(path.index) and extrapolate(path, values, max, meter) > max then
+        return nil
     end
 
     local size = 0
     for _, value in ipairs(values) do
-        for _, prefix in ipairs(paths.bind(path, value)) do
-            for _, range in ipairs(path.ranges) do
-                size = size + estimate_range(path, prefix, range, max - size, meter)
-                if size > max then
-                    return nil
-                end
-            end
+        size = size + estimate_for_value(path, value, max - size, meter)
+        if size > max then
+            return nil
         end
     end
     return size

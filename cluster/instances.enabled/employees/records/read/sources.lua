@@ -8,10 +8,14 @@
 --
 -- `compiled` is a filter (read/filter.lua): conditions on fields, and clauses such as $or and relations. A relation joins the field
 -- `near` of a row with the field `far` of a related row. A relation or an index column `is_exact` if it compares values as a filter does.
+local block_filters = require('records.read.block_filters')
+local blocks = require('records.blocks.blocks')
+local cursors = require('records.read.cursors')
 local filter = require('records.read.filter')
 local msgpack = require('msgpack')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
+local related_values = require('records.read.related_values')
 local relations = require('records.read.relations')
 local residuals = require('records.read.residuals')
 local row_versions = require('records.storage.row_versions')
@@ -21,6 +25,16 @@ local tuple_fields = require('records.values.tuple_fields')
 local word_walks = require('records.storage.word_walks')
 
 local sources = {}
+
+-- A scan in blocks reads about this many rows in the time of one candidate or lookup.
+local ROWS_PER_CANDIDATE = 10
+-- Fewer candidates take less than a millisecond, so no scan in blocks replaces them.
+local MANY_CANDIDATES = 500
+-- A long scan that has looked up this many values of a relation will probably need far more.
+local MANY_LOOKUPS = 50
+local LISTED_ROWS_PER_LOOKUP = 500
+-- The most related rows that are read to replace lookups. Their values take about 10 MB.
+local MAX_LISTED_ROWS = 250000
 
 ---@class Candidates A list of sources.
 ---@field size integer An estimate of their rows and lookups.
@@ -245,6 +259,61 @@ local function find_all_rows(compiled, max)
     return size <= max and {{path = paths.whole(primary)}, size = size, residual = compiled} or nil
 end
 
+--- True if scanning all rows of a space is faster than reading some candidates.
+---@param found Candidates
+---@param meter Meter
+function sources.is_scan_faster(space, found, meter)
+    if found.size <= MANY_CANDIDATES or not meter:can_read_ahead(space) then
+        return false
+    end
+    for _, source in ipairs(found) do
+        -- Without its index, a full-text search takes long for each row.
+        if source.path == nil then
+            return false
+        end
+    end
+    return row_versions.estimate_length(space.indexes[1].handle) <= ROWS_PER_CANDIDATE * found.size
+end
+
+local function is_one_path(found)
+    return #found == 1 and found[1].path ~= nil and found[1].values == nil
+end
+
+local function find_related_rows(compiled, max, meter)
+    local found = sources.find(compiled, {meter = meter, max = max})
+    if found ~= nil and not is_one_path(found) and sources.is_scan_faster(compiled.space, found, meter) then
+        return find_all_rows(compiled, math.huge)
+    end
+    return found or find_all_rows(compiled, max)
+end
+
+---@param list RelatedValues
+local function list_by_rows(list, relation, found, meter)
+    sources.visit(found, {meter = meter}, function(row)
+        local value = relations.value_of(relation.far, row)
+        if value == nil then
+            return
+        end
+        local key = relations.key_of(relation, value)
+        if not list.is_listed[key] and filter.examine(found.residual, row, meter) then
+            related_values.add(list, key, value)
+        end
+    end)
+end
+
+---@param list RelatedValues
+local function list_by_blocks(list, relation, found, meter)
+    local cursor = scans.open({meter = meter}, found[1].path)
+    local block = meter:take_block()
+    repeat
+        sources.list_busy_relations(found.residual, meter)
+        local has_more = cursors.read_block(cursor, block, blocks.MAX_ROWS, meter)
+        block_filters.keep_matches(block, found.residual, meter)
+        related_values.add_block(list, relation, block)
+    until not has_more
+    meter:give_back(block)
+end
+
 --- Returns the distinct values that the field `near` of a row can have to match a relation, such as the ids of the caller's
 --- organizations. Returns nil if that needs more than `max` related rows. The meter caches the result for the rest of the read.
 ---@param meter Meter
@@ -256,28 +325,40 @@ function sources.find_related_values(relation, max, meter)
         return known.values
     end
 
-    local found = sources.find(related_filter, {meter = meter, max = max}) or find_all_rows(related_filter, max)
+    local found = find_related_rows(related_filter, max, meter)
     if found == nil then
         known.exceeded_max = max
         return nil
     end
 
-    local values = table.new(found.size, 0)
-    local is_listed = table.new(0, found.size)
-    sources.visit(found, {meter = meter}, function(row)
-        local value = relations.value_of(relation.far, row)
-        if value == nil then
-            return
-        end
-        local key = relations.key_of(relation, value)
-        if not is_listed[key] and filter.examine(found.residual, row, meter) then
-            is_listed[key] = true
-            values[#values + 1] = value
+    local list = related_values.new(found.size)
+    if found.size > MANY_CANDIDATES and is_one_path(found) and meter:can_read_ahead(relation.space) then
+        list_by_blocks(list, relation, found, meter)
+    else
+        list_by_rows(list, relation, found, meter)
+    end
+    known.values = list.values
+    known.is_listed = list.is_listed
+    return list.values
+end
+
+--- Lists the matches of those relations of a filter for which the read has looked up many values, as a hash join does. The more
+--- lookups there were, the more related rows may be read for that.
+---@param meter Meter
+function sources.list_busy_relations(compiled, meter)
+    if compiled.clauses == nil or meter.kind ~= 'long' then
+        return
+    end
+    relations.visit(compiled, function(relation)
+        local known = meter:cache(relation.filters[1])
+        local lookup_count = known.lookup_count or 0
+        local is_busy = known.values == nil and lookup_count >= (known.next_listing_at or MANY_LOOKUPS)
+        if is_busy and relations.can_list(relation) and meter:can_read_ahead(relation.space) then
+            known.next_listing_at = 2 * lookup_count
+            sources.find_related_values(relation, math.min(LISTED_ROWS_PER_LOOKUP * lookup_count, MAX_LISTED_ROWS), meter)
+            meter:allow_last_scan()
         end
     end)
-    known.values = values
-    known.is_listed = is_listed
-    return values
 end
 
 return sources

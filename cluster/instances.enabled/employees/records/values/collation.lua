@@ -46,6 +46,8 @@ local function fold(text)
     return (text:gsub('[\196\205\225\226][\128-\191]+', FOLDED))
 end
 
+collation.fold = fold
+
 -- A pattern for the characters that can equal one of BASES in an upper case text: Latin, Greek, punctuation, and their
 -- decorated forms. Asking ICU about every character of a long filter would stop the node for longer than its heartbeats allow.
 local CANDIDATE = "()([I'\195-\206\225\226\239\240][\128-\191]*)"

@@ -1,15 +1,28 @@
 -- Maps a date or a time to its period, for grouping. A period is a day, month or year, written as a number: 20260131, 202601 or
 -- 2026. src/records/values/periods.ts does the same in the gateway.
+local hot_loops = require('records.values.hot_loops')
+
+hot_loops.add_module()
+
 local periods = {}
 
 local SECONDS_PER_DAY = 86400
+local DAYS_FROM_MARCH_0000_TO_1970 = 719468
+local DAYS_PER_400_YEARS = 146097
+local DAYS_PER_4_YEARS = 1461
 -- Dividing a day in the form YYYYMMDD by this number, rounded down, gives its period.
 local DIVISORS = {day = 1, month = 100, year = 10000}
 
--- Returns the UTC offset at a time, by binary search. Tarantool 2.6 has no time zones, so the gateway sends the zone as
+---@class Calendar Maps the values of one field to one kind of period, and caches what it has computed.
+---@field type table The type of the field.
+---@field divisor integer
+---@field offsets integer[]
+---@field offset_by_day table<number, integer> By the key of a day in UTC during which the offset does not change.
+---@field period_by_day table<number|string, integer> By the key of a local day, or by a stored date.
+
+-- Counts the changes of the UTC offset up to a time, by binary search. Tarantool 2.6 has no time zones, so the gateway sends the zone as
 -- `offsets = {offset, transition time, offset, transition time, ..., offset}`. All values are seconds.
-local function find_utc_offset(offsets, seconds)
-    -- Bounds for the number of transitions up to `seconds`.
+local function count_transitions(offsets, seconds)
     local low = 0
     local high = (#offsets - 1) / 2
     while low < high do
@@ -21,54 +34,80 @@ local function find_utc_offset(offsets, seconds)
             high = middle - 1
         end
     end
-    return offsets[2 * low + 1]
+    return low
 end
 
-local function keep_value(value)
-    return value
+-- The key of a day is its noon, in days since 1970. LuaJIT compiles the access to a table with scattered integer keys badly.
+local function to_day_key(seconds)
+    return math.floor(seconds / SECONDS_PER_DAY) + 0.5
 end
 
-local function new_date_mapper(field_type, divisor)
-    local convert = field_type.convert or keep_value
-    local period_by_date = {}
-    return function(value)
-        if period_by_date[value] == nil then
-            local yyyymmdd = convert(value):gsub('%-', '')
-            period_by_date[value] = math.floor(tonumber(yyyymmdd) / divisor)
+local function find_utc_offset(calendar, seconds)
+    local offsets = calendar.offsets
+    local offset = offsets[2] == nil and offsets[1] or calendar.offset_by_day[to_day_key(seconds)]
+    if offset == nil then
+        offset = offsets[2 * count_transitions(offsets, seconds) + 1]
+        local midnight = seconds - seconds % SECONDS_PER_DAY
+        if count_transitions(offsets, midnight) == count_transitions(offsets, midnight + SECONDS_PER_DAY) then
+            calendar.offset_by_day[to_day_key(seconds)] = offset
         end
-        return period_by_date[value]
     end
+    return offset
 end
 
-local function new_time_mapper(field_type, divisor, offsets)
-    local convert = field_type.convert or keep_value
-    local period_by_day = {}
-    return function(value)
-        local utc_seconds = math.floor(field_type.milliseconds(convert(value)) / 1000)
-        local local_seconds = utc_seconds + find_utc_offset(offsets, utc_seconds)
-        local day = math.floor(local_seconds / SECONDS_PER_DAY)
-        if period_by_day[day] == nil then
-            local date = os.date('!*t', day * SECONDS_PER_DAY)
-            local yyyymmdd = 10000 * date.year + 100 * date.month + date.day
-            period_by_day[day] = math.floor(yyyymmdd / divisor)
-        end
-        return period_by_day[day]
-    end
+-- Returns a day since 1970 in the form YYYYMMDD. LuaJIT does not compile os.date(). Counts in years that begin with March, so that a
+-- leap day is the last day of its year, and in quarters of days, so that centuries and years have whole lengths.
+local function to_date(days)
+    local quarters = 4 * (days + DAYS_FROM_MARCH_0000_TO_1970) + 3
+    local century = math.floor(quarters / DAYS_PER_400_YEARS)
+    local quarters_of_century = 4 * math.floor(quarters % DAYS_PER_400_YEARS / 4) + 3
+    local year = 100 * century + math.floor(quarters_of_century / DAYS_PER_4_YEARS)
+    local day_of_year = math.floor(quarters_of_century % DAYS_PER_4_YEARS / 4)
+    -- From March on, the lengths of the months repeat as 31, 30, 31, 30, 31: 153 days in 5 months.
+    local months_since_march = math.floor((5 * day_of_year + 2) / 153)
+    local day = day_of_year - math.floor((153 * months_since_march + 2) / 5) + 1
+    local months_since_january = months_since_march + 2
+    return 10000 * (year + math.floor(months_since_january / 12)) + 100 * (months_since_january % 12 + 1) + day
 end
 
--- Returns a function that maps a stored value of the field to its period.
--- Returns nil if the field is neither a date nor a time, or if `period` is not 'day', 'month' or 'year'.
-function periods.new_mapper(field, period, offsets)
-    local divisor = DIVISORS[period]
-    -- Only the types of values/times.lua have these functions.
+--- Returns the period of a time in seconds since 1970.
+---@param calendar Calendar
+function periods.of_seconds(calendar, seconds)
+    local day = to_day_key(seconds + find_utc_offset(calendar, seconds))
+    local period = calendar.period_by_day[day]
+    if period == nil then
+        period = math.floor(to_date(math.floor(day)) / calendar.divisor)
+        calendar.period_by_day[day] = period
+    end
+    return period
+end
+
+local function convert(calendar, value)
+    return calendar.type.convert and calendar.type.convert(value) or value
+end
+
+--- Returns the period of a stored date or time.
+---@param calendar Calendar
+function periods.of_value(calendar, value)
+    if calendar.type.milliseconds ~= nil then
+        local milliseconds = calendar.type.milliseconds(convert(calendar, value))
+        return (periods.of_seconds(calendar, math.floor(milliseconds / 1000)))
+    elseif calendar.period_by_day[value] == nil then
+        local yyyymmdd = convert(calendar, value):gsub('%-', '')
+        calendar.period_by_day[value] = math.floor(tonumber(yyyymmdd) / calendar.divisor)
+    end
+    return calendar.period_by_day[value]
+end
+
+--- Returns nil if the field is neither a date nor a time, or if `period` is not 'day', 'month' or 'year'.
+---@return Calendar?
+function periods.new_calendar(field, period, offsets)
+    -- Only the types of values/times.lua have this function.
     local is_date_or_time = field.type.at ~= nil
-    local is_time = field.type.milliseconds ~= nil
-    if divisor == nil or not is_date_or_time then
+    if DIVISORS[period] == nil or not is_date_or_time then
         return nil
-    elseif is_time then
-        return new_time_mapper(field.type, divisor, offsets)
     end
-    return new_date_mapper(field.type, divisor)
+    return {type = field.type, divisor = DIVISORS[period], offsets = offsets, offset_by_day = {}, period_by_day = {}}
 end
 
 return periods

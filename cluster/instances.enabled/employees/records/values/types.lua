@@ -170,6 +170,14 @@ local function sum_of_integers(value, amount)
     return sum >= MIN_INT64 and tostring(sum) or nil
 end
 
+-- LuaJIT converts a negative number to unsigned when it compares it with an unsigned one.
+local function is_less_integer(a, b)
+    if (a < 0) ~= (b < 0) then
+        return a < 0
+    end
+    return a < b
+end
+
 types.unsigned = {
     scalars = {'Int', 'BigInt', 'ID'},
     number_kind = 'integer',
@@ -181,7 +189,7 @@ types.unsigned = {
         return value ~= nil and not (value < 0) and value or nil
     end,
     has = function(value) return is_integer(value) and value >= 0 end,
-    less = less,
+    less = is_less_integer,
     key = integer_key,
     is_declarable = is_exact,
     sum = sum_of_integers,
@@ -197,13 +205,7 @@ types.integer = {
     operators = ORDERED,
     parse = parse_integer,
     has = is_integer,
-    -- LuaJIT converts a negative number to unsigned when it compares it with an unsigned one.
-    less = function(a, b)
-        if (a < 0) ~= (b < 0) then
-            return a < 0
-        end
-        return a < b
-    end,
+    less = is_less_integer,
     key = integer_key,
     is_declarable = is_exact,
     -- Tarantool's type goes further than the gateway's.

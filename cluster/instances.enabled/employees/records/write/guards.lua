@@ -162,7 +162,7 @@ local function cache_relations(shared, targets, meter)
     local rows_by_space = collect_guarded_rows(shared, targets)
     for _, rule in ipairs(shared.rules_with_relations) do
         rules.prepare(rule, meter)
-        rules.visit_relations(rule, function(relation)
+        relations.visit(rule, function(relation)
             for _, row in ipairs(rows_by_space[rule.space.name] or {}) do
                 relations.has_match(relation, row, meter, filter.examine)
             end

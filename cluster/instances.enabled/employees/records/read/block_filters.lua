@@ -1,0 +1,205 @@
+-- Applies a filter (read/filter.lua), or the comparison with a key (read/orders.lua), to a block of rows (blocks/blocks.lua). The
+-- results are those of the functions for a single row, which decide whatever a precheck leaves open (blocks/field_tests.lua).
+local columns = require('records.blocks.columns')
+local conditions = require('records.read.conditions')
+local field_tests = require('records.blocks.field_tests')
+local filter = require('records.read.filter')
+local hot_loops = require('records.values.hot_loops')
+local indexes = require('records.catalog.indexes')
+local prechecks = require('records.blocks.prechecks')
+local relations = require('records.read.relations')
+local residuals = require('records.read.residuals')
+local tuple_fields = require('records.values.tuple_fields')
+local verdicts = require('records.blocks.verdicts')
+
+hot_loops.add_module()
+
+local block_filters = {}
+
+---@class FilterScope
+---@field meter Meter
+---@field is_negated boolean True inside a $not.
+
+-- True if a precheck can take a value of a wrong type for a valid one: another program can store strings that are no UTF-8 or no dates.
+local function can_misjudge(space, field)
+    return space.is_existing and columns.kind_of(field) == 'content'
+end
+
+local function compile_field(space, field_filter, meter)
+    local field = field_filter.field
+    local checks = {}
+    for i, condition in ipairs(field_filter.conditions) do
+        checks[i] = condition.precheck(field, condition.operand)
+    end
+    local precheck = verdicts.all(checks)
+    if can_misjudge(space, field) then
+        precheck = verdicts.distrusting(precheck, verdicts.of(not field_filter.matches_other))
+    end
+
+    local function decide(row)
+        return (verdicts.of(conditions.matches(field_filter, tuple_fields.read(row, field.number))))
+    end
+    return field_tests.new({field = field, precheck = precheck, decide = decide}, meter)
+end
+
+local compile
+
+---@type table<string, fun(clause: table, scope: FilterScope): BlockTest>
+local COMPILE_CLAUSE = {}
+
+COMPILE_CLAUSE['or'] = function(clause, scope)
+    local branches = {}
+    for i, branch in ipairs(clause.filters) do
+        branches[i] = compile(branch, scope)
+    end
+    return verdicts.any(branches)
+end
+
+COMPILE_CLAUSE['not'] = function(clause, scope)
+    return verdicts.negate(compile(clause.filters[1], {meter = scope.meter, is_negated = true}))
+end
+
+function COMPILE_CLAUSE.words(clause, scope)
+    local function decide(row)
+        return (verdicts.of(filter.matches_clause(clause, row, scope.meter)))
+    end
+    return field_tests.by_row(decide, scope.meter)
+end
+
+-- Returns the test of a relation whose matches sources.find_related_values() has listed.
+---@param list RelatedValues
+local function compile_listed(relation, list, scope)
+    local function decide(row)
+        local value = relations.value_of(relation.near, row)
+        if value ~= nil and list.is_listed[relations.key_of(relation, value)] then
+            return verdicts.YES
+        end
+        -- The list lacks the related rows that were written after it was made. Inside a $not, that would admit a row that never matched.
+        return (verdicts.of(scope.is_negated and filter.matches_clause(relation, row, scope.meter)))
+    end
+    local precheck = prechecks.among_ids(relation.near, list.values, scope.is_negated and verdicts.UNDECIDED or verdicts.NO)
+    return field_tests.new({field = relation.near, precheck = precheck, decide = decide}, scope.meter)
+end
+
+function COMPILE_CLAUSE.related(relation, scope)
+    local known = scope.meter:cache(relation.filters[1])
+    local function look_up(row)
+        known.lookup_count = (known.lookup_count or 0) + 1
+        return (verdicts.of(filter.matches_clause(relation, row, scope.meter)))
+    end
+    local test = field_tests.new({field = relation.near, decide = look_up}, scope.meter)
+    local waits_for_list = relations.can_list(relation)
+    return function(block, selection)
+        if waits_for_list and known.values ~= nil then
+            test = compile_listed(relation, known, scope)
+            waits_for_list = false
+        end
+        test(block, selection)
+    end
+end
+
+local function compile_coverage(coverage)
+    return function(block, selection)
+        local buckets = coverage:read_buckets(block, selection)
+        local is_covered = coverage.covered.has
+        for i = 1, selection.count do
+            local position = selection.positions[i]
+            block.verdicts[position] = verdicts.of(is_covered[buckets[position]])
+        end
+    end
+end
+
+-- The plans of a read share the parts of its filter. So each part is compiled once, and keeps the verdicts that it remembers.
+---@param scope FilterScope
+function compile(compiled, scope)
+    local known = scope.meter:cache(block_filters)
+    local tests = {}
+    for _, field_filter in ipairs(compiled.fields) do
+        known[field_filter] = known[field_filter] or compile_field(compiled.space, field_filter, scope.meter)
+        table.insert(tests, known[field_filter])
+    end
+    for _, clause in ipairs(residuals.get_clauses(compiled)) do
+        known[clause] = known[clause] or COMPILE_CLAUSE[clause.kind](clause, scope)
+        table.insert(tests, known[clause])
+    end
+    if compiled.coverage ~= nil and not compiled.coverage.is_whole then
+        table.insert(tests, compile_coverage(compiled.coverage))
+    end
+    return verdicts.all(tests)
+end
+
+--- Keeps only the rows in the selection of a block that match a filter.
+---@param block Block
+---@param meter Meter
+function block_filters.keep_matches(block, compiled, meter)
+    if residuals.matches_all(compiled) then
+        return
+    end
+    local known = meter:cache(block_filters)
+    known[compiled] = known[compiled] or compile(compiled, {meter = meter, is_negated = false})
+    verdicts.narrow(block, block.selection, known[compiled])
+end
+
+--- Keeps only the rows in the selection of a block whose buckets the read covers.
+---@param block Block
+function block_filters.keep_covered(block, coverage)
+    verdicts.narrow(block, block.selection, compile_coverage(coverage))
+end
+
+-- Returns the test of one part of an order. It leaves the rows with an equal value undecided.
+---@param part SortPart
+---@param comparison {value: any, less: Verdict, greater: Verdict}
+local function compile_part(space, part, comparison, meter)
+    local field = part.field
+    local value = comparison.value
+    local function decide(row)
+        return (prechecks.to_verdict(part.compare(tuple_fields.read(row, field.number), value), comparison))
+    end
+
+    local precheck
+    if part.ordering ~= indexes.DECLARED_ORDERING then
+        return field_tests.by_row(decide, meter)
+    elseif value == nil and field.default == nil and not space.is_existing and field.type.convert == nil then
+        precheck = prechecks.not_null(comparison.greater)
+    elseif value == nil then
+        precheck = prechecks.compare(field, field.default, comparison)
+    elseif field.type.has(value) then
+        precheck = prechecks.compare(field, value, comparison)
+    end
+    if precheck ~= nil and can_misjudge(space, field) then
+        -- A value of a wrong type sorts first.
+        precheck = verdicts.distrusting(precheck, comparison.greater)
+    end
+    return field_tests.new({field = field, precheck = precheck, decide = decide}, meter)
+end
+
+---@param side 'before'|'after'
+local function compile_key(query, side, key, meter)
+    local tests = {}
+    for i, part in ipairs(query.parts) do
+        local wants_less = (side == 'before') ~= part.descending
+        local comparison = {value = key[part.slot], less = verdicts.of(wants_less), greater = verdicts.of(not wants_less)}
+        tests[i] = compile_part(query.space, part, comparison, meter)
+    end
+    return verdicts.first_decided(tests)
+end
+
+--- Returns a function that keeps only the rows in the selection of a block that sort on one side of a key. Without a key, it keeps all.
+---@param query Query
+---@param side 'before'|'after'
+---@param meter Meter
+---@return fun(block: Block, key: any[]?)
+function block_filters.new_bound(query, side, meter)
+    local compiled_key, test
+    return function(block, key)
+        if key == nil or block.selection.count == 0 then
+            return
+        elseif key ~= compiled_key then
+            test = compile_key(query, side, key, meter)
+            compiled_key = key
+        end
+        verdicts.narrow(block, block.selection, test)
+    end
+end
+
+return block_filters

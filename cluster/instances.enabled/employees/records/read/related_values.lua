@@ -1,0 +1,63 @@
+-- Collects the distinct values that the field `far` of a relation (read/relations.lua) has in some related rows.
+local blocks = require('records.blocks.blocks')
+local columns = require('records.blocks.columns')
+local hot_loops = require('records.values.hot_loops')
+local relations = require('records.read.relations')
+
+hot_loops.add_module()
+
+local related_values = {}
+
+---@class RelatedValues
+---@field count integer
+---@field values any[]
+---@field is_listed table<any, true> By relations.key_of().
+
+---@return RelatedValues
+function related_values.new(expected_count)
+    return {count = 0, values = table.new(expected_count, 0), is_listed = table.new(0, expected_count)}
+end
+
+---@param list RelatedValues
+function related_values.add(list, key, value)
+    if not list.is_listed[key] then
+        list.is_listed[key] = true
+        list.count = list.count + 1
+        list.values[list.count] = value
+    end
+end
+
+-- Lists the usual integers among the values of the selected rows, and keeps only the other rows in the selection.
+local function list_integers(list, field, block)
+    local selection = block.selection
+    local count = selection.count
+    columns.locate(block, selection, field)
+    columns.read_numbers(selection, field)
+    selection.count = 0
+    for i = 1, count do
+        local position = selection.positions[i]
+        local integer = columns.numbers[position]
+        if math.abs(integer) < columns.MAX_NUMERIC_KEY then
+            related_values.add(list, integer + columns.KEY_OFFSET, integer)
+        else
+            blocks.select(selection, position)
+        end
+    end
+end
+
+--- Adds the values of the selected rows of a block. Changes the selection.
+---@param list RelatedValues
+---@param block Block
+function related_values.add_block(list, relation, block)
+    if columns.kind_of(relation.far) == 'integer' and columns.kind_of(relation.near) == 'integer' then
+        list_integers(list, relation.far, block)
+    end
+    for i = 1, block.selection.count do
+        local value = relations.value_of(relation.far, blocks.get_row(block, block.selection.positions[i]))
+        if value ~= nil then
+            related_values.add(list, relations.key_of(relation, value), value)
+        end
+    end
+end
+
+return related_values

@@ -1,0 +1,229 @@
+-- Computes the sum, minimum or maximum of one field for each group (read/group_keys.lua), from blocks of rows (blocks/blocks.lua). A fast
+-- loop handles the values that blocks/columns.lua knows, and leaves the others to Tarantool's decoder. Nothing here yields.
+local blocks = require('records.blocks.blocks')
+local columns = require('records.blocks.columns')
+local group_keys = require('records.read.group_keys')
+local hot_loops = require('records.values.hot_loops')
+local sums = require('records.values.sums')
+local tuple_fields = require('records.values.tuple_fields')
+local wire = require('records.values.wire')
+
+hot_loops.add_module()
+
+local encoded = columns.encoded
+local numbers = columns.numbers
+
+local totals = {}
+
+---@class Total
+---@field kind 'sum'|'min'|'max'
+---@field field table
+---@field sums Sums?
+---@field values any[]? For each group: its minimum or maximum, which is box.NULL before the first value.
+---@field bounds number[]? For each group: the smallest result of columns.read_numbers() so far, negated for a maximum.
+
+local MAX_EXACT_DOUBLE = 2 ^ 53
+
+-- The rows that a fast loop has left to be decoded.
+local left_rows = blocks.new_selection()
+
+---@return Total
+function totals.new(kind, field)
+    if kind == 'sum' then
+        return {kind = kind, field = field, sums = sums.new()}
+    end
+    return {kind = kind, field = field, values = {}, bounds = {}}
+end
+
+local function can_aggregate(value)
+    return value ~= nil and not rawequal(value, group_keys.INVALID)
+end
+
+local function measure(value)
+    return type(value) == 'string' and #value or 0
+end
+
+local ADD_KNOWN = {}
+
+function ADD_KNOWN.integer(block, sum_by_group, field)
+    local groups = block.groups
+    local selection = block.selection
+    columns.read_numbers(selection, field)
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        if math.abs(numbers[position]) < MAX_EXACT_DOUBLE then
+            sums.add_integer(sum_by_group, groups[position], numbers[position])
+        elseif not tuple_fields.is_null(encoded[position]) then
+            blocks.select(left_rows, position)
+        end
+    end
+end
+
+function ADD_KNOWN.float(block, sum_by_group, field)
+    local groups = block.groups
+    local selection = block.selection
+    columns.read_numbers(selection, field)
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        local number = numbers[position]
+        if number == number then
+            sums.add_float(sum_by_group, groups[position], number)
+        elseif not tuple_fields.is_null(encoded[position]) then
+            blocks.select(left_rows, position)
+        end
+    end
+end
+
+function ADD_KNOWN.decimal(block, sum_by_group)
+    local groups = block.groups
+    local selection = block.selection
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        local is_added = sums.try_add_decimal(sum_by_group, groups[position], encoded[position])
+        if not is_added and not tuple_fields.is_null(encoded[position]) then
+            blocks.select(left_rows, position)
+        end
+    end
+end
+
+local ADD_DECODED = {integer = sums.add, decimal = sums.add, float = sums.add_float}
+
+local function update_sums(total, block, grouping)
+    local field = total.field
+    local sum_by_group = total.sums
+    sums.extend(sum_by_group, #grouping.counts)
+    left_rows.count = 0
+    columns.locate(block, block.selection, field)
+    ADD_KNOWN[field.type.number_kind](block, sum_by_group, field)
+
+    local add = ADD_DECODED[field.type.number_kind]
+    local convert = field.type.convert
+    for i = 1, left_rows.count do
+        local position = left_rows.positions[i]
+        local value = group_keys.read_value(grouping.query.space, field, blocks.get_row(block, position))
+        if can_aggregate(value) then
+            add(sum_by_group, block.groups[position], convert and convert(value) or value)
+        end
+    end
+end
+
+local function lower_bounds(block, bounds, sign)
+    local groups = block.groups
+    local selection = block.selection
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        local group = groups[position]
+        if sign * numbers[position] < bounds[group] then
+            bounds[group] = sign * numbers[position]
+        end
+    end
+end
+
+local function leave_rows_at_bounds(block, bounds, sign)
+    local groups = block.groups
+    local selection = block.selection
+    left_rows.count = 0
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        local bound = bounds[groups[position]]
+        local is_surpassed = sign * numbers[position] > bound + math.abs(bound) * columns.TOLERANCE
+        if not is_surpassed and not tuple_fields.is_null(encoded[position]) then
+            blocks.select(left_rows, position)
+        end
+    end
+end
+
+local function leave_rows_beyond_strings(block, total, sign)
+    local groups = block.groups
+    local selection = block.selection
+    local values = total.values
+    local has_default = total.field.default ~= nil
+    left_rows.count = 0
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        local current = values[groups[position]]
+        if columns.sizes[position] >= 0 and type(current) == 'string' then
+            if sign * columns.compare_content(position, current) < 0 then
+                blocks.select(left_rows, position)
+            end
+        elseif has_default or not tuple_fields.is_null(encoded[position]) then
+            blocks.select(left_rows, position)
+        end
+    end
+end
+
+-- Selects the rows that can have the minimum or maximum of their group.
+local function find_contenders(total, block)
+    local field = total.field
+    if columns.kind_of(field) == nil or field.collation ~= nil then
+        return block.selection
+    end
+    local sign = total.kind == 'min' and 1 or -1
+    columns.locate(block, block.selection, field)
+    if columns.has_numbers(field) then
+        columns.read_numbers(block.selection, field)
+        lower_bounds(block, total.bounds, sign)
+        leave_rows_at_bounds(block, total.bounds, sign)
+    else
+        columns.read_contents(block.selection, field)
+        leave_rows_beyond_strings(block, total, sign)
+    end
+    return left_rows
+end
+
+-- True if `value` replaces the `current` minimum or maximum, which is null before the first value.
+---@param kind 'min'|'max'
+local function is_new_extreme(kind, field, value, current)
+    if rawequal(current, box.NULL) then
+        return true
+    elseif kind == 'max' then
+        return field.type.less(current, value)
+    end
+    return field.type.less(value, current)
+end
+
+local function update_extremes(total, block, grouping)
+    local field = total.field
+    for group = #total.values + 1, #grouping.counts do
+        total.values[group] = box.NULL
+        total.bounds[group] = math.huge
+    end
+
+    local contenders = find_contenders(total, block)
+    for i = 1, contenders.count do
+        local position = contenders.positions[i]
+        local group = block.groups[position]
+        local value = group_keys.read_value(grouping.query.space, field, blocks.get_row(block, position))
+        if can_aggregate(value) and is_new_extreme(total.kind, field, value, total.values[group]) then
+            grouping.bytes = grouping.bytes + measure(value) - measure(total.values[group])
+            total.values[group] = value
+        end
+    end
+end
+
+--- Adds the selected rows of a block, after group_keys.add().
+---@param total Total
+---@param block Block
+---@param grouping Grouping
+function totals.add(total, block, grouping)
+    if total.kind == 'sum' then
+        update_sums(total, block, grouping)
+    else
+        update_extremes(total, block, grouping)
+    end
+end
+
+--- Returns the totals of the groups from `first` to `last`, in the format of the reply.
+---@param total Total
+function totals.encode(total, first, last)
+    if total.kind == 'sum' then
+        return (sums.to_wire(total.sums, first, last))
+    end
+    local values = {}
+    for group = first, last do
+        values[group - first + 1] = wire.value(total.field.type, total.values[group])
+    end
+    return values
+end
+
+return totals

@@ -1,0 +1,141 @@
+import { beforeAll, expect, test } from 'vitest';
+import { fieldsOf } from '../../support/existing-spaces.js';
+import { useProject } from '../releases/project.js';
+
+/* What happens around a scan that takes several calls, or that yields. */
+
+const rowCount = 120_000;
+const ownerCount = 3_000;
+const { lua, send } = useProject(
+  {
+    owners: { fields: fieldsOf('id:unsigned is_open:boolean') },
+    items: {
+      fields: fieldsOf('id:unsigned owner_id:unsigned size:unsigned rank:unsigned code:string', {
+        owner_id: { references: 'owners' },
+        size: { index: true },
+        rank: { index: true },
+        code: { index: true },
+      }),
+    },
+  },
+  { names: ['instance001'] },
+);
+beforeAll(async () => {
+  const insert = `box.atomic(function(last)
+    require('records.catalog.triggers').skip_transaction()
+    for id = last - 999, last do
+      if id <= ${ownerCount} then box.space.owners:replace({id, true}) end
+      box.space.items:replace({id, 1 + (id - 1) % ${ownerCount}, 1 + id % 10, id, 'c' .. id})
+    end
+  end, ...)`;
+  for (let last = 1_000; last <= rowCount; last += 1_000) await lua(insert, last);
+});
+
+/** Lua that runs `action` once, before a call of a module's function for which `condition` holds. Both can read its `args`. */
+const beforeCall = (target: string, { condition, action }: { condition: string; action: string }) => {
+  const [module, name] = target.split('.');
+  return `
+    local module = require('records.read.${module}')
+    local original = module.${name}
+    module.${name} = function(...)
+      local args = {...}
+      if ${condition} then module.${name} = original ${action} end
+      return original(...)
+    end`;
+};
+
+test('a scan is compiled although LuaJIT has given up on its loops before', async () => {
+  // The interpreter allocates hundreds of bytes for each row, and compiled code allocates nothing.
+  const bytesPerRow = await lua(`
+    local function sum()
+      local read = {kind = 'count', space = 'items', groups = {by = {{field = 'size'}}, sum = {'rank'}}}
+      return records.pages({read}, {timeout = 30}).answers[1]
+    end
+    jit.flush()
+    local blocks, columns = require('records.blocks.blocks'), require('records.blocks.columns')
+    local block, field = blocks.acquire(), require('records.catalog.spaces').catalog():find('items').by_name.size
+    blocks.append(block, box.space.items:get(1))
+    blocks.select_all(block)
+    -- Each attempt to compile the loop fails.
+    jit.opt.start('maxrecord=10')
+    for _ = 1, 200000 do columns.locate(block, block.selection, field) end
+    jit.opt.start('maxrecord=4000')
+    blocks.release(block)
+    sum()
+    collectgarbage('collect')
+    local garbage = require('records.storage.garbage')
+    local collect_after = garbage.collect_after
+    garbage.collect_after = function() end
+    collectgarbage('stop')
+    local before = collectgarbage('count')
+    local examined = sum().examined
+    local bytes = 1024 * (collectgarbage('count') - before)
+    collectgarbage('restart')
+    garbage.collect_after = collect_after
+    return bytes / examined`);
+  expect(bytesPerRow).toBeLessThan(20);
+});
+
+test('the groups of a reference in a large space are complete', async () => {
+  const { items } = await send(`{ items {
+    groups(by: [OWNER_ID], orderBy: { sum: RANK, direction: DESC }, first: 2) { by { ownerId } count sum { rank } }
+  } }`);
+  expect(items.groups).toEqual([
+    { by: { ownerId: '3000' }, count: 40, sum: { rank: '2460000' } },
+    { by: { ownerId: '2999' }, count: 40, sum: { rank: '2459960' } },
+  ]);
+});
+
+test.each([
+  ['the order by id', ''],
+  ['an index of the same type', 'rank: { gt: 0 }'],
+  ['an index of another type', 'code: { gt: "a" }'],
+])('a sum begins again if its index is dropped, and %s remains', async (_, condition) => {
+  const hideIndex = `
+    local space = args[4]:find('items')
+    local all = space.indexes
+    space.indexes = require('fun').filter(function(index) return index.columns[1].field.name ~= 'size' end, all):totable()
+    rawset(_G, 'show_index', function() space.indexes = all rawset(_G, 'show_index', nil) end)`;
+  await lua(beforeCall('queries.parse', { condition: 'args[2].after ~= nil', action: hideIndex }));
+
+  const { items } = await send(
+    `{ items(filter: { size: { gt: 0 } ${condition} }) { groups { count sum { size } } } }`,
+  );
+
+  await lua('show_index()');
+  expect(items.groups).toEqual([{ count: rowCount, sum: { size: String(5.5 * rowCount) } }]);
+});
+
+test.each([
+  ['is repeated if it can include a row that was written after the loss of access', 7, 'TRY_AGAIN'],
+  ['goes on if the written row is still visible', 8, 'ok'],
+])('a sum under a rule %s', async (_, writtenId, outcome) => {
+  const action = `
+    box.space.owners:replace({7, false})
+    box.space.items:update(${writtenId}, {{'=', 'code', 'changed'}})`;
+  const result = await lua(`
+    ${beforeCall('groups.add_block', { condition: 'true', action })}
+    local access = {['$related'] = {{space = 'owners', by = 'owner_id', filter = {is_open = {eq = true}}}}}
+    local reply = records.pages({{kind = 'count', space = 'items', access = access, groups = {by = {}, sum = {'size'}}}}, {timeout = 30})
+    box.space.owners:replace({7, true})
+    return reply.code or reply.status`);
+  expect(result).toBe(outcome);
+});
+
+test('the rows of a block outlive their removal, and a failed scan gives them back', async () => {
+  const action = `
+    block = args[1]
+    local blocks = require('records.blocks.blocks')
+    local id = blocks.get_row(block, 2)[1]
+    box.space.items:delete(id)
+    collectgarbage('collect')
+    box.space.items:insert({1e6, 1, 1, 1, 'other'})
+    is_intact = blocks.get_row(block, 2)[5] == 'c' .. id
+    error({is_timed_out = true}, 0)`;
+  const result = await lua(`
+    local block, is_intact
+    ${beforeCall('block_filters.keep_matches', { condition: 'true', action })}
+    records.pages({{kind = 'count', space = 'items', filter = {code = {contains = 'x'}}}}, {timeout = 30})
+    return {is_intact = is_intact, held_rows = block.count}`);
+  expect(result).toEqual({ is_intact: true, held_rows: 0 });
+});
