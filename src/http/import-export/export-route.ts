@@ -68,7 +68,11 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
       'Exported a list',
     );
     const gzipTrailer = await gzip?.finish();
-    reply.raw.end(gzipTrailer);
+    // An idle connection would delay a shutdown. The header `connection: close` is no remedy: with it, the fetch() of Node takes a
+    // response that breaks off for a complete one.
+    reply.raw.end(gzipTrailer, () => {
+      if (options.isStopping()) request.socket.destroySoon();
+    });
   } catch (error) {
     if (disconnected.aborted) {
       // The client is gone, so Fastify must not send a response.

@@ -187,8 +187,8 @@ export function beginStream(reply: FastifyReply, headers: Readonly<Record<string
   reply.hijack();
   for (const [name, value] of Object.entries(reply.getHeaders()))
     if (value !== undefined) reply.raw.setHeader(name, value);
-  // nginx must not buffer the chunks. A keep-alive connection would delay a shutdown that begins during the job.
-  reply.raw.writeHead(200, { ...headers, 'x-accel-buffering': 'no', connection: 'close' });
+  // nginx must not buffer the chunks.
+  reply.raw.writeHead(200, { ...headers, 'x-accel-buffering': 'no' });
 }
 
 /** Formats the error that has ended a job for the client. An internal error is logged, and gets the request id. */
