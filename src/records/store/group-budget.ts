@@ -18,6 +18,11 @@ export class GroupBudget {
     return this.#error;
   }
 
+  /** Subtracts from the used memory, unless the limit was exceeded already. */
+  refund(bytes: number): void {
+    if (this.#error === null) this.#bytes -= bytes;
+  }
+
   /** Adds to the used memory. @throws GraphQLError with LIMIT_EXCEEDED if the total exceeds the limit */
   charge(bytes: number): void {
     this.#bytes += bytes;

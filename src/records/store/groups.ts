@@ -51,13 +51,21 @@ export async function mergePartialGroups(
   budget: GroupBudget,
 ): Promise<readonly RowGroup[]> {
   const table = new GroupTable(grouping, budget);
-  await forEachReply(parts, async ({ groups }) => {
-    for (let start = 0; start < groups.length; start += groupsPerTurn) {
-      if (groups.length > groupsPerTurn) await setImmediate();
-      table.add(groups.slice(start, start + groupsPerTurn));
-    }
-  });
+  try {
+    await forEachReply(parts, ({ groups }) => addInTurns(table, groups));
+  } catch (error) {
+    // The aggregation can begin again.
+    table.refund();
+    throw error;
+  }
   return table.finish();
+}
+
+async function addInTurns(table: GroupTable, groups: readonly PartialGroup[]): Promise<void> {
+  for (let start = 0; start < groups.length; start += groupsPerTurn) {
+    if (groups.length > groupsPerTurn) await setImmediate();
+    table.add(groups.slice(start, start + groupsPerTurn));
+  }
 }
 
 /** Returns the groups of a list that has only one reply, unsorted. @throws LIMIT_EXCEEDED */
@@ -229,6 +237,7 @@ class GroupTable {
   readonly #updateMaximums: ExtremesUpdater;
   readonly #groups = new Map<NormalKey, MergedGroup>();
   #totalKeyLength = 0;
+  #chargedBytes = 0;
 
   constructor(grouping: RowGrouping, budget: GroupBudget) {
     const totals = grouping.sum.length + grouping.min.length + grouping.max.length;
@@ -250,13 +259,23 @@ class GroupTable {
       const bytesBefore = countExtremeBytes(group);
       this.#updateMinimums(group.min, min);
       this.#updateMaximums(group.max, max);
-      this.#budget.charge(countExtremeBytes(group) - bytesBefore);
+      this.#charge(countExtremeBytes(group) - bytesBefore);
     }
   }
 
   /** Returns all groups. An aggregation without keys always has one group, even if no row matches. */
   finish(): readonly RowGroup[] {
     return this.#keyNormalizers.length === 0 ? [this.#findOrAddGroup([])] : [...this.#groups.values()];
+  }
+
+  /** Gives the memory of a table that is no longer used back to the budget. */
+  refund(): void {
+    this.#budget.refund(this.#chargedBytes);
+  }
+
+  #charge(bytes: number): void {
+    this.#chargedBytes += bytes;
+    this.#budget.charge(bytes);
   }
 
   #findOrAddGroup(by: readonly unknown[]): MergedGroup {
@@ -273,7 +292,7 @@ class GroupTable {
         extensions: { code: 'LIMIT_EXCEEDED', limit: 'formedGroups', max: maxGroups },
       });
     }
-    this.#budget.charge(this.#groupOverheadBytes + Buffer.byteLength(text) + countStringBytes(by));
+    this.#charge(this.#groupOverheadBytes + Buffer.byteLength(text) + countStringBytes(by));
 
     const group = new MergedGroup(by, this.#grouping);
     this.#groups.set(key, group);

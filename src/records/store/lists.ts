@@ -59,7 +59,9 @@ async function continueInOrder<Kind extends 'count' | 'groups'>(part: ListPart<K
   const { key_fields: order, answeredBy } = part.result;
   const nextParts = await continuePart(part, createNextStep(part.step, part.result)).catch(
     (error: unknown) => {
-      throw error instanceof NodeOutdatedError ? new ContinuationRefusedError(error.node, { cause: error }) : error;
+      throw error instanceof NodeOutdatedError
+        ? new ContinuationRefusedError(error.node, { cause: error })
+        : error;
     },
   );
   const hasOtherOrder =
@@ -76,14 +78,13 @@ export async function forEachReply<Kind extends 'count' | 'groups'>(
   first: readonly ListPart<Kind>[],
   visit: (reply: RepliesByKind[Kind]) => Promise<void> | void,
 ): Promise<void> {
-  const visitAll = async (parts: readonly ListPart<Kind>[]) => {
-    for (const { result } of parts) await visit(result);
-  };
   for (let parts = first; parts.length > 0;) {
     const stopped = parts.filter(({ result }) => result.scanned_to !== null);
-    const continued = stopped.map(continueInOrder);
-    const [nextParts] = await Promise.all([Promise.all(continued), visitAll(parts)]);
-    parts = concatLists(nextParts);
+    const continuing = Promise.all(stopped.map(continueInOrder));
+    // A failure is thrown below, once no visit is running.
+    continuing.catch(() => {});
+    for (const { result } of parts) await visit(result);
+    parts = concatLists(await continuing);
   }
 }
 

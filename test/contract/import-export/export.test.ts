@@ -140,6 +140,13 @@ test('a failure before the first row is a status, and a later one the last line 
   }
 });
 
+test('the fetch of Node does not take a broken export for a complete one', async () => {
+  await using gateway = await startGateway({ rows: employees(1_500) });
+  atSecondPage(gateway, fail);
+  const response = await fetch(`${gateway.url}/export/employees.csv`);
+  await expect(response.text()).rejects.toThrow('terminated');
+});
+
 test('the cause of an internal error is in the log, not in the file', async () => {
   await using gateway = await startGateway({ rows: employees(1_500) });
   atSecondPage(gateway, () => Promise.reject(new Error('a secret')));

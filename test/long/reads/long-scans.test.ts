@@ -8,7 +8,11 @@ const rowCount = 120_000;
 const ownerCount = 3_000;
 const { lua, send } = useProject(
   {
-    owners: { fields: fieldsOf('id:unsigned is_open:boolean') },
+    owners: {
+      fields: fieldsOf('id:unsigned is_open:boolean name:string', {
+        name: { index: true, collation: 'unicode_ci' },
+      }),
+    },
     items: {
       fields: fieldsOf('id:unsigned owner_id:unsigned size:unsigned rank:unsigned code:string', {
         owner_id: { references: 'owners' },
@@ -24,7 +28,7 @@ beforeAll(async () => {
   const insert = `box.atomic(function(last)
     require('records.catalog.triggers').skip_transaction()
     for id = last - 999, last do
-      if id <= ${ownerCount} then box.space.owners:replace({id, true}) end
+      if id <= ${ownerCount} then box.space.owners:replace({id, true, 'm'}) end
       box.space.items:replace({id, 1 + (id - 1) % ${ownerCount}, 1 + id % 10, id, 'c' .. id})
     end
   end, ...)`;
@@ -111,15 +115,41 @@ test.each([
   ['goes on if the written row is still visible', 8, 'ok'],
 ])('a sum under a rule %s', async (_, writtenId, outcome) => {
   const action = `
-    box.space.owners:replace({7, false})
+    box.space.owners:replace({7, false, 'm'})
     box.space.items:update(${writtenId}, {{'=', 'code', 'changed'}})`;
   const result = await lua(`
     ${beforeCall('groups.add_block', { condition: 'true', action })}
     local access = {['$related'] = {{space = 'owners', by = 'owner_id', filter = {is_open = {eq = true}}}}}
     local reply = records.pages({{kind = 'count', space = 'items', access = access, groups = {by = {}, sum = {'size'}}}}, {timeout = 30})
-    box.space.owners:replace({7, true})
+    box.space.owners:replace({7, true, 'm'})
     return reply.code or reply.status`);
   expect(result).toBe(outcome);
+});
+
+test('rows count although their related row moves in an index while the relation is listed', async () => {
+  const action = `box.space.owners:replace({${ownerCount}, true, 'c'})`;
+  const isLongRead = `args[2].space.name == 'owners' and args[3].kind == 'long'`;
+  await lua(beforeCall('block_filters.keep_matches', { condition: isLongRead, action }));
+
+  const { items } = await send(
+    '{ items(filter: { owner: { name: { gt: "b" } } }) { groups { count sum { size } } } }',
+  );
+
+  expect(await lua(`return box.space.owners:get(${ownerCount}).name`)).toBe('c');
+  expect(items.groups[0].count).toBe(rowCount);
+});
+
+test('a scan that forgets its caches does not list a relation again', async () => {
+  const listings = await lua(`
+    local related_values, count = require('records.read.related_values'), 0
+    local new = related_values.new
+    related_values.new = function(...) count = count + 1 return new(...) end
+    ${beforeCall('block_filters.keep_matches', { condition: `args[2].space.name == 'owners'`, action: 'args[3].caches = {}' })}
+    local filter = {['$related'] = {{space = 'owners', by = 'owner_id', filter = {is_open = {eq = true}}}}}
+    records.pages({{kind = 'count', space = 'items', filter = filter, groups = {by = {}, sum = {'size'}}}}, {timeout = 30})
+    related_values.new = new
+    return count`);
+  expect(listings).toBe(1);
 });
 
 test('the rows of a block outlive their removal, and a failed scan gives them back', async () => {

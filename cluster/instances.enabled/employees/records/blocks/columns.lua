@@ -28,7 +28,7 @@ local BYTE_POINTER = ffi.typeof('const uint8_t *')
 local UNKNOWN = 0 / 0
 local ENCODED_NULL = msgpack.encode(box.NULL)
 local LIMB = 10 ^ tuple_fields.LIMB_DIGITS
--- Keys are no integers: LuaJIT does not compile the access to a table that has integer keys both inside and outside its array part.
+-- Added to an integer to make its key: LuaJIT does not compile the access to a table with integer keys beyond its array part.
 local KEY_OFFSET = 0.5
 -- Tarantool decodes integers from about here on as cdata.
 local MAX_NUMERIC_KEY = 2 ^ 46
@@ -64,7 +64,7 @@ local columns = {
 
 ---@alias ColumnKind 'integer'|'float'|'decimal'|'time'|'content' Values of the kind 'content' are strings or UUIDs.
 
---- Returns how the values of a field are decoded, or nil if they have only keys.
+--- Returns how the values of a field are decoded, or nil if only read_keys() takes the field.
 ---@return ColumnKind?
 function columns.kind_of(field)
     local stored_type = field.type.stored_as or field.type_name
@@ -109,40 +109,40 @@ local function locate_each(block, selection, number, absent)
     end
 end
 
--- The rows that have the wanted field, and the rows for which Tarantool must find it.
-local walked_rows = blocks.new_selection()
+-- The rows that are long enough to have the wanted field, and the rows for which Tarantool must find it.
+local long_rows = blocks.new_selection()
 local stuck_rows = blocks.new_selection()
--- The current value of each of `walked_rows`, by its index in that selection.
-local walks = ffi.new('const uint8_t *[?]', LENGTH)
+-- The current value of each of `long_rows`, by its index in that selection.
+local pointers = ffi.new('const uint8_t *[?]', LENGTH)
 
-local function begin_walks(block, selection, number, absent)
+local function point_to_first_fields(block, selection, number, absent)
     local rows = block.rows
-    walked_rows.count = 0
+    long_rows.count = 0
     for i = 1, selection.count do
         local position = selection.positions[i]
         encoded[position] = absent
         if tuple_fields.count(rows[position]) >= number then
-            blocks.select(walked_rows, position)
-            walks[walked_rows.count] = locate(rows[position], 1)
+            blocks.select(long_rows, position)
+            pointers[long_rows.count] = locate(rows[position], 1)
         end
     end
 end
 
--- A walk stays at a value of unknown size.
+-- A pointer stays at a value of unknown size.
 local function skip_field()
-    for i = 1, walked_rows.count do
-        walks[i] = walks[i] + size_of(walks[i])
+    for i = 1, long_rows.count do
+        pointers[i] = pointers[i] + size_of(pointers[i])
     end
 end
 
-local function end_walks()
+local function take_reached_fields()
     stuck_rows.count = 0
-    for i = 1, walked_rows.count do
-        local position = walked_rows.positions[i]
-        if size_of(walks[i]) == 0 then
+    for i = 1, long_rows.count do
+        local position = long_rows.positions[i]
+        if size_of(pointers[i]) == 0 then
             blocks.select(stuck_rows, position)
-        elseif not is_null(walks[i]) then
-            encoded[position] = walks[i]
+        elseif not is_null(pointers[i]) then
+            encoded[position] = pointers[i]
         end
     end
 end
@@ -150,11 +150,11 @@ end
 -- Tarantool finds a field by skipping the earlier ones, and waits for the memory several times in each wide row. Skipping one field
 -- in all rows at a time lets the CPU load many rows at once.
 local function locate_together(block, selection, number, absent)
-    begin_walks(block, selection, number, absent)
+    point_to_first_fields(block, selection, number, absent)
     for _ = 2, number do
         skip_field()
     end
-    end_walks()
+    take_reached_fields()
     locate_each(block, stuck_rows, number, absent)
 end
 

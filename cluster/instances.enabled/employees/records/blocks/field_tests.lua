@@ -15,7 +15,7 @@ local ENTRY_BYTES = 48
 
 ---@class FieldTest
 ---@field field table
----@field precheck BlockTest?
+---@field precheck BlockTest? Must not yield, because other fibers would overwrite the located field.
 ---@field decide fun(row: cdata): Verdict Can yield.
 
 --- Returns the test that calls `decide` for each row.

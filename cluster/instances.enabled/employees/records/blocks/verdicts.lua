@@ -82,7 +82,7 @@ function verdicts.first_decided(tests)
     return chain(tests, verdicts.UNDECIDED)
 end
 
---- Returns a test that leaves a row undecided where `test` gives it a certain verdict.
+--- Returns a test that leaves a row undecided where `test` returns the given verdict.
 function verdicts.distrusting(test, verdict)
     return chain({test, verdicts.always(verdicts.UNDECIDED)}, verdict)
 end

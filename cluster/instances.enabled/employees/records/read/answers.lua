@@ -129,12 +129,7 @@ local function answer_list(answer, query, meter, options)
     query.max_bytes = options.max_bytes - answer.bytes
     meter.query = query
     meter.plan = nil
-    local last_change = query.kind ~= 'page' and rules.find_last_change(query.filter, meter)
-    local outcome = executor.run(query, meter)
-    if last_change then
-        rules.confirm_written(query.filter, last_change, meter)
-    end
-    return add_outcome(answer, query, outcome, options)
+    return add_outcome(answer, query, executor.run(query, meter), options)
 end
 
 -- Answers the list of one parent with the plan that all parents share. If there is no such plan, or the executor gives it up, the
@@ -174,6 +169,24 @@ local function fill(answer, query, meter, options)
     end
 end
 
+-- Like fill(), and confirms the rule for a count or groups. Rows and pages confirm it themselves.
+local function fill_and_confirm(answer, query, meter, options)
+    local is_aggregate = query.kind == 'count' or query.kind == 'groups'
+    local last_change = is_aggregate and rules.can_be_outdated(query.filter) and rules.find_last_change(query.space)
+    if not last_change then
+        fill(answer, query, meter, options)
+        return
+    end
+    meter:keep_caches()
+    -- If the meter interrupts the read, the answer must not have unconfirmed results.
+    local unconfirmed = {results = {}, bytes = 0, buckets = answer.buckets}
+    fill(unconfirmed, query, meter, options)
+    rules.confirm_written(query.filter, last_change, meter)
+    for key, value in pairs(unconfirmed) do
+        answer[key] = value
+    end
+end
+
 local function try_to_fill_with_yields(answer, query, meter, options)
     local function yield()
         meter:yield()
@@ -181,7 +194,7 @@ local function try_to_fill_with_yields(answer, query, meter, options)
     return yield_points.pcall(yield, function()
         -- A long read waits for its turn before its first work, too.
         yield()
-        fill(answer, query, meter, options)
+        fill_and_confirm(answer, query, meter, options)
     end)
 end
 

@@ -11,6 +11,7 @@ local long_reads = require('records.storage.long_reads')
 local meters = require('records.read.meters')
 local packing = require('records.read.packing')
 local queries = require('records.read.queries')
+local rules = require('records.read.rules')
 local slices = require('records.storage.slices')
 local turns = require('records.read.turns')
 local validation = require('records.values.validation')
@@ -60,11 +61,13 @@ end
 -- Answers a read that may take long. A continued page tries a short read first, which sends its rows several times as fast. If that
 -- runs out of time, few rows match, and a long read gets much further.
 local function answer_until(deadline_at, query, answer_options)
-    if query.kind == 'page' and query.after ~= nil and (query.path == nil or query.path.depth > 0) then
+    local avoids_yields = rules.cannot_confirm(query)
+    local is_continued_page = query.kind == 'page' and query.after ~= nil and (query.path == nil or query.path.depth > 0)
+    if avoids_yields or is_continued_page then
         local meter = answers.new_short_meter(query)
         local answer = answer_as_short_read(query, meter, answer_options)
-        local is_out_of_time = answer.is_deferred or (meter.should_stop and answer.scanned_to ~= nil)
-        if not is_out_of_time then
+        local is_out_of_time = meter.should_stop and answer.scanned_to ~= nil
+        if not answer.is_deferred and (avoids_yields or not is_out_of_time) then
             return answer
         end
     end

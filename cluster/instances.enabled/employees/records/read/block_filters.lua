@@ -69,29 +69,30 @@ end
 -- Returns the test of a relation whose matches sources.find_related_values() has listed.
 ---@param list RelatedValues
 local function compile_listed(relation, list, scope)
+    -- Any list lacks the related rows that were written after it was made. Inside a $not, that would admit a row that never matched.
+    local looks_up_others = scope.is_negated or not list.is_complete
     local function decide(row)
         local value = relations.value_of(relation.near, row)
         if value ~= nil and list.is_listed[relations.key_of(relation, value)] then
             return verdicts.YES
         end
-        -- The list lacks the related rows that were written after it was made. Inside a $not, that would admit a row that never matched.
-        return (verdicts.of(scope.is_negated and filter.matches_clause(relation, row, scope.meter)))
+        return (verdicts.of(looks_up_others and filter.matches_clause(relation, row, scope.meter)))
     end
-    local precheck = prechecks.among_ids(relation.near, list.values, scope.is_negated and verdicts.UNDECIDED or verdicts.NO)
+    local precheck = prechecks.among_ids(relation.near, list.values, looks_up_others and verdicts.UNDECIDED or verdicts.NO)
     return field_tests.new({field = relation.near, precheck = precheck, decide = decide}, scope.meter)
 end
 
 function COMPILE_CLAUSE.related(relation, scope)
-    local known = scope.meter:cache(relation.filters[1])
+    local state = scope.meter:state_of(relation)
     local function look_up(row)
-        known.lookup_count = (known.lookup_count or 0) + 1
+        state.lookup_count = state.lookup_count + 1
         return (verdicts.of(filter.matches_clause(relation, row, scope.meter)))
     end
     local test = field_tests.new({field = relation.near, decide = look_up}, scope.meter)
     local waits_for_list = relations.can_list(relation)
     return function(block, selection)
-        if waits_for_list and known.values ~= nil then
-            test = compile_listed(relation, known, scope)
+        if waits_for_list and state.list ~= nil then
+            test = compile_listed(relation, state.list, scope)
             waits_for_list = false
         end
         test(block, selection)
@@ -112,20 +113,40 @@ end
 -- The plans of a read share the parts of its filter. So each part is compiled once, and keeps the verdicts that it remembers.
 ---@param scope FilterScope
 function compile(compiled, scope)
-    local known = scope.meter:cache(block_filters)
+    local test_of = scope.meter:cache(block_filters)
     local tests = {}
     for _, field_filter in ipairs(compiled.fields) do
-        known[field_filter] = known[field_filter] or compile_field(compiled.space, field_filter, scope.meter)
-        table.insert(tests, known[field_filter])
+        test_of[field_filter] = test_of[field_filter] or compile_field(compiled.space, field_filter, scope.meter)
+        table.insert(tests, test_of[field_filter])
     end
     for _, clause in ipairs(residuals.get_clauses(compiled)) do
-        known[clause] = known[clause] or COMPILE_CLAUSE[clause.kind](clause, scope)
-        table.insert(tests, known[clause])
+        test_of[clause] = test_of[clause] or COMPILE_CLAUSE[clause.kind](clause, scope)
+        table.insert(tests, test_of[clause])
     end
     if compiled.coverage ~= nil and not compiled.coverage.is_whole then
         table.insert(tests, compile_coverage(compiled.coverage))
     end
     return verdicts.all(tests)
+end
+
+--- False if a filter can need the test of a single row for most rows of a block.
+function block_filters.is_surely_fast(compiled)
+    for _, field_filter in ipairs(compiled.fields) do
+        if field_filter.field.collation ~= nil or field_filter.field.type.convert ~= nil then
+            return false
+        end
+    end
+    for _, clause in ipairs(residuals.get_clauses(compiled)) do
+        if clause.kind == 'words' then
+            return false
+        end
+        for _, branch in ipairs(clause.filters) do
+            if clause.kind ~= 'related' and not block_filters.is_surely_fast(branch) then
+                return false
+            end
+        end
+    end
+    return true
 end
 
 --- Keeps only the rows in the selection of a block that match a filter.
@@ -135,9 +156,9 @@ function block_filters.keep_matches(block, compiled, meter)
     if residuals.matches_all(compiled) then
         return
     end
-    local known = meter:cache(block_filters)
-    known[compiled] = known[compiled] or compile(compiled, {meter = meter, is_negated = false})
-    verdicts.narrow(block, block.selection, known[compiled])
+    local test_of = meter:cache(block_filters)
+    test_of[compiled] = test_of[compiled] or compile(compiled, {meter = meter, is_negated = false})
+    verdicts.narrow(block, block.selection, test_of[compiled])
 end
 
 --- Keeps only the rows in the selection of a block whose buckets the read covers.

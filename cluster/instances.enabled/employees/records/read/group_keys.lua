@@ -39,8 +39,8 @@ local group_keys = {INVALID = INVALID}
 
 -- The number of the value of each row in one field.
 local value_numbers = blocks.new_integers()
--- The rows that a fast loop has left to be decoded.
-local left_rows = blocks.new_selection()
+-- The rows that a fast loop passes on to the general decoder.
+local rows_to_decode = blocks.new_selection()
 
 ---@param query Query
 ---@return Grouping
@@ -140,23 +140,23 @@ end
 local function recall_periods(block, period_by_key)
     local keys = block.keys
     local selection = block.selection
-    left_rows.count = 0
+    rows_to_decode.count = 0
     for i = 1, selection.count do
         local position = selection.positions[i]
         local period = period_by_key[keys[position]]
         if period == nil then
-            blocks.select(left_rows, position)
+            blocks.select(rows_to_decode, position)
         else
             keys[position] = period
         end
     end
 end
 
-local function leave_rows_without_key(keys, selection)
-    left_rows.count = 0
+local function select_rows_without_key(keys, selection)
+    rows_to_decode.count = 0
     for i = 1, selection.count do
         if not keys[selection.positions[i]] then
-            blocks.select(left_rows, selection.positions[i])
+            blocks.select(rows_to_decode, selection.positions[i])
         end
     end
 end
@@ -171,17 +171,17 @@ local function read_keys(grouping, level, block)
     if calendar ~= nil and columns.kind_of(field) == 'time' then
         columns.read_numbers(selection, field)
         read_periods(block, calendar)
-        leave_rows_without_key(block.keys, selection)
+        select_rows_without_key(block.keys, selection)
     elseif calendar ~= nil then
         columns.read_keys(block, selection, field)
         recall_periods(block, period_by_key)
     else
         columns.read_keys(block, selection, field)
-        leave_rows_without_key(block.keys, selection)
+        select_rows_without_key(block.keys, selection)
     end
 
-    for i = 1, left_rows.count do
-        local position = left_rows.positions[i]
+    for i = 1, rows_to_decode.count do
+        local position = rows_to_decode.positions[i]
         local value_key = block.keys[position]
         block.keys[position] = read_key(grouping, level, blocks.get_row(block, position))
         -- Times that are stored as strings rarely repeat.
@@ -242,11 +242,11 @@ local function find_groups(grouping, block)
     end
 end
 
--- Counts the rows, and leaves the first row of each new group.
+-- Counts the rows, and selects the first row of each new group in `rows_to_decode`.
 local function count_rows(block, counts)
     local groups = block.groups
     local selection = block.selection
-    left_rows.count = 0
+    rows_to_decode.count = 0
     local group_count = #counts
     for i = 1, selection.count do
         local position = selection.positions[i]
@@ -254,7 +254,7 @@ local function count_rows(block, counts)
         if group > group_count then
             group_count = group
             counts[group] = 0
-            blocks.select(left_rows, position)
+            blocks.select(rows_to_decode, position)
         end
         counts[group] = counts[group] + 1
     end
@@ -267,8 +267,8 @@ function group_keys.add(grouping, block)
     find_groups(grouping, block)
     count_rows(block, grouping.counts)
     for level = 1, #grouping.keys do
-        for i = 1, left_rows.count do
-            append_key(grouping, level, blocks.get_row(block, left_rows.positions[i]))
+        for i = 1, rows_to_decode.count do
+            append_key(grouping, level, blocks.get_row(block, rows_to_decode.positions[i]))
         end
     end
 end

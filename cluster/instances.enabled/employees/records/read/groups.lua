@@ -16,7 +16,9 @@ local msgpack = require('msgpack')
 local packing = require('records.read.packing')
 local periods = require('records.values.periods')
 local ranks = require('records.read.ranks')
+local relations = require('records.read.relations')
 local row_versions = require('records.storage.row_versions')
+local rules = require('records.read.rules')
 local totals = require('records.read.totals')
 local validation = require('records.values.validation')
 
@@ -288,17 +290,8 @@ function groups.finish(collection, query, _, last_row)
     return {result = encode_reply(collection), bytes = collection.grouping.bytes, last_row = last_row}
 end
 
---- True if groups by a reference should be read in the order by id, which is about three times as fast: the index of the reference
---- leads to rows that are scattered over the memory. No call can continue that scan, so all groups must fit into one reply.
----@param query Query
----@param meter Meter
-function groups.prefer_one_scan(query, meter)
-    local aggregation = query.groups
-    local space = query.space
-    local target = #aggregation.by == 1 and box.space[aggregation.by[1].references or '']
-    if not target or query.after ~= nil or query.coverage ~= nil or space.is_existing or not meter:can_read_ahead(space) then
-        return false
-    end
+-- True if no key or total of a group can be long.
+local function has_short_values(aggregation)
     for _, fields in ipairs({aggregation.by, aggregation.min, aggregation.max}) do
         for _, field in ipairs(fields) do
             if not columns.has_numbers(field) and field.type_name ~= 'uuid' then
@@ -306,10 +299,41 @@ function groups.prefer_one_scan(query, meter)
             end
         end
     end
+    return true
+end
 
-    local row_count = row_versions.estimate_length(space.indexes[1].handle)
-    local has_fitting_rows = row_count >= SCATTERED_ROWS and row_count <= math.min(MAX_ROWS, meter.max_steps / 2)
-    return has_fitting_rows and row_versions.estimate_length(target.index[0]) * aggregation.work <= MAX_VALUES
+local function count_rows(space_name)
+    return row_versions.estimate_length(box.space[space_name].index[0])
+end
+
+-- True if each relation of a filter is evaluated for at most MAX_VALUES values.
+local function has_small_relations(compiled)
+    local are_small = true
+    relations.visit(compiled, function(relation)
+        are_small = are_small and not relation.is_list and count_rows(relation.space.name) <= MAX_VALUES
+    end)
+    return are_small
+end
+
+--- True if groups by a reference should be read in the order by id, which is about twice as fast: the index of the reference leads
+--- to rows that are scattered over the memory. No call can continue that scan, so it must fit into one call, and into one reply.
+---@param query Query
+---@param meter Meter
+function groups.prefer_one_scan(query, meter)
+    local aggregation = query.groups
+    local space = query.space
+    local target = #aggregation.by == 1 and aggregation.by[1].references
+    local is_whole_space = query.after == nil and query.coverage == nil
+    local has_no_limit = meter.max_steps == math.huge and meter:can_read_ahead(space)
+    -- In a space of another program, a reference can have more values than its target has rows.
+    if not target or box.space[target] == nil or space.is_existing or not is_whole_space or not has_no_limit then
+        return false
+    end
+
+    local row_count = count_rows(space.name)
+    local fits_call = row_count <= MAX_ROWS and has_small_relations(query.filter) and not rules.cannot_confirm(query)
+    local fits_reply = has_short_values(aggregation) and count_rows(target) * aggregation.work <= MAX_VALUES
+    return row_count >= SCATTERED_ROWS and fits_call and fits_reply
 end
 
 -- Counts the groups by their positions in an index (read/ranks.lua). Returns nil if the rows must be read instead.

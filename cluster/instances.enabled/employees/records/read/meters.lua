@@ -46,6 +46,7 @@ local STEPS_PER_CHECK = 16
 ---@field can_borrow boolean See read/cursors.lua.
 ---@field is_slowed boolean? True if row versions have kept the read from counting by ranks (read/ranks.lua).
 ---@field blocks table<Block, true>? The blocks that the read has taken.
+---@field listed_count integer? The values that scans have listed in place of lookups (read/sources.lua).
 ---@field budget Budget?
 ---@field list_if_cheaper (fun(relation: table, rows_read: integer, meter: Meter): boolean)? See read/rules.lua.
 ---@field query Query? The last single list that the read has begun, for the report of slow requests.
@@ -115,6 +116,30 @@ function Meter:cache(subject)
         self.caches[subject] = cache
     end
     return cache
+end
+
+---@class RelationState What a read has found out about all matches of a relation. Unlike a cache, it lasts until the read ends.
+---@field list RelatedValues?
+---@field exceeded_max integer? The list needs more related rows than this.
+---@field lookup_count integer The values that blocks have looked up for lack of the list.
+---@field rows_read integer The rows of a one-to-many relation that were read for single values.
+---@field next_listing_at integer? The `lookup_count` at which a scan tries to make the list.
+---@field path Path|false|nil The path to the matching rows of one value, once it is chosen.
+
+---@return RelationState
+function Meter:state_of(relation)
+    self.relation_states = self.relation_states or {}
+    local state = self.relation_states[relation]
+    if state == nil then
+        state = {lookup_count = 0, rows_read = 0}
+        self.relation_states[relation] = state
+    end
+    return state
+end
+
+--- Keeps the caches until the read ends.
+function Meter:keep_caches()
+    self.cached_at_step = math.huge
 end
 
 --- Counts memory for a cache. Returns false if the read has none left.

@@ -179,7 +179,7 @@ local function try_rounds(query, compiled, path, meter, try)
         local found = find_candidates(effort)
         if found ~= nil and round > 1 and has_no_more_rows(path, found, meter) then
             return nil
-        elseif found ~= nil and sources.is_scan_faster(query.space, found, meter) and not sources.can_count(found, query) then
+        elseif found ~= nil and sources.is_scan_faster(compiled, found, meter) and not sources.can_count(found, query) then
             return nil
         elseif found ~= nil then
             return try(plan_candidates(query, found))

@@ -215,6 +215,7 @@ end
 local function fill_in_ranges(cursor, block, max_count)
     local count = block.count
     cursors.fill(cursor.current, block, math.min(max_count, count + cursor.filled_count))
+    -- The row that next() has just returned counts too.
     cursor.filled_count = cursor.filled_count + 1 + block.count - count
     if blocks.cut(block, count, function(row) return is_in_range(cursor, row) end) then
         cursor.current = nil

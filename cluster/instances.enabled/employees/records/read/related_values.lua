@@ -12,10 +12,14 @@ local related_values = {}
 ---@field count integer
 ---@field values any[]
 ---@field is_listed table<any, true> By relations.key_of().
+---@field is_complete boolean? True if the list has each value whose related row has matched during the whole read.
+
+local MAX_PREALLOCATED = 2 ^ 15
 
 ---@return RelatedValues
 function related_values.new(expected_count)
-    return {count = 0, values = table.new(expected_count, 0), is_listed = table.new(0, expected_count)}
+    local room = math.min(expected_count, MAX_PREALLOCATED)
+    return {count = 0, values = table.new(room, 0), is_listed = table.new(0, room)}
 end
 
 ---@param list RelatedValues

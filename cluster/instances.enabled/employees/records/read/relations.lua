@@ -96,20 +96,20 @@ end
 
 -- True if two values of a relation are equal only if they have the same key_of().
 function relations.can_list(relation)
-    local near, far = relation.near.type, relation.far.type
-    return relation.collation == nil and near.has_one_encoding and near.convert == nil and far.convert == nil and relation.far.default == nil
+    local is_converted = relation.near.type.convert ~= nil or relation.far.type.convert ~= nil
+    return relation.collation == nil and relation.near.type.has_one_encoding and not is_converted and relation.far.default == nil
 end
 
 -- True if sources.find_related_values() has found a value.
 local function is_listed(relation, key, meter)
-    local listed = meter:cache(relation.filters[1]).is_listed
-    return listed ~= nil and listed[key] == true
+    local list = meter:state_of(relation).list
+    return list ~= nil and list.is_listed[key] == true
 end
 
 -- Opens a cursor over the related rows with a value. A list can be long, so an index of the filter on its rows is used as well.
 local function open_related(relation, value, meter)
     local related_filter = relation.filters[1]
-    local known = meter:cache(related_filter)
+    local known = meter:state_of(relation)
     if known.path == nil then
         local can_narrow = relation.is_list and relation.is_exact and #related_filter.fields > 0
         known.path = can_narrow and paths.find_unsorted(residuals.with_parameter(related_filter, relation.far)) or false
@@ -126,9 +126,9 @@ local function is_settled_by_listing(relation, meter)
     if meter.list_if_cheaper == nil or not relation.is_list then
         return false
     end
-    local known = meter:cache(relation.filters[1])
-    known.rows_read = (known.rows_read or 0) + 1
-    return known.values ~= nil or meter.list_if_cheaper(relation, known.rows_read, meter)
+    local known = meter:state_of(relation)
+    known.rows_read = known.rows_read + 1
+    return known.list ~= nil or meter.list_if_cheaper(relation, known.rows_read, meter)
 end
 
 local function find_match(relation, value, meter, examine)

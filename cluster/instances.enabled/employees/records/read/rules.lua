@@ -112,20 +112,30 @@ function rules.confirm(compiled_filter, rows, meter)
     end
 end
 
---- Returns the number of the last change of a space, if a count or groups with this filter need confirm_written(). Otherwise nil.
----@param meter Meter
-function rules.find_last_change(compiled_filter, meter)
-    local rule = meter.kind == 'long' and filter.get_rule(compiled_filter)
-    local position = rule and rule.has_relations and recorder.position(compiled_filter.space.name)
-    return position and position[1] or nil
+--- True if a read with this filter caches results of the caller's rule, which a write during a yield can outdate.
+function rules.can_be_outdated(compiled_filter)
+    local rule = filter.get_rule(compiled_filter)
+    return rule ~= nil and rule.has_relations == true
+end
+
+--- Returns the number of the last change of a space, for confirm_written(). Returns nil if its changes are not recorded.
+function rules.find_last_change(space)
+    local position = recorder.position(space.name)
+    return position and position[1]
+end
+
+--- True if a long read could count a row that was written after the caller has lost access, and confirm_written() cannot tell.
+---@param query Query
+function rules.cannot_confirm(query)
+    return query.kind ~= 'page' and rules.can_be_outdated(query.filter) and rules.find_last_change(query.space) == nil
 end
 
 --- Like confirm(), for a count or groups, which do not keep their rows. Only the rows that were written during the read can be new to
 --- the caller, and the change log has these rows.
 ---@param since integer The result of find_last_change() at the start of the read.
----@param meter Meter
+---@param meter Meter It must have kept its caches.
 function rules.confirm_written(compiled_filter, since, meter)
-    local last = rules.find_last_change(compiled_filter, meter) or since
+    local last = rules.find_last_change(compiled_filter.space) or since
     while since < last do
         local entries = log.read(compiled_filter.space.name, since, LOG_LIMITS)
         local accepted_rows = {}

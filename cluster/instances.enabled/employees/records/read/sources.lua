@@ -32,9 +32,11 @@ local ROWS_PER_CANDIDATE = 10
 local MANY_CANDIDATES = 500
 -- A long scan that has looked up this many values of a relation will probably need far more.
 local MANY_LOOKUPS = 50
-local LISTED_ROWS_PER_LOOKUP = 500
--- The most related rows that are read to replace lookups. Their values take about 10 MB.
-local MAX_LISTED_ROWS = 250000
+-- Listing this many related rows takes a few milliseconds. A longer list must wait until the lookups have taken about as long.
+local CHEAP_LIST_ROWS = 32000
+local LISTED_ROWS_PER_LOOKUP = 40
+-- The most values that one read lists in place of lookups: about 20 MB.
+local MAX_LISTED_ROWS = 500000
 
 ---@class Candidates A list of sources.
 ---@field size integer An estimate of their rows and lookups.
@@ -259,18 +261,13 @@ local function find_all_rows(compiled, max)
     return size <= max and {{path = paths.whole(primary)}, size = size, residual = compiled} or nil
 end
 
---- True if scanning all rows of a space is faster than reading some candidates.
+--- True if testing all rows of a space with a filter is faster than reading its candidates.
 ---@param found Candidates
 ---@param meter Meter
-function sources.is_scan_faster(space, found, meter)
-    if found.size <= MANY_CANDIDATES or not meter:can_read_ahead(space) then
+function sources.is_scan_faster(compiled, found, meter)
+    local space = compiled.space
+    if found.size <= MANY_CANDIDATES or not meter:can_read_ahead(space) or not block_filters.is_surely_fast(compiled) then
         return false
-    end
-    for _, source in ipairs(found) do
-        -- Without its index, a full-text search takes long for each row.
-        if source.path == nil then
-            return false
-        end
     end
     return row_versions.estimate_length(space.indexes[1].handle) <= ROWS_PER_CANDIDATE * found.size
 end
@@ -279,12 +276,30 @@ local function is_one_path(found)
     return #found == 1 and found[1].path ~= nil and found[1].values == nil
 end
 
-local function find_related_rows(compiled, max, meter)
+-- True if no update can move a matching related row behind the cursor that reads the candidates, unless it changes the joined value.
+local function has_stable_order(relation, found)
+    local path = is_one_path(found) and found[1].path
+    if not path or #path.prefixes > 1 or not path.index.is_tree or not path.index.is_complete then
+        return false
+    end
+    for position = path.length + 1, #path.index.columns do
+        local field = path.index.columns[position].field
+        if not field.is_key and field ~= relation.far then
+            return false
+        end
+    end
+    return true
+end
+
+local function find_related_rows(relation, max, meter)
+    local compiled = relation.filters[1]
     local found = sources.find(compiled, {meter = meter, max = max})
-    if found ~= nil and not is_one_path(found) and sources.is_scan_faster(compiled.space, found, meter) then
+    if found == nil then
+        return find_all_rows(compiled, max)
+    elseif sources.is_scan_faster(compiled, found, meter) and not has_stable_order(relation, found) then
         return find_all_rows(compiled, math.huge)
     end
-    return found or find_all_rows(compiled, max)
+    return found
 end
 
 ---@param list RelatedValues
@@ -319,15 +334,16 @@ end
 ---@param meter Meter
 ---@return any[]?
 function sources.find_related_values(relation, max, meter)
-    local related_filter = relation.filters[1]
-    local known = meter:cache(related_filter)
-    if known.values ~= nil or max <= (known.exceeded_max or -1) then
-        return known.values
+    local state = meter:state_of(relation)
+    if state.list ~= nil then
+        return state.list.values
+    elseif max <= (state.exceeded_max or -1) then
+        return nil
     end
 
-    local found = find_related_rows(related_filter, max, meter)
+    local found = find_related_rows(relation, max, meter)
     if found == nil then
-        known.exceeded_max = max
+        state.exceeded_max = max
         return nil
     end
 
@@ -337,28 +353,33 @@ function sources.find_related_values(relation, max, meter)
     else
         list_by_rows(list, relation, found, meter)
     end
-    known.values = list.values
-    known.is_listed = list.is_listed
+    list.is_complete = meter.can_borrow or has_stable_order(relation, found)
+    state.list = list
     return list.values
+end
+
+local function list_if_busy(relation, meter)
+    local state = meter:state_of(relation)
+    local is_busy = state.list == nil and state.lookup_count >= (state.next_listing_at or MANY_LOOKUPS)
+    if not is_busy or not relations.can_list(relation) or not meter:can_read_ahead(relation.space) then
+        return
+    end
+    state.next_listing_at = 2 * state.lookup_count
+    local affordable_rows = math.max(CHEAP_LIST_ROWS, LISTED_ROWS_PER_LOOKUP * state.lookup_count)
+    local values = sources.find_related_values(relation, math.min(affordable_rows, MAX_LISTED_ROWS - (meter.listed_count or 0)), meter)
+    if values ~= nil then
+        meter.listed_count = (meter.listed_count or 0) + #values
+        meter:allow_last_scan()
+    end
 end
 
 --- Lists the matches of those relations of a filter for which the read has looked up many values, as a hash join does. The more
 --- lookups there were, the more related rows may be read for that.
 ---@param meter Meter
 function sources.list_busy_relations(compiled, meter)
-    if compiled.clauses == nil or meter.kind ~= 'long' then
-        return
+    if compiled.clauses ~= nil and meter.kind == 'long' then
+        relations.visit(compiled, function(relation) list_if_busy(relation, meter) end)
     end
-    relations.visit(compiled, function(relation)
-        local known = meter:cache(relation.filters[1])
-        local lookup_count = known.lookup_count or 0
-        local is_busy = known.values == nil and lookup_count >= (known.next_listing_at or MANY_LOOKUPS)
-        if is_busy and relations.can_list(relation) and meter:can_read_ahead(relation.space) then
-            known.next_listing_at = 2 * lookup_count
-            sources.find_related_values(relation, math.min(LISTED_ROWS_PER_LOOKUP * lookup_count, MAX_LISTED_ROWS), meter)
-            meter:allow_last_scan()
-        end
-    end)
 end
 
 return sources

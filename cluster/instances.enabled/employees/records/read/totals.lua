@@ -24,8 +24,8 @@ local totals = {}
 
 local MAX_EXACT_DOUBLE = 2 ^ 53
 
--- The rows that a fast loop has left to be decoded.
-local left_rows = blocks.new_selection()
+-- The rows that a fast loop passes on to the general decoder.
+local rows_to_decode = blocks.new_selection()
 
 ---@return Total
 function totals.new(kind, field)
@@ -54,7 +54,7 @@ function ADD_KNOWN.integer(block, sum_by_group, field)
         if math.abs(numbers[position]) < MAX_EXACT_DOUBLE then
             sums.add_integer(sum_by_group, groups[position], numbers[position])
         elseif not tuple_fields.is_null(encoded[position]) then
-            blocks.select(left_rows, position)
+            blocks.select(rows_to_decode, position)
         end
     end
 end
@@ -69,7 +69,7 @@ function ADD_KNOWN.float(block, sum_by_group, field)
         if number == number then
             sums.add_float(sum_by_group, groups[position], number)
         elseif not tuple_fields.is_null(encoded[position]) then
-            blocks.select(left_rows, position)
+            blocks.select(rows_to_decode, position)
         end
     end
 end
@@ -81,7 +81,7 @@ function ADD_KNOWN.decimal(block, sum_by_group)
         local position = selection.positions[i]
         local is_added = sums.try_add_decimal(sum_by_group, groups[position], encoded[position])
         if not is_added and not tuple_fields.is_null(encoded[position]) then
-            blocks.select(left_rows, position)
+            blocks.select(rows_to_decode, position)
         end
     end
 end
@@ -92,14 +92,14 @@ local function update_sums(total, block, grouping)
     local field = total.field
     local sum_by_group = total.sums
     sums.extend(sum_by_group, #grouping.counts)
-    left_rows.count = 0
+    rows_to_decode.count = 0
     columns.locate(block, block.selection, field)
     ADD_KNOWN[field.type.number_kind](block, sum_by_group, field)
 
     local add = ADD_DECODED[field.type.number_kind]
     local convert = field.type.convert
-    for i = 1, left_rows.count do
-        local position = left_rows.positions[i]
+    for i = 1, rows_to_decode.count do
+        local position = rows_to_decode.positions[i]
         local value = group_keys.read_value(grouping.query.space, field, blocks.get_row(block, position))
         if can_aggregate(value) then
             add(sum_by_group, block.groups[position], convert and convert(value) or value)
@@ -107,7 +107,7 @@ local function update_sums(total, block, grouping)
     end
 end
 
-local function lower_bounds(block, bounds, sign)
+local function update_bounds(block, bounds, sign)
     local groups = block.groups
     local selection = block.selection
     for i = 1, selection.count do
@@ -119,35 +119,35 @@ local function lower_bounds(block, bounds, sign)
     end
 end
 
-local function leave_rows_at_bounds(block, bounds, sign)
+local function select_rows_at_bounds(block, bounds, sign)
     local groups = block.groups
     local selection = block.selection
-    left_rows.count = 0
+    rows_to_decode.count = 0
     for i = 1, selection.count do
         local position = selection.positions[i]
         local bound = bounds[groups[position]]
         local is_surpassed = sign * numbers[position] > bound + math.abs(bound) * columns.TOLERANCE
         if not is_surpassed and not tuple_fields.is_null(encoded[position]) then
-            blocks.select(left_rows, position)
+            blocks.select(rows_to_decode, position)
         end
     end
 end
 
-local function leave_rows_beyond_strings(block, total, sign)
+local function select_rows_beyond_strings(block, total, sign)
     local groups = block.groups
     local selection = block.selection
     local values = total.values
     local has_default = total.field.default ~= nil
-    left_rows.count = 0
+    rows_to_decode.count = 0
     for i = 1, selection.count do
         local position = selection.positions[i]
         local current = values[groups[position]]
         if columns.sizes[position] >= 0 and type(current) == 'string' then
             if sign * columns.compare_content(position, current) < 0 then
-                blocks.select(left_rows, position)
+                blocks.select(rows_to_decode, position)
             end
         elseif has_default or not tuple_fields.is_null(encoded[position]) then
-            blocks.select(left_rows, position)
+            blocks.select(rows_to_decode, position)
         end
     end
 end
@@ -162,13 +162,13 @@ local function find_contenders(total, block)
     columns.locate(block, block.selection, field)
     if columns.has_numbers(field) then
         columns.read_numbers(block.selection, field)
-        lower_bounds(block, total.bounds, sign)
-        leave_rows_at_bounds(block, total.bounds, sign)
+        update_bounds(block, total.bounds, sign)
+        select_rows_at_bounds(block, total.bounds, sign)
     else
         columns.read_contents(block.selection, field)
-        leave_rows_beyond_strings(block, total, sign)
+        select_rows_beyond_strings(block, total, sign)
     end
-    return left_rows
+    return rows_to_decode
 end
 
 -- True if `value` replaces the `current` minimum or maximum, which is null before the first value.
