@@ -138,6 +138,31 @@ test('a node that stores times and days as texts has the calendar of the gateway
   expect(await onNode(cases)).toEqual(expected);
 });
 
+test('both forms of times take the end of a day, and refuse a malformed time', async () => {
+  const malformed = [
+    '24:00:00.1Z',
+    '23:60:00Z',
+    '23:59:60Z',
+    '12:00:001Z',
+    '12:00:00.Z',
+    '12:00:00',
+    '12:00:00.1234567891Z',
+    '12:00:00+24:00',
+    '12:00:00+01:60',
+    '12:00:00+0100',
+    '12:00:00ZZ',
+  ];
+  const endsOfDay = ['24:00:00z', '22:30:00.0-01:30'];
+  const types: readonly Case[0][] = engine === 'tarantool3' ? ['datetime', 'text_time'] : ['text_time'];
+  for (const type of types) {
+    const results = await onNode([...endsOfDay, ...malformed].map((time) => [type, `2024-02-29T${time}`]));
+    expect(results).toEqual([
+      ...endsOfDay.map(() => [true, '2024-03-01T00:00:00Z']),
+      ...malformed.map(() => [false]),
+    ]);
+  }
+});
+
 describe('texts have the same stored form on nodes and gateways', () => {
   const letters = [
     'a',

@@ -252,6 +252,15 @@ function indexes.peek(handle, key)
     return borrowed(ffi.C.box_index_get(handle.space_id, handle.id, key_start, key_end, next_tuple))
 end
 
+-- True if a space has a row with this value of its only key field. Unlike get(), it spares the finalizer of the row where it can.
+function indexes.has_id(name, id)
+    local space = box.space[name]
+    if space.engine == 'memtx' and integer_keys.fits(id) then
+        return indexes.peek(space.index[0], id) ~= nil
+    end
+    return indexes.get(name, binary.pack({id})) ~= nil
+end
+
 -- Returns a function that returns the next row, or nil at the end. In vinyl, it yields.
 function indexes.open(index, key, options)
     local step, parameter, state = index.handle:pairs(binary.pack(key), options):unwrap()

@@ -8,6 +8,7 @@
 --   referrers           catalog/referrers.lua; `has_dependents` is true if any of them has `on_remove`
 --   timed_fields        for values/stamps.lua; also those that the leader is still filling, so that no new row lacks them
 --   author_fields       for values/authors.lua
+--   reference_fields    the fields with `references`
 --   sent_fields         in a space of this project, the fields of a whole row in a reply: all but the bucket
 --   text_types          {field number -> type} of the values that travel as text
 --   is_filled           the set of the fields whose default the leader has written into older rows
@@ -68,6 +69,7 @@ local function new(space, existing, count)
     space.fields, space.by_name, space.timed_fields = {unpack(space.fields, 1, count)}, {}, {}
     space.pending_by_name, space.join_indexes = {}, {}
     space.author_fields = {}
+    space.reference_fields = {}
     for number, field in ipairs(space.fields) do
         if field.is_incompatible then
             field = binding.hidden_field(number, field.entry)
@@ -80,6 +82,9 @@ local function new(space, existing, count)
         space.timed_fields[#space.timed_fields + 1] = (field.defaults_to_now or field.is_update_time) and field or nil
         if field.is_author then
             table.insert(space.author_fields, field)
+        end
+        if field.references ~= nil then
+            table.insert(space.reference_fields, field)
         end
         for _, name in ipairs(field.is_hidden and {} or {field.name, field.renamed_from}) do
             space.by_name[name] = field

@@ -109,7 +109,8 @@ local function append(name, kind, first, second, transaction, author)
     end
     numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
     local at = (kind == 'change' or kind == 'part') and stamped.at or now()
-    local entry = {name, numbers[name], at, kind, first, second, transaction, unpack(author or NO_AUTHOR, 1, 3)}
+    author = author or NO_AUTHOR
+    local entry = {name, numbers[name], at, kind, first, second, transaction, author[1], author[2], author[3]}
     grown_bytes = grown_bytes + box.tuple.bsize(box.space[log.NAME]:insert(entry))
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0

@@ -100,6 +100,7 @@ local function parse_rows(fields, given, path, report)
             report(row_path, ('must be a list of up to %d values, or a map with names of fields'):format(#fields))
         else
             local row, row_problems = values.parse_row(fields, row_values, values.check_declared)
+            row_problems = row_problems or {}
             for number = 1, #fields do
                 local problem = row_problems[number]
                 if problem == 'must not be null' then

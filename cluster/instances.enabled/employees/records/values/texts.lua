@@ -8,10 +8,19 @@ local texts = {}
 local ANY = '[^\128-\191][\128-\191]*'
 local NOT_ASCII = '[\194-\244][\128-\191]*'
 
+-- Has an entry for every byte, so that a lookup is an access to an array.
+local function new_byte_set()
+    local set = table.new(0xff, 0)
+    for byte = 0, 0xff do
+        set[byte] = false
+    end
+    return set
+end
+
 -- {character -> its decomposition}, {letter .. mark -> character}, {mark -> its class}.
 local decomposed, composed, classes = {}, {}, {}
 -- {character -> ''} of the characters that normalization can change, and the set of their first bytes.
-local unstable, unstable_bytes = {}, {}
+local unstable, unstable_bytes = {}, new_byte_set()
 local spaces, invisible = {}, {}
 
 -- Calls `add` for each character of ranges of code points, such as '9-d 20'.
@@ -161,19 +170,19 @@ function texts.compose(text)
     return has_unstable_char and compose(texts.decompose(text)) or text
 end
 
--- True if normalization cannot change the text. The fast path for most texts: LuaJIT compiles this loop.
-local function is_stable(text)
+-- True if the text has a byte of the set. Spares most texts the patterns: LuaJIT compiles this loop.
+local function has_byte_of(text, bytes)
     for i = 1, #text do
-        if unstable_bytes[text:byte(i)] then
-            return false
+        if bytes[text:byte(i)] then
+            return true
         end
     end
-    return true
+    return false
 end
 
 -- Returns the text in NFC, with \n for every line break.
 local function to_nfc(text)
-    if is_stable(text) then
+    if not has_byte_of(text, unstable_bytes) then
         return text
     end
     text = text:gsub('\r\n?', '\n'):gsub('[\v\f]', '\n')
@@ -255,9 +264,15 @@ end
 
 local MULTILINE_ONLY = {['\n'] = 'a line break', ['\t'] = 'a tab'}
 
+-- The first bytes of the control characters.
+local CONTROL_BYTES = new_byte_set()
+read_ranges('0-1f 7f-9f', function(char)
+    CONTROL_BYTES[char:byte()] = true
+end)
+
 -- Returns a message if a normalized text contains a forbidden character, or nil.
 function texts.problem(text, is_multiline)
-    if is_plain(text) then
+    if not has_byte_of(text, CONTROL_BYTES) then
         return nil
     end
     local checked = is_multiline and text:gsub('[\n\t]', '') or text

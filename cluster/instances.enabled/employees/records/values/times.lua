@@ -5,20 +5,17 @@
 --
 -- Tarantool has no type for dates, and before 2.10 none for times. Such values are stored as strings of a fixed length, whose
 -- alphabetical order is chronological.
+local ffi = require('ffi')
 local has_datetime, datetime = pcall(require, 'datetime')
 
 local times = {}
 
 local ORDERED = {equality = true, list = true, range = true}
 -- A time such as 2026-01-31T12:00:00.5+01:00, as in src/records/values/date-time.ts. The gateway writes years beyond 9999 with a sign
--- and pads them to six digits, which datetime.parse() rejects. The pattern captures the sign, the year without the padding, the part
--- between the year and the zone, and the zone.
-local TIME = '^([+-]?)0*(%d%d%d%d+)(%-%d%d%-%d%dT%d%d:%d%d:%d%d%.?%d*)([Z+-][%d:]*)$'
--- Captures the month, day, hour, minute, second and fraction from the part of a time between its year and its zone.
-local MONTH_TO_FRACTION = '^%-(%d+)%-(%d+)T([012]%d):([0-5]%d):([0-5]%d)%.?(%d*)$'
-local ZONE_OFFSET = '^[+-]%d%d:%d%d$'
-local FINER_THAN_NANOSECONDS = '%.%d%d%d%d%d%d%d%d%d%d'
-local DATE = '^(%d%d%d%d)%-(%d%d)%-(%d%d)$'
+-- and pads them to six digits. The pattern captures the positions of the month and of the zone: each captured string would be garbage.
+local TIME = '^[+-]?%d%d%d%d+%-()%d%d%-%d%d[Tt]%d%d:%d%d:%d%d%.?%d*()'
+local ZONE_OFFSET = '^[+-]%d%d:[0-5]%d$'
+local DATE = '^%d%d%d%d%-%d%d%-%d%d$'
 -- A time that is stored as a string is in UTC, and has nine digits of fraction.
 local STORED_TIME = '^%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d:%d%d%.%d%d%d%d%d%d%d%d%dZ$'
 local FIRST_TIME = '0000-01-01T00:00:00.000000000Z'
@@ -29,25 +26,92 @@ local SECONDS_PER_DAY = 86400
 local START_OF_YEAR_0 = -62167219200
 local START_OF_YEAR_10000 = 253402300800
 local DAYS_FROM_MARCH_0000_TO_1970 = 719468
+-- The range of a datetime: from -5879610-06-22 to 5879611-07-11.
+local FIRST_NATIVE_SECOND = -185604722870400
+local LAST_NATIVE_SECOND = 185480451503999
+local NATIVE_TIME = has_datetime and ffi.typeof('struct datetime')
+local DIGIT_ZERO = ('0'):byte()
 
 local function less(a, b)
     return a < b
 end
 
--- Splits a time into three strings, such as '2026', '-01-31T12:00:00.5' and '+01:00'. Returns nil for another format.
-local function split_time(value)
-    local sign, year, month_to_fraction, zone = tostring(value):upper():match(TIME)
-    if year == nil then
+local function is_valid_date(year, month, day)
+    local is_leap_year = year % 4 == 0 and (year % 100 ~= 0 or year % 400 == 0)
+    local last_day = DAYS_OF_MONTH[month] or 0
+    if month == 2 and is_leap_year then
+        last_day = 29
+    end
+    return day >= 1 and day <= last_day
+end
+
+-- Returns the seconds from 1970 to the start of a day in UTC, or nil if there is no such day. os.time() would use the local zone.
+local function compute_midnight(year, month, day)
+    if not is_valid_date(year, month, day) then
         return nil
     end
-    local is_valid_zone = zone == 'Z' or zone:match(ZONE_OFFSET)
-    if not is_valid_zone or month_to_fraction:match(FINER_THAN_NANOSECONDS) then
+    -- Counts in years that begin with March, so that a leap day is the last day of its year.
+    local years = month > 2 and year or year - 1
+    local months_since_march = (month + 9) % 12
+    local leap_days = math.floor(years / 4) - math.floor(years / 100) + math.floor(years / 400)
+    -- From March on, the lengths of the months repeat as 31, 30, 31, 30, 31: 153 days in 5 months.
+    local days_before_month = math.floor((153 * months_since_march + 2) / 5)
+    local days = 365 * years + leap_days + days_before_month + (day - 1)
+    return (days - DAYS_FROM_MARCH_0000_TO_1970) * SECONDS_PER_DAY
+end
+
+local function read_two_digits(text, position)
+    return 10 * (text:byte(position) - DIGIT_ZERO) + (text:byte(position + 1) - DIGIT_ZERO)
+end
+
+-- Returns the seconds by which a zone, 'Z' or such as '+01:00', is ahead of UTC. Returns nil for another string.
+local function parse_zone_offset(zone)
+    if zone == 'Z' or zone == 'z' then
+        return 0
+    elseif not zone:find(ZONE_OFFSET) or read_two_digits(zone, 2) > 23 then
         return nil
     end
-    if sign == '-' then
-        year = sign .. year
+    local seconds = 3600 * read_two_digits(zone, 2) + 60 * read_two_digits(zone, 5)
+    return zone:sub(1, 1) == '-' and -seconds or seconds
+end
+
+-- Returns the nanoseconds of a fraction such as '.5' or ''. Returns nil unless it is empty, or a point with one to nine digits.
+local function parse_fraction(fraction)
+    if fraction == '' then
+        return 0
+    elseif fraction:sub(1, 1) ~= '.' or #fraction == 1 or #fraction > #'.123456789' then
+        return nil
     end
-    return year, month_to_fraction, zone
+    return math.floor(1e9 * tonumber(fraction) + 0.5)
+end
+
+-- Returns the seconds since 1970 and the nanoseconds, or nil if the value is not a valid time. datetime.parse() takes several times
+-- as long, because it searches the file system for the zone 'Z'.
+local function parse_instant(value)
+    local text = tostring(value)
+    local month_at, zone_at = text:match(TIME)
+    if month_at == nil then
+        return nil
+    end
+    local year = tonumber(text:sub(1, month_at - 2))
+    local month = read_two_digits(text, month_at)
+    local day = read_two_digits(text, month_at + #'MM-')
+    local hour = read_two_digits(text, month_at + #'MM-DDT')
+    local minute = read_two_digits(text, month_at + #'MM-DDThh:')
+    local second = read_two_digits(text, month_at + #'MM-DDThh:mm:')
+    local nanoseconds = parse_fraction(text:sub(month_at + #'MM-DDThh:mm:ss', zone_at - 1))
+    local offset = parse_zone_offset(text:sub(zone_at))
+    local midnight = compute_midnight(year, month, day)
+    if not (midnight and nanoseconds and offset) or minute > 59 or second > 59 then
+        return nil
+    end
+
+    -- ISO 8601 allows 24:00:00 for the end of a day.
+    local second_of_day = 3600 * hour + 60 * minute + second
+    if second_of_day + nanoseconds / 1e9 > SECONDS_PER_DAY then
+        return nil
+    end
+    return midnight + second_of_day - offset, nanoseconds
 end
 
 local function to_utc(time)
@@ -56,17 +120,13 @@ end
 
 -- Returns a datetime of Tarantool, or nil if the value is not a valid time.
 local function parse_native_time(value)
-    local year, month_to_fraction, zone = split_time(value)
-    if year == nil then
-        return nil
-    end
-    local is_valid, time = pcall(datetime.parse, year .. month_to_fraction .. zone)
-    if not is_valid then
+    local seconds, nanoseconds = parse_instant(value)
+    if not (seconds and seconds >= FIRST_NATIVE_SECOND and seconds <= LAST_NATIVE_SECOND) then
         return nil
     end
     -- The zone is dropped, so that the value has the same bytes as a time that another program makes with datetime.new(). Vinyl finds
     -- a row only by a key with the same bytes.
-    return to_utc(time)
+    return (NATIVE_TIME(seconds, nanoseconds))
 end
 
 -- Prints a datetime in UTC. A year that does not have four digits gets a sign and six digits.
@@ -108,68 +168,13 @@ times.datetime = {
     unavailable = not has_datetime and 'datetime in an existing space needs Tarantool 2.10 or later' or nil,
 }
 
-local function is_valid_date(year, month, day)
-    local is_leap_year = year % 4 == 0 and (year % 100 ~= 0 or year % 400 == 0)
-    local last_day = DAYS_OF_MONTH[month] or 0
-    if month == 2 and is_leap_year then
-        last_day = 29
-    end
-    return day >= 1 and day <= last_day
-end
-
--- Returns the seconds from 1970 to the start of a day in UTC, or nil if there is no such day. os.time() would use the local zone.
-local function compute_midnight(year, month, day)
-    if not is_valid_date(year, month, day) then
-        return nil
-    end
-    -- Counts in years that begin with March, so that a leap day is the last day of its year.
-    local years = month > 2 and year or year - 1
-    local months_since_march = (month + 9) % 12
-    local leap_days = math.floor(years / 4) - math.floor(years / 100) + math.floor(years / 400)
-    -- From March on, the lengths of the months repeat as 31, 30, 31, 30, 31: 153 days in 5 months.
-    local days_before_month = math.floor((153 * months_since_march + 2) / 5)
-    local days = 365 * years + leap_days + days_before_month + (day - 1)
-    return (days - DAYS_FROM_MARCH_0000_TO_1970) * SECONDS_PER_DAY
-end
-
--- Returns the seconds by which a zone, 'Z' or such as '+01:00', is ahead of UTC.
-local function parse_zone_offset(zone)
-    if zone == 'Z' then
-        return 0
-    end
-    local hours = tonumber(zone:sub(2, 3))
-    local minutes = tonumber(zone:sub(5, 6))
-    local seconds = 3600 * hours + 60 * minutes
-    return zone:startswith('-') and -seconds or seconds
-end
-
--- Returns the seconds since 1970, and the nanoseconds as a string of nine digits. Returns nil if the value is not a valid time.
-local function parse_instant(value)
-    local year, month_to_fraction, zone = split_time(value)
-    if year == nil then
-        return nil
-    end
-    local month, day, hour, minute, second, fraction = month_to_fraction:match(MONTH_TO_FRACTION)
-    if month == nil or tonumber(hour) >= 24 then
-        return nil
-    end
-    local midnight = compute_midnight(tonumber(year), tonumber(month), tonumber(day))
-    if midnight == nil then
-        return nil
-    end
-
-    local local_seconds = midnight + 3600 * tonumber(hour) + 60 * tonumber(minute) + tonumber(second)
-    local nanoseconds = fraction .. ('0'):rep(9 - #fraction)
-    return local_seconds - parse_zone_offset(zone), nanoseconds
-end
-
 -- Returns a string in the format STORED_TIME, or nil if the year is not between 0 and 9999.
 local function format_stored_time(seconds, nanoseconds)
     local utc = os.date('!*t', seconds)
     if utc.year < 0 or utc.year > 9999 then
         return nil
     end
-    return ('%04d-%02d-%02dT%02d:%02d:%02d.%sZ'):format(utc.year, utc.month, utc.day, utc.hour, utc.min, utc.sec, nanoseconds)
+    return ('%04d-%02d-%02dT%02d:%02d:%02d.%09dZ'):format(utc.year, utc.month, utc.day, utc.hour, utc.min, utc.sec, nanoseconds)
 end
 
 local function to_stored_time(value)
@@ -215,17 +220,14 @@ times.datetime.as_text = setmetatable({
     has = function(value) return type(value) == 'string' and value:match(STORED_TIME) ~= nil end,
     key = tostring,
     text = trim_fraction,
-    at = function(ms)
-        local nanoseconds = ('%03d000000'):format(ms % 1000)
-        return format_stored_time(math.floor(ms / 1000), nanoseconds)
-    end,
+    at = function(ms) return format_stored_time(math.floor(ms / 1000), ms % 1000 * 1e6) end,
     milliseconds = function(value)
         local seconds, nanoseconds = parse_instant(value)
         -- has() checks only the pattern, so a stored string can be an impossible time, such as February 30.
         if seconds == nil then
             return 0
         end
-        return 1000 * seconds + tonumber(nanoseconds:sub(1, 3))
+        return 1000 * seconds + math.floor(nanoseconds / 1e6)
     end,
     unavailable = false,
 }, {__index = times.datetime})
@@ -235,11 +237,10 @@ times.date = {
     stored_as = 'string',
     operators = ORDERED,
     parse = function(value)
-        local year, month, day = tostring(value):match(DATE)
-        if year ~= nil and is_valid_date(tonumber(year), tonumber(month), tonumber(day)) then
-            return value
+        if type(value) ~= 'string' or not value:find(DATE) then
+            return nil
         end
-        return nil
+        return is_valid_date(tonumber(value:sub(1, 4)), read_two_digits(value, 6), read_two_digits(value, 9)) and value or nil
     end,
     has = function(value) return type(value) == 'string' and value:match(DATE) ~= nil end,
     less = less,

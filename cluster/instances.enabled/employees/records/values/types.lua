@@ -301,6 +301,10 @@ end
 
 -- Rejects a text that decimal.new() rounds. Only a text can have more than MAX_DIGITS.
 local function parse_decimal(value)
+    local is_too_short_to_round = type(value) == 'string' and #value <= MAX_DIGITS and value:find('^%-?%d+%.?%d*$')
+    if is_too_short_to_round then
+        return (decimal.new(value))
+    end
     local text = decimal_text(value)
     if text == nil then
         return nil

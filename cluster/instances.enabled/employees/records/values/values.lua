@@ -16,7 +16,8 @@ function values.check(field, value)
         return not (field.is_nullable or field.is_key) and 'must not be null' or nil, nil
     end
     local parsed = field.type.parse(value)
-    if parsed == nil then
+    -- `== nil` would call the slow metamethod of a decimal, a time or a UUID.
+    if rawequal(parsed, nil) then
         return type_problem(field), nil
     elseif field.values ~= nil and not field.has_value[value] then
         return 'must be one of ' .. table.concat(field.values, ', '), nil
@@ -47,18 +48,23 @@ function values.check_declared(field, value)
     return values.check(field, value)
 end
 
--- Returns the row to store, and the problems of its values by field number.
+-- Returns the row to store, and the problems of its values by field number; nil for a valid row.
 function values.parse_row(fields, given, check)
     check = check or values.check
-    local row, problems = table.new(#fields, 0), {}
-    for number, field in ipairs(fields) do
-        local stored = field.default
-        if given[number] ~= nil and field.is_hidden then
-            problems[number] = 'is not declared, or not ready'
-        elseif given[number] ~= nil or not field.has_default then
-            problems[number], stored = check(field, given[number])
+    local row, problems = table.new(#fields, 0), nil
+    for number = 1, #fields do
+        local field = fields[number]
+        local problem, stored = nil, field.default
+        if field.is_hidden and given[number] ~= nil then
+            problem = 'is not declared, or not ready'
+        elseif not field.has_default or given[number] ~= nil then
+            problem, stored = check(field, given[number])
         end
-        row[number] = stored == nil and box.NULL or stored
+        if problem ~= nil then
+            problems = problems or {}
+            problems[number] = problem
+        end
+        row[number] = rawequal(stored, nil) and box.NULL or stored
     end
     return row, problems
 end

@@ -81,16 +81,19 @@ function constraints.find_target(field, row)
 end
 
 local function has_target(field, row, guard)
+    if guard == nil then
+        return indexes.has_id(field.references, values.for_index(field, row[field.number]))
+    end
     local target = constraints.find_target(field, row)
-    return target ~= nil and (guard == nil or guard:shows(field.references, target))
+    return target ~= nil and guard:shows(field.references, target)
 end
 
 -- Before the transaction: returns {field -> its target, or false} for the references to the other engine, or nil.
 function constraints.look_ahead(space, row)
     local known
-    for _, field in ipairs(space.fields) do
+    for _, field in ipairs(space.reference_fields) do
         -- Other shards can lack a space of the home shard.
-        local is_given = field.references ~= nil and row[field.number] ~= nil and (buckets.is_home() or box.space[field.references] ~= nil)
+        local is_given = row[field.number] ~= nil and (buckets.is_home() or box.space[field.references] ~= nil)
         if is_given and space.catalog:find_stored(field.references).is_vinyl ~= space.is_vinyl then
             known = known or {}
             known[field] = constraints.find_target(field, row) or false
@@ -108,11 +111,19 @@ local function is_dangling(space, field, row, known, guard)
     return is_other and not has_target(field, row, guard)
 end
 
+local function is_new_reference(field, row, previous)
+    if previous ~= nil then
+        return is_new({field}, row, previous)
+    end
+    local id = row[field.number]
+    return id ~= nil and field.type.has(id)
+end
+
 -- Returns one rejection for all dangling references, or nil. `previous` is nil for a new row.
 function constraints.check_references(space, row, previous, known, guard)
     local rejection
-    for _, field in ipairs(space.fields) do
-        if field.references ~= nil and is_new({field}, row, previous) and is_dangling(space, field, row, known, guard) then
+    for _, field in ipairs(space.reference_fields) do
+        if is_new_reference(field, row, previous) and is_dangling(space, field, row, known, guard) then
             local target = space.catalog.declared[field.references]
             local missing = rejections.of_row(target, '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
             rejection = rejections.join(rejection, missing)

@@ -37,7 +37,10 @@ end
 
 -- Before the transaction: refuses a row whose key cannot be generated, or would use up a sequence.
 local function check_key(space, row, reference)
-    for _, field in ipairs(space.has_serial_ids and {} or space.key) do
+    if space.has_serial_ids then
+        return
+    end
+    for _, field in ipairs(space.key) do
         local value = row[field.number]
         local is_completed = field == reference or field.type_name == 'uuid' or field.number == space.bucket_number
         if value == nil and not is_completed and not has_sequence(space, field) then
@@ -52,6 +55,9 @@ local function check_key(space, row, reference)
 end
 
 local function has_key(space, row)
+    if #space.key == 1 then
+        return row[space.key[1].number] ~= nil
+    end
     for _, field in ipairs(space.key) do
         if row[field.number] == nil then
             return false
@@ -68,7 +74,13 @@ end
 -- Returns a rejection if the row has a key, and another row has the same. `write.is_taken`: on another shard.
 -- `write.is_reserved`: write/reserved_ids.lua.
 local function check_unused(space, row, write)
-    local other = (write.is_taken or write.is_reserved) and row or find_same(space, row)
+    local id = row[space.key[1].number]
+    local other
+    if write.is_taken or write.is_reserved then
+        other = row
+    elseif #space.key > 1 or id ~= nil and indexes.has_id(space.name, id) then
+        other = find_same(space, row)
+    end
     return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
 end
 
@@ -108,7 +120,10 @@ end
 
 -- Adds the omitted key to a row, unless the index does, and its bucket. Returns a rejection, or nil.
 local function complete_key(space, row, write)
-    if space.has_serial_ids and row[1] == nil then
+    if has_key(space, row) then
+        buckets.complete(space, row)
+        return (check_unused(space, row, write))
+    elseif space.has_serial_ids then
         if write.is_trial then
             return nil
         end
@@ -138,7 +153,11 @@ local function add_row(space, write)
     if space.add_obstacle then
         return nil, rejections.invalid(space.add_obstacle)
     end
-    local row = stamps.complete({unpack(write.row)}, space.timed_fields)
+    local row = write.row
+    -- A further attempt must not find the values that this attempt generates.
+    if #space.timed_fields > 0 or space.bucket_number ~= nil or not has_key(space, row) then
+        row = stamps.complete({unpack(row)}, space.timed_fields)
+    end
     local rejection = write.guard and write.guard:check(space, row)
         or rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write))
     if rejection ~= nil then
@@ -178,33 +197,32 @@ end
 
 local add = {arguments = validation.set({'rows'})}
 
--- A trial also takes incomplete rows: an import leaves out the values that it could not read.
-local function allow_missing(invalid, row_values)
-    for number in pairs(invalid) do
-        if row_values[number] == nil then
-            invalid[number] = nil
+-- Returns the number and the problem of an invalid field, or nil. The bucket and the reference to a parent are completed later. A
+-- trial also takes incomplete rows: an import leaves out the values that it could not read.
+local function find_invalid(space, problems, row_values, reference, is_trial)
+    for number, problem in pairs(problems) do
+        local is_completed = number == (space.bucket_field or {}).number or number == (reference or {}).number
+        if not is_completed and not (is_trial and row_values[number] == nil) then
+            return number, problem
         end
     end
+    return nil
 end
 
 function add.parse(space, given, _, reference, _, is_trial)
     local writes = {}
     for i, row_values in ipairs(given.rows) do
         row_values = wire.parse_row(space, row_values)
-        validation.check_keys(row_values, space.fields, 'a write')
-        local row, invalid = values.parse_row(space.fields, row_values)
-        if space.bucket_field ~= nil then
-            invalid[space.bucket_field.number] = nil
+        -- The length of a list tells its keys, and LuaJIT cannot compile a loop over keys.
+        if type(row_values) ~= 'table' or space.fields[#row_values] == nil then
+            validation.check_keys(row_values, space.fields, 'a write')
         end
-        if reference ~= nil then
-            invalid[reference.number] = nil
-        end
-        if is_trial then
-            allow_missing(invalid, row_values)
-        end
-        local number, problem = next(invalid)
-        if problem ~= nil then
-            return writes, rejections.of_value(space.fields[number], problem, row_values[number], i - 1)
+        local row, problems = values.parse_row(space.fields, row_values)
+        if problems ~= nil then
+            local number, problem = find_invalid(space, problems, row_values, reference, is_trial)
+            if problem ~= nil then
+                return writes, rejections.of_value(space.fields[number], problem, row_values[number], i - 1)
+            end
         end
         if not is_trial or has_key(space, row) then
             check_key(space, row, reference)

@@ -189,7 +189,11 @@ function sequence.parse(_, given, _, _, hash, is_trial)
     return parsed
 end
 
-sequence.targets = batch.targets
+function sequence.targets(_, parsed, list)
+    for _, step in ipairs(parsed.steps) do
+        table.move(step.targets, 1, #step.targets, #list + 1, list)
+    end
+end
 
 -- Replies with the rows that are no children, or with all rejections.
 function sequence.apply(_, parsed, progress)

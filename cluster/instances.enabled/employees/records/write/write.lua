@@ -256,6 +256,15 @@ local function end_probe(step, verify_reads)
     error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
 end
 
+-- Copies the settings of a write to the state of each row. Leaves out nil and false, which would only enlarge these tables.
+local function share_settings(targets, settings)
+    for name, value in pairs(settings) do
+        for i = 1, value and #targets or 0 do
+            targets[i].write[name] = value
+        end
+    end
+end
+
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
@@ -297,13 +306,10 @@ local function serve(request, options, hash, author, extras)
         return task_refusal
     end
     local ids_of_write = given_ids.collect(targets)
-    for _, target in ipairs(targets) do
-        target.write.authors = step.authors
-        target.write.keeps_times = extras.keeps_times
-        target.write.skips_transitions = extras.skips_transitions
-        target.write.completes_references = extras.completes_references
-        target.write.is_trial = request.is_trial
-    end
+    share_settings(targets, {
+        authors = step.authors, is_trial = request.is_trial, keeps_times = extras.keeps_times,
+        skips_transitions = extras.skips_transitions, completes_references = extras.completes_references,
+    })
     local write
     write = {
         id = key, step = step, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
