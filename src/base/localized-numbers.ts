@@ -68,5 +68,10 @@ function splitSign(text: string): { sign: '' | '-'; amount: string } {
 const fullWidthOffset = 0xfee0;
 
 /** Replaces the full-width digits, letters and signs of East Asian keyboards by their ASCII forms. */
-export const toHalfWidth = (text: string): string =>
-  text.replaceAll(/[\uff01-\uff5e]/g, (char) => String.fromCharCode(char.charCodeAt(0) - fullWidthOffset));
+export function toHalfWidth(text: string): string {
+  // A test takes a fraction of the time of a replacement that finds nothing.
+  if (!/[\uff01-\uff5e]/.test(text)) return text;
+  return text.replaceAll(/[\uff01-\uff5e]/g, (char) =>
+    String.fromCharCode(char.charCodeAt(0) - fullWidthOffset),
+  );
+}

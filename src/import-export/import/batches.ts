@@ -36,7 +36,9 @@ async function* cutIntoBatches(
       const isFull = batch.length >= maxRows || characterCount >= maxCharacters;
       if (isFull || (batch[0] !== undefined && mustWait?.(row, batch[0]))) {
         yield batch;
-        // Lets the event loop send this batch, and serve other requests, before more rows are parsed.
+        // Lets the event loop serve other requests before more rows are parsed. A call leaves only at the end of an iteration
+        // (base/waves.ts), so without the second one, the database would be idle during the parsing.
+        await setImmediate();
         await setImmediate();
         batch = [];
         characterCount = 0;

@@ -19,6 +19,7 @@ import { askAboutTwins } from './repeats/stored-twins.js';
 import type { ImportPreview, ImportProgress } from './report.js';
 import { isWrittenInPass, writePasses, type WritePass } from './run.js';
 import { isSpaceEmpty } from './stored-rows.js';
+import { TrialSelection } from './trial-selection.js';
 import { tryRows } from './trial.js';
 
 const maxPreviewRows = 20;
@@ -146,6 +147,7 @@ export class ImportCheck {
     const isUpsert = plan.upsertKey !== null;
     const usesDatabase = depth === 'cluster' || (depth === 'questions' && isUpsert);
     const isEmpty = usesDatabase && (await isSpaceEmpty(job));
+    const selection = new TrialSelection(plan, { isEmpty });
 
     for await (const rows of readBatches(file)) {
       this.counts.rows += rows.length;
@@ -153,7 +155,9 @@ export class ImportCheck {
       for (const row of rows) assertPermitted(plan, row, forbidden);
 
       const fileProblems = rows.flatMap((row) => checkAndIndexRow(plan, row));
-      const comparison = usesDatabase ? await this.#compareWithDatabase(rows, { isEmpty }) : noComparison;
+      const comparison = usesDatabase
+        ? await this.#compareWithDatabase(rows, { isEmpty, selection })
+        : noComparison;
       const problems = [...fileProblems, ...comparison.problems];
 
       for (const { line } of problems) this.invalidLines.add(line ?? 0);
@@ -184,7 +188,7 @@ export class ImportCheck {
   /** Finds the stored row for each row of a batch, and the problems that depend on stored rows. */
   async #compareWithDatabase(
     rows: readonly FileRow[],
-    { isEmpty }: { readonly isEmpty: boolean },
+    { isEmpty, selection }: { readonly isEmpty: boolean; readonly selection: TrialSelection },
   ): Promise<BatchComparison> {
     const { plan } = this;
     const { job, options, isByOperator } = this.#context;
@@ -201,7 +205,7 @@ export class ImportCheck {
       problems.push(...valueQuestions, ...keyQuestions);
     }
     if (this.isFullCheck)
-      problems.push(...(await tryRows(rows, storedRows, { plan, store, isEmpty, isByOperator })));
+      problems.push(...(await tryRows(rows, storedRows, { plan, store, selection, isByOperator })));
     return { problems, targets };
   }
 

@@ -92,6 +92,8 @@ export function checkAndIndexRow(plan: ImportPlan, row: FileRow): readonly FileP
 
 function reportMissingValues(problems: FileProblem[], plan: ImportPlan, row: FileRow): void {
   const isAlwaysAdded = plan.isAlwaysAdded(row);
+  if (isAlwaysAdded && plan.requiredFields.every(({ index }) => row.values[index] != null)) return;
+
   // An update may omit a required field (undefined), but not empty it (null).
   const missingFields = plan.requiredFields.filter(
     ({ index }) => row.values[index] === null || (isAlwaysAdded && row.values[index] === undefined),

@@ -36,7 +36,7 @@ export class KeyIndex {
     const firstLine = this.#readLine(slot);
     if (firstLine !== null) return firstLine;
 
-    this.#slots.set([high, low, line], slot);
+    this.#fillSlot(slot, { high, low }, line);
     this.#usedSlotCount += 1;
     return line;
   }
@@ -54,6 +54,12 @@ export class KeyIndex {
   #hashKey(parts: readonly StoredValue[]): Hash64 {
     const texts = this.key.map((field, index) => toComparableText(parts[index] ?? null, field));
     return computeHash64(texts.join('\0'));
+  }
+
+  #fillSlot(slot: number, { high, low }: Hash64, line: number): void {
+    this.#slots[slot + highOffset] = high;
+    this.#slots[slot + lowOffset] = low;
+    this.#slots[slot + lineOffset] = line;
   }
 
   /** Returns null for a free slot. */
@@ -81,7 +87,7 @@ export class KeyIndex {
       const high = oldSlots[slot + highOffset] ?? 0;
       const low = oldSlots[slot + lowOffset] ?? 0;
       const line = oldSlots[slot + lineOffset] ?? noLine;
-      if (line !== noLine) this.#slots.set([high, low, line], this.#findSlot(high, low));
+      if (line !== noLine) this.#fillSlot(this.#findSlot(high, low), { high, low }, line);
     }
   }
 }

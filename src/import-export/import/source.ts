@@ -7,16 +7,18 @@ import { maxFileBytes, tooLargeMessage } from './options.js';
 
 /** A chunk holds about one batch of rows, so it can be parsed while the database writes the previous batch. */
 const chunkBytes = 2 ** 14;
+/** The command reads several chunks at once, because each read costs two round trips to the thread pool. */
+const blockBytes = 4 * chunkBytes;
 
 /**
  * Returns a function that streams an open file from its start, as often as it is called. It reads by position, because a read stream
  * would close the handle at the end of the first pass.
  */
-export function createFileSource(handle: FileHandle): ByteSource {
+export function createFileSource(handle: FileHandle, bytesPerRead = chunkBytes): ByteSource {
   return async function* readChunks() {
     let position = 0;
     while (true) {
-      const { buffer, bytesRead } = await handle.read({ buffer: Buffer.allocUnsafe(chunkBytes), position });
+      const { buffer, bytesRead } = await handle.read({ buffer: Buffer.allocUnsafe(bytesPerRead), position });
       if (bytesRead === 0) return;
 
       position += bytesRead;
@@ -43,11 +45,12 @@ export async function openUnchangedFile(path: string, resources: DisposeStack): 
   if (initialStats.size > maxFileBytes) fail(tooLargeMessage);
 
   return async function* readUnchangedFile() {
-    const readChunks = createFileSource(file);
-    for await (const chunk of readChunks()) {
+    const readBlocks = createFileSource(file, blockBytes);
+    for await (const block of readBlocks()) {
       const { mtimeMs } = await file.stat();
       if (mtimeMs !== initialStats.mtimeMs) fail('it has changed during the import');
-      yield chunk;
+      for (let start = 0; start < block.length; start += chunkBytes)
+        yield block.subarray(start, start + chunkBytes);
     }
   };
 }

@@ -9,6 +9,7 @@ import { idAdvice, type FileRow, type FileProblem } from '../read/row-file.js';
 import { formatKeyNames } from './options.js';
 import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
 import type { ImportPlan } from './plan.js';
+import type { TrialSelection } from './trial-selection.js';
 
 /*
  * Asks the database which rows of an import it would refuse. A "trial" is a write that runs all checks but stores nothing. So it
@@ -18,8 +19,7 @@ import type { ImportPlan } from './plan.js';
 interface TrialContext {
   readonly plan: ImportPlan;
   readonly store: Store;
-  /** True if the space had no rows when the check began. */
-  readonly isEmpty: boolean;
+  readonly selection: TrialSelection;
   /** True for an import from the command line, to which `transitions` do not apply. */
   readonly isByOperator: boolean;
 }
@@ -33,20 +33,21 @@ export async function tryRows(
   storedRows: readonly (Row | null)[],
   context: TrialContext,
 ): Promise<readonly FileProblem[]> {
-  const { plan, store } = context;
+  const { plan, store, selection } = context;
   const problems: FileProblem[] = [];
   const rowSteps: RowStep[] = [];
   for (const [index, row] of rows.entries()) {
     const stored = storedRows[index] ?? null;
     const problem = findLookupProblem(plan, row, stored);
     if (problem !== null) problems.push(problem);
-    else if (needsTrial(row, context) && canBeSent(plan, row))
+    else if (selection.needsTrial(row) && canBeSent(plan, row))
       rowSteps.push({ row, step: plan.buildStep(row, stored) });
   }
 
-  const refusals = await sendInParts(rowSteps, (write) =>
-    tryWrite(store, { ...write, skipsTransitions: context.isByOperator }),
-  );
+  const refusals = await sendInParts(rowSteps, async (write, part) => {
+    await tryWrite(store, { ...write, skipsTransitions: context.isByOperator });
+    for (const { row } of part) selection.recordPassed(row);
+  });
   for (const refusal of refusals) {
     if (wouldRealWriteFail(refusal, context)) problems.push(explainRefusal(plan, refusal));
   }
@@ -72,21 +73,6 @@ function canBeSent(plan: ImportPlan, row: FileRow): boolean {
   const isMissing = (field: SpaceField) =>
     plan.requiredFields.includes(field) && plan.getValueOrFallback(row, field) === null;
   return !shardingKey.some(isMissing);
-}
-
-/** Each version of Tarantool stores all valid values of these types. The range of other types, such as `uuid`, depends on the node. */
-const portableTypes = ['string', 'boolean', 'unsigned', 'integer', 'number', 'double', 'date'];
-
-/** False if a trial can find nothing. That saves about a third of the time for the first import into a simple space. */
-function needsTrial(row: FileRow, { plan, isEmpty }: TrialContext): boolean {
-  const { space } = plan;
-  if (!isEmpty || space.isExisting || space.hasRules || space.constraints.length > 0) return true;
-
-  return space.fields.some((field) => {
-    if (plan.getValueOrFallback(row, field) === null) return false;
-    if (!portableTypes.includes(field.type)) return true;
-    return field.references !== null && !plan.writesReferencedRow(row, field);
-  });
 }
 
 /** Resolves if the write passes all checks, which the store signals with TrialPassedError. */

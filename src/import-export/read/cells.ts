@@ -2,7 +2,7 @@ import { BadInputError, getErrorMessage } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
 import { toHalfWidth } from '../../base/localized-numbers.js';
 import type { SpaceField } from '../../records/model/space.js';
-import { parseValueToStore } from '../../records/model/values.js';
+import { createValueParser } from '../../records/model/values.js';
 import { toEnumMemberName } from '../../records/values/enum-type.js';
 import { getFieldType, fieldTypes, type TypeName } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
@@ -73,6 +73,7 @@ function createParsingReader(column: CellColumn, createParser: CreateParser): Ce
   const isJson = createParser === createJsonParser;
   const isDateTime = getFieldType(field) === fieldTypes.datetime;
   const emptyValue = chooseEmptyValue(field);
+  const validate = createInputValidator(field);
 
   return (cell) => {
     if (cell === '') return emptyValue;
@@ -84,7 +85,7 @@ function createParsingReader(column: CellColumn, createParser: CreateParser): Ce
     // A datetime field has no declared limits, so validation would only parse the same time again.
     if (isDateTime && typeof input === 'string') return input;
 
-    const value = validateCellInput(input, field);
+    const value = validate(input);
     return value instanceof CellMistake ? reconsiderInvalidCell(text, value, column) : value;
   };
 }
@@ -92,13 +93,14 @@ function createParsingReader(column: CellColumn, createParser: CreateParser): Ce
 function createStringReader(column: CellColumn): CellReader {
   const { field } = column;
   const emptyValue = chooseEmptyValue(field);
+  const validate = createInputValidator(field);
   const matchEnumValue = field.values === null ? null : createEnumMatcher(field.values);
 
   return (cell) => {
     if (cell === '') return emptyValue;
 
     const input = matchEnumValue === null ? cell : matchEnumValue(cell);
-    const value = validateCellInput(input, field);
+    const value = validate(input);
     if (!(value instanceof CellMistake)) return value;
     // A cell of only white space counts as empty, unless the field accepts that string.
     return cell.trim() === '' ? null : reconsiderInvalidString(cell, value, column);
@@ -108,7 +110,7 @@ function createStringReader(column: CellColumn): CellReader {
 /** Some programs quote all cells, so the cell `""` means null unless the field allows the empty string. */
 function chooseEmptyValue(field: SpaceField): '' | null {
   if (field.type !== 'string' && field.type !== 'varbinary') return null;
-  return validateCellInput('', field) === '' ? '' : null;
+  return createInputValidator(field)('') === '' ? '' : null;
 }
 
 /**
@@ -148,7 +150,7 @@ function parseBoolean(text: string): boolean | CellMistake {
 }
 
 function parseUuid(text: string): string | CellMistake {
-  const withoutBraces = text.replace(/^\{(.*)\}$/, '$1');
+  const withoutBraces = text.startsWith('{') && text.endsWith('}') ? text.slice(1, -1) : text;
   if (fieldTypes.uuid.accepts(withoutBraces)) return withoutBraces;
   return new CellMistake(`must be a UUID such as ${fieldTypes.uuid.example}`);
 }
@@ -185,14 +187,17 @@ export function toJsonInput(value: unknown): unknown {
   }
 }
 
-/** Checks an input against the declaration of its field, and returns the value to store. Null and a CellMistake pass through. */
-export function validateCellInput(input: unknown, field: SpaceField): StoredValue | CellMistake {
-  if (input === null || input instanceof CellMistake) return input;
-  try {
-    // The input path is empty, because only the reason of an error is used.
-    return parseValueToStore(input, field, '');
-  } catch (error) {
-    if (error instanceof BadInputError) return new CellMistake(error.reason);
-    throw error;
-  }
+/** Returns a function that checks an input against its field, and returns the value to store. Null and a CellMistake pass through. */
+export function createInputValidator(field: SpaceField): (input: unknown) => StoredValue | CellMistake {
+  // The input path is empty, because only the reason of an error is used.
+  const parseValue = createValueParser(field, '');
+  return (input) => {
+    if (input === null || input instanceof CellMistake) return input;
+    try {
+      return parseValue(input);
+    } catch (error) {
+      if (error instanceof BadInputError) return new CellMistake(error.reason);
+      throw error;
+    }
+  };
 }

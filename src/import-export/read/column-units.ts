@@ -1,6 +1,8 @@
 import { quoteExcerpt, type FileReadOptions } from './row-file.js';
 
 const currencySymbol = /\p{Sc}/u;
+/** A test for `currencySymbol` is slow, and the dollar sign is the only such symbol in ASCII. */
+const dollarOrBeyondAscii = /[$\x80-\uffff]/;
 
 const percentExamples = {
   number: '52% is read as 52, but 0.52 stays 0.52',
@@ -26,6 +28,8 @@ export class ColumnUnits {
   }
 
   #findOtherCurrency(text: string): string | null {
+    if (!dollarOrBeyondAscii.test(text)) return null;
+
     const currency = currencySymbol.exec(text)?.[0];
     this.#firstCurrency ??= currency;
     if (currency === undefined || currency === this.#firstCurrency) return null;

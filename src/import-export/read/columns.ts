@@ -4,7 +4,7 @@ import type { Space, SpaceField } from '../../records/model/space.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellSettings } from './cell-settings.js';
-import { createCellReader, toJsonInput, validateCellInput } from './cells.js';
+import { createCellReader, createInputValidator, toJsonInput } from './cells.js';
 import type { ColumnMapping } from './column-mapping.js';
 import { ColumnUnits } from './column-units.js';
 import { isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
@@ -77,6 +77,7 @@ export class ColumnRegistry {
 
   #createReader(header: string, field: SpaceField, overrides: Partial<CellSettings>): ColumnReader {
     const readCell = this.#createCellReader(header, field, overrides);
+    const validate = createInputValidator(field);
     const units = fieldTypes[field.type].numberKind === undefined ? null : this.#getUnits(header);
     return (row, text, json) => {
       if (text === null) {
@@ -84,7 +85,7 @@ export class ColumnRegistry {
         return;
       }
 
-      const value = json === undefined ? readCell(text) : validateCellInput(toJsonInput(json), field);
+      const value = json === undefined ? readCell(text) : validate(toJsonInput(json));
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
       if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);

@@ -38,6 +38,10 @@ export class ColumnConvention<Choice extends string> {
     parse: (choice: Choice) => string | null,
     preferredChoice?: Choice,
   ): string | CellMistake | null {
+    const settledChoice = this.#remainingChoices.length === 1 ? this.#remainingChoices[0] : undefined;
+    const settledValue = settledChoice === undefined ? null : parse(settledChoice);
+    if (settledValue !== null) return settledValue;
+
     const values = this.#remainingChoices.map(parse).filter((value) => value !== null);
     const [firstValue] = values;
     if (firstValue === undefined) {

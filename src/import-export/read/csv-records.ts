@@ -1,5 +1,3 @@
-import { CsvError, Parser } from 'csv-parse';
-import { countLineBreaks } from './encoding.js';
 import { maxRowLength, createUnreadableError } from './row-file.js';
 
 /** The type of a cell, in the formats that have types. */
@@ -39,7 +37,7 @@ export function findQuotedCells(raw: string, { delimiter, isPadded }: CsvDialect
       while (raw[cellStart] === ' ') cellStart += 1;
     }
 
-    const closingQuote = raw[cellStart] === '"' ? findClosingQuote(raw, cellStart) : null;
+    const closingQuote = raw[cellStart] === '"' ? findClosingQuote(raw, cellStart + 1) : null;
     const nextDelimiter = raw.indexOf(delimiter, closingQuote ?? cellStart);
     const isLastCell = nextDelimiter < 0;
     const cellEnd = isLastCell ? raw.length : nextDelimiter;
@@ -51,71 +49,126 @@ export function findQuotedCells(raw: string, { delimiter, isPadded }: CsvDialect
   }
 }
 
-/** Returns the position of the closing quote, skipping doubled quotes. Returns null if the quote is never closed. */
-function findClosingQuote(raw: string, openingQuote: number): number | null {
-  let position = raw.indexOf('"', openingQuote + 1);
-  while (position >= 0 && raw[position + 1] === '"') position = raw.indexOf('"', position + 2);
+/** Returns the position of the first quote from `start` on that is not doubled. Returns null if there is no such quote. */
+function findClosingQuote(text: string, start: number): number | null {
+  let position = text.indexOf('"', start);
+  while (position >= 0 && text[position + 1] === '"') position = text.indexOf('"', position + 2);
   return position < 0 ? null : position;
 }
 
 const quoteAdvice = 'close it, and double each quote within the cell';
 
+/** Captures LF, CRLF or a lone CR. A CR at the end of the text does not match, because the next chunk can complete it to a CRLF. */
+const capturedLineBreak = /(\r?\n|\r(?!$))/;
+
+/** Copies a part of a chunk. V8 would otherwise keep the whole chunk in memory for as long as a single cell is in use. */
+const detach = (part: string): string => ` ${part}`.slice(1);
+
 /**
- * A parser of the library csv-parse that collects its records in a list, with their line numbers, and tells `""` from an empty cell.
- * The library's options `info` and `cast` would report lines and quotes too, but are several times slower.
+ * Splits CSV (RFC 4180) into records, line by line. Quotes that do not enclose a whole cell are ordinary characters, as in `5" disk`
+ * and `"Big" Joe`.
  */
-class RecordParser extends Parser {
-  /** The number of the line in which the next record begins. */
+class RecordParser {
+  /** The number of the line in which the current record begins. */
   line = 1;
   readonly records: CsvRecord[] = [];
   readonly #dialect: CsvDialect;
+  #nextLine = 1;
+  #unfinishedLine = '';
+  #endsWithCr = false;
+  /** The finished cells and the finished lines of the current record. */
+  #cells: (string | null)[] = [];
+  #raw = '';
+  /** The text of a cell whose quote is still open at the end of a line, or null. */
+  #openCell: string | null = null;
 
-  constructor({ delimiter, isPadded }: CsvDialect) {
-    const lenient = { relax_quotes: true, relax_column_count: true, record_delimiter: ['\r\n', '\n', '\r'] };
-    super({ ...lenient, delimiter, trim: isPadded, raw: true });
-    this.#dialect = { delimiter, isPadded };
-    // The callbacks of `write` and `end` get the error.
-    this.on('error', () => {});
+  constructor(dialect: CsvDialect) {
+    this.#dialect = dialect;
   }
 
-  /** The library calls this with each record, and with null at the end. */
-  override push(parsed: { readonly record: readonly string[]; readonly raw: string } | null): boolean {
-    if (parsed === null) return super.push(null);
+  /** Parses the next chunk of the text. @throws UnreadableFileError */
+  feed(chunk: string): void {
+    this.#unfinishedLine += chunk;
+    // Testing only the new chunk avoids scanning a long line again and again.
+    if (!this.#endsWithCr && !/[\r\n]/.test(chunk)) return;
 
-    const { record, raw } = parsed;
-    const hasQuote = raw.includes('"');
-    const lineBreakCount = hasQuote ? countLineBreaks(record.join()) : 0;
-    // Quoting matters only for cells with line breaks, and for empty cells.
-    const quotingMatters = lineBreakCount > 0 || raw.includes('""');
-    const isQuoted = quotingMatters ? findQuotedCells(raw, this.#dialect) : [];
+    const linesAndBreaks = this.#unfinishedLine.split(capturedLineBreak);
+    this.#unfinishedLine = linesAndBreaks.pop() ?? '';
+    this.#endsWithCr = this.#unfinishedLine.endsWith('\r');
+    for (let index = 0; index < linesAndBreaks.length; index += 2)
+      this.#readLine(detach(linesAndBreaks[index] ?? ''), linesAndBreaks[index + 1] ?? '');
+  }
 
+  /** Parses a last line without a line break. @throws UnreadableFileError */
+  end(): void {
+    if (this.#unfinishedLine !== '') this.feed('\n');
+    if (this.#openCell !== null) throw this.#createQuoteError();
+  }
+
+  #readLine(text: string, lineBreak: string): void {
+    let cellStart = 0;
+    while (cellStart <= text.length) {
+      const cellEnd =
+        this.#openCell === null ? this.#readCell(text, cellStart) : this.#readQuotedCell(text, 0);
+      cellStart = cellEnd + 1;
+    }
+
+    this.#nextLine += 1;
+    if (this.#openCell !== null) {
+      this.#openCell += lineBreak;
+      this.#raw += text + lineBreak;
+      return;
+    }
+
+    const { line } = this;
+    const cells = this.#cells;
+    this.records.push(text.includes('"') ? { line, cells, raw: this.#raw + text } : { line, cells });
+    this.line = this.#nextLine;
+    this.#cells = [];
+    this.#raw = '';
+  }
+
+  /** Returns the position after the cell. */
+  #readCell(text: string, start: number): number {
+    const end = this.#findCellEnd(text, start);
+    const cell = this.#removePadding(text.slice(start, end));
+    if (cell.startsWith('"')) return this.#readQuotedCell(text, text.indexOf('"', start) + 1);
+
+    this.#cells.push(cell === '' ? null : cell);
+    return end;
+  }
+
+  /** `start` is within the quotes. Returns the position after the cell, or the end of the line if the quote stays open. */
+  #readQuotedCell(text: string, start: number): number {
+    const closingQuote = findClosingQuote(text, start);
+    const parts = text.slice(start, closingQuote ?? text.length).split('""');
+    const content = (this.#openCell ?? '') + parts.join('"');
+    if (closingQuote === null) {
+      this.#openCell = content;
+      return text.length;
+    }
+
+    const end = this.#findCellEnd(text, closingQuote);
+    const rest = this.#removePadding(text.slice(closingQuote + 1, end));
     // A quote that is not closed in its own cell swallows all lines up to the next quote in the file.
-    const hasSwallowedLines =
-      lineBreakCount > 0 && record.some((cell, index) => /[\r\n]/.test(cell) && !isQuoted[index]);
-    if (hasSwallowedLines) throw new CsvError('CSV_QUOTE_NOT_CLOSED', 'A quote is not closed');
+    if (!isBlank(rest) && (this.#openCell !== null || this.#dialect.isPadded)) throw this.#createQuoteError();
 
-    const cells = record.map((cell, index) => (cell === '' && !isQuoted[index] ? null : cell));
-    this.records.push(hasQuote ? { line: this.line, cells, raw } : { line: this.line, cells });
-    this.line += 1 + lineBreakCount;
-
-    // The library creates an Error, which is slow, for each record that has another number of cells than the first record. Below a
-    // title, that would be every record. Resetting the library's counter makes it treat each record as the first.
-    Object.assign(this.info, { records: 0 });
-    return true;
+    this.#openCell = null;
+    this.#cells.push(rest === '' ? content : `"${content}"${rest}`);
+    return end;
   }
 
-  /** Removes and returns the records collected so far. */
-  takeRecords(): readonly CsvRecord[] {
-    return this.records.splice(0);
+  #findCellEnd(text: string, start: number): number {
+    const position = text.indexOf(this.#dialect.delimiter, start);
+    return position < 0 ? text.length : position;
   }
 
-  /** Parses the next chunk of the text. Null ends the text. */
-  feed(chunk: string | null): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const settle = (error?: Error | null) => (error ? reject(error) : resolve());
-      if (chunk === null) this.end(settle);
-      else this.write(chunk, settle);
-    });
+  #removePadding(text: string): string {
+    return this.#dialect.isPadded ? text.trim() : text;
+  }
+
+  #createQuoteError(): Error {
+    return createUnreadableError(this.line, `A quote does not end with its cell: ${quoteAdvice}`);
   }
 }
 
@@ -128,7 +181,7 @@ export async function* parseRecords(
   let unfinishedRecordLength = 0;
   try {
     for await (const chunk of chunks) {
-      await parser.feed(chunk);
+      parser.feed(chunk);
 
       unfinishedRecordLength = parser.records.length > 0 ? 0 : unfinishedRecordLength + chunk.length;
       if (unfinishedRecordLength > maxRowLength)
@@ -136,15 +189,13 @@ export async function* parseRecords(
           parser.line,
           `The row has more than ${maxRowLength} characters. If a quote is open, ${quoteAdvice}`,
         );
-      yield parser.takeRecords();
+      yield parser.records.splice(0);
     }
-    await parser.feed(null);
+    parser.end();
   } catch (error) {
     // The records before the error are valid.
-    yield parser.takeRecords();
-    throw error instanceof CsvError
-      ? createUnreadableError(parser.line, `A quote does not end with its cell: ${quoteAdvice}`)
-      : error;
+    yield parser.records;
+    throw error;
   }
   yield parser.records;
 }

@@ -88,7 +88,8 @@ class RowReader {
   }
 
   #readCellsInto(row: RowDraft, record: CsvRecord): void {
-    for (const [index, cell] of record.cells.entries()) {
+    for (let index = 0; index < record.cells.length; index++) {
+      const cell = record.cells[index] ?? null;
       if (row.problems.length >= maxProblemsPerLine) return;
 
       const text = cell === null ? this.#emptyCell : this.#cells.read(record, index);

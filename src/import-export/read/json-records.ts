@@ -2,7 +2,7 @@ import { asObject, isObject, parseJson } from '../../base/json.js';
 import { incompleteMarker } from '../markers.js';
 import type { DecodedText } from './encoding.js';
 import { splitJsonArray, type JsonRecord } from './json-array.js';
-import { canHaveLongNumber, isTooDeep, quoteLongNumbers, tooDeepReason } from './json-text.js';
+import { isTooDeep, quoteLongNumbers, tooDeepReason } from './json-text.js';
 import { anyLineBreak, splitLines } from './lines.js';
 import { CellMistake, createIncompleteExportError, createUnreadableError, quoteExcerpt } from './row-file.js';
 
@@ -41,7 +41,8 @@ export function openJsonRecords(text: DecodedText, start: string): JsonRecords {
 
     hasSeenObject = true;
     if (incompleteMarker in values) throw createIncompleteExportError(line);
-    const unrounded = canHaveLongNumber(json) ? asObject(parseJson(quoteLongNumbers(json))) : values;
+    const quotedJson = quoteLongNumbers(json);
+    const unrounded = quotedJson === json ? values : asObject(parseJson(quotedJson));
     return { values, unrounded };
   }
 

@@ -27,17 +27,20 @@ export function isTooDeep(json: string): boolean {
   return false;
 }
 
-/** A quick test: false if `quoteLongNumbers` would change nothing. */
-export const canHaveLongNumber = (json: string): boolean => /[\d.]{16}/.test(json);
+/** Matches what follows a key if its value is a number with 16 digits or more. The same characters can be within a string. */
+const longNumberAfterKey = /("\s*:\s*)(-?[\d.]{16}[\d.e+-]*)/gi;
 
-const escapeOrQuoteOrNumber = /\\.|"|-?\d[\d.e+-]*/gi;
-const longNumber = /^-?[\d.]{16}/;
-
-/** Puts quotes around each number with 16 digits or more, which parsing would round. */
+/** Puts quotes around each long number of an object that parsing would change. `json` must be valid. */
 export function quoteLongNumbers(json: string): string {
+  let position = 0;
   let isInString = false;
-  return json.replace(escapeOrQuoteOrNumber, (token) => {
-    if (token === '"') isInString = !isInString;
-    return !isInString && longNumber.test(token) ? `"${token}"` : token;
+  return json.replace(longNumberAfterKey, (match: string, keyEnd: string, number: string, offset: number) => {
+    if (String(Number(number)) === number) return match;
+
+    for (; position <= offset; position++) {
+      if (json[position] === '\\') position += 1;
+      else if (json[position] === '"') isInString = !isInString;
+    }
+    return isInString ? match : `${keyEnd}"${number}"`;
   });
 }

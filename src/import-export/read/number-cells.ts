@@ -1,3 +1,4 @@
+import { parseDigits } from '../../base/digits.js';
 import { parseLocalizedNumber } from '../../base/localized-numbers.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { toCanonicalNumber } from '../../records/values/exact-number.js';
@@ -13,14 +14,15 @@ import { CellMistake, readChoices } from './row-file.js';
 
 const plainInteger = /^-?\d+$/;
 /** Up to 15 digits always fit into a JavaScript number. */
-const shortInteger = /^\d{1,15}$/;
+const shortInteger = /^-?[1-9]\d{0,14}$/;
 /** Matches `4.00638E+12`, which is how a spreadsheet rounds a long integer. */
 const fractionWithExponent = /\..*e/i;
 /** Matches `12` and `12.00`, and captures `12`. */
 const wholeNumber = /^(-?\d+)(?:\.0+)?$/;
 
 export function createIntegerParser(settings: CellSettings): CellParser {
-  return createNumberParser(toInteger, 'a whole number', settings);
+  const parseNumber = createNumberParser(toInteger, 'a whole number', settings);
+  return (text) => parseDigits(text) ?? parseNumber(text);
 }
 
 export function createFloatParser(settings: CellSettings, field: SpaceField): CellParser {

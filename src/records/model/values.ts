@@ -17,27 +17,33 @@ const checkType = (value: StoredValue, { type }: SpaceField): string | null =>
   hasType(value, type) ? null : `must be of type ${type}`;
 
 /** Validates and converts a value that is to be stored. @throws BadInputError */
-export function parseValueToStore(given: unknown, field: SpaceField, path: string): StoredValue {
-  const value = toStoredFieldValue(field, given);
-  if (value === null) {
-    if (field.isNullable) return null;
-    throw new BadInputError(path, 'must not be null: omit it to keep the stored value', [
-      createRequiredInputError(path),
-    ]);
-  }
+export const parseValueToStore = (given: unknown, field: SpaceField, path: string): StoredValue =>
+  createValueParser(field, path)(given);
 
-  const { check = checkType, write } = getFieldType(field);
-  const problem = check(value, field);
-  if (problem === null) {
-    assertPattern(value, field, path);
-    return write?.(value) ?? value;
-  }
+/** Returns `parseValueToStore` for one field. It looks up the type of the field only once, for all values of a column. */
+export function createValueParser(field: SpaceField, path: string): (given: unknown) => StoredValue {
+  const { check = checkType, write, scalar } = getFieldType(field);
+  return (given) => {
+    const value = scalar === jsonScalar ? toStoredFieldValue(field, given) : toStored(given);
+    if (value === null) {
+      if (field.isNullable) return null;
+      throw new BadInputError(path, 'must not be null: omit it to keep the stored value', [
+        createRequiredInputError(path),
+      ]);
+    }
 
-  // An HTML <select> without a choice sends '' for a foreign key. The form then shows "must not be blank", which helps its user
-  // more than `problem`, a message about the range of ids.
-  if (value === '' && field.references !== null)
-    throw new BadInputError(path, problem, [{ field: path, code: 'INVALID', reason: 'must not be blank' }]);
-  throw new BadInputError(path, problem + suggestNullForBlank(value, field));
+    const problem = check(value, field);
+    if (problem === null) {
+      assertPattern(value, field, path);
+      return write?.(value) ?? value;
+    }
+
+    // An HTML <select> without a choice sends '' for a foreign key. The form then shows "must not be blank", which helps its user
+    // more than `problem`, a message about the range of ids.
+    if (value === '' && field.references !== null)
+      throw new BadInputError(path, problem, [{ field: path, code: 'INVALID', reason: 'must not be blank' }]);
+    throw new BadInputError(path, problem + suggestNullForBlank(value, field));
+  };
 }
 
 /** Returns why a value does not match the pattern of its field, or null. The pattern applies to the stored form. */

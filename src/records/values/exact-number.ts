@@ -9,7 +9,7 @@ export const maxPortableDigits = 38;
 const maxDigits = 76;
 /** The limit for `Decimal.point`, which counts the digits too: the largest exponent of a Tarantool decimal, plus its most digits. */
 const maxExponent = 999_999 + maxDigits;
-/** Matches common numbers that are already in canonical form, such as `-12.50`. */
+/** Matches common numbers that are portable and already in canonical form, such as `-12.50`. */
 const canonicalPattern = /^-?[1-9]\d{0,19}(\.\d{1,18})?$/;
 /** Matches a number with at least one digit. Captures the minus sign, the whole part, the fraction and the exponent. */
 const numberPattern = /^(?:\+|(-))?(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
@@ -73,6 +73,8 @@ export function toCanonicalNumber(text: string): string | null {
 
 /** True for a number that every Tarantool can store. */
 export function isPortableDecimal(text: string): boolean {
+  if (canonicalPattern.test(text)) return true;
+
   const decimal = parseDecimal(normalizeText(text));
   if (decimal === null) return false;
   const { digits, point } = decimal;

@@ -50,7 +50,8 @@ function createIntegerType(lowest: bigint, highest: bigint): FieldType {
   const check: ValueCheck = (value, { min, max }) => {
     const from = min ?? lowest;
     const to = max ?? highest;
-    const isWithin = BigInt(value) >= from && BigInt(value) <= to;
+    const integer = Number.isSafeInteger(value) ? Number(value) : BigInt(value);
+    const isWithin = integer >= from && integer <= to;
     return isWithin ? null : describeRange('whole number', from, to);
   };
 
@@ -164,7 +165,8 @@ export const decimalType: FieldType = {
 
 /** Checks that an id is in plain digits, and in the range of the ids that the nodes generate. */
 export function checkSerialId(value: NonNullValue): string | null {
-  const isValid = /^[1-9]\d{0,15}$/.test(String(value)) && Number.isSafeInteger(Number(value));
+  const isPositive = typeof value === 'number' ? value > 0 : /^[1-9]\d{0,15}$/.test(String(value));
+  const isValid = isPositive && Number.isSafeInteger(Number(value));
   return isValid ? null : describeRange('whole number', idLimits.min, idLimits.max);
 }
 

@@ -56,6 +56,9 @@ const spaces = {
       code: { unique: true },
     }),
   },
+  sales: {
+    fields: fieldsOf('id:unsigned brand_id:unsigned total:decimal', { brand_id: { references: 'brands' } }),
+  },
   tokens: { fields: fieldsOf('id:uuid') },
   offers: { expires: 'ends_at', fields: fieldsOf('id:unsigned ends_at:datetime?') },
   vaults: {
@@ -100,6 +103,14 @@ test('what an export wrote comes back equal', async () => {
     const again = await upload(bob, `${space}.${format}?upsert`, await download(bob, `samples.${format}`));
     expect(again).toMatchObject({ updated: 7, unchanged: 7 });
   }
+});
+
+test('a missing reference is found in each of its lines, also after many rows have passed', async () => {
+  const orphans = [2, 700, 1600];
+  const file = csvOf('id,brandId,total', 1600, (id) => `${id},${orphans.includes(id) ? 7 : 1},1.50`);
+  const result = await upload(bob, 'sales.csv', file);
+  expect(placesOf(result)).toEqual(orphans.map((id) => `${id + 1} brandId: 7 does not exist in brands`));
+  expect(await rowsOf('sales')).toEqual([]);
 });
 
 const mixed = ['id,SKU,Price,Brand Id', '1, B-1 ,5,', '3,a-1,5,', '4,C-1,x,7', '5,c-1,,', '6,D-1,5,1'].join(
