@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { DisposeStack } from '../../base/dispose-stack.js';
 import { hasTableEnding, isFolder } from '../../import-export/folder/folder.js';
 import { Importer } from '../../import-export/import/import.js';
@@ -27,6 +28,9 @@ import { renderImportSummary } from './import-text.js';
  * that the same command continues after an interruption, and adds no row twice.
  */
 export async function runImportCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  // If the first rows happen to survive a garbage collection, V8 allocates all later rows as long-lived. That costs 70 MB, and time.
+  setFlagsFromString('--no-allocation-site-pretenuring');
+
   const [spaceOrFolder = '', path] = args.operands;
   if (path !== undefined) return importFile(path, args, signal);
   const hasTables = hasTableEnding(spaceOrFolder) || (await isFolder(spaceOrFolder));

@@ -15,12 +15,12 @@ interface BatchOptions {
   readonly mustWait?: (row: FileRow, first: FileRow) => boolean;
 }
 
-/** Yields the selected rows of a file in batches. Reads two batches ahead, so that parsing goes on while the database works. */
+/** Yields the selected rows of a file in batches. Reads one batch ahead, so that parsing goes on while the database works. */
 export function readBatches(
   file: RowSequence,
   options: BatchOptions = {},
 ): AsyncIterable<readonly FileRow[]> {
-  return Readable.from(cutIntoBatches(file, options), { highWaterMark: 2 });
+  return Readable.from(cutIntoBatches(file, options), { highWaterMark: 1 });
 }
 
 async function* cutIntoBatches(

@@ -80,7 +80,7 @@ export class TrialSelection {
 
   #canBeRefused(row: FileRow, { field, hasPassed, knownIds }: TriedColumn): boolean {
     const value = this.#plan.getValueOrFallback(row, field);
-    if (value === null || knownIds.has(value)) return false;
+    if (value === null || (field.references !== null && knownIds.has(value))) return false;
     if (field.references !== null && !this.#plan.writesReferencedRow(row, field)) return true;
     if (portableTypes.has(field.type)) return false;
     return !(hasPassed && ordinaryValues[field.type]?.test(String(value)));
