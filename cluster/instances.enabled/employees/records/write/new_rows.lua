@@ -76,6 +76,7 @@ end
 local function check_unused(space, row, write)
     local id = row[space.key[1].number]
     local other
+    -- has_id() is cheaper than find_same(), and most ids are unused.
     if write.is_taken or write.is_reserved then
         other = row
     elseif #space.key > 1 or id ~= nil and indexes.has_id(space.name, id) then
@@ -123,7 +124,7 @@ local function complete_key(space, row, write)
     if has_key(space, row) then
         buckets.complete(space, row)
         return (check_unused(space, row, write))
-    elseif space.has_serial_ids then
+    elseif space.has_serial_ids and row[1] == nil then
         if write.is_trial then
             return nil
         end
