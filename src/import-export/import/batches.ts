@@ -15,12 +15,12 @@ interface BatchOptions {
   readonly mustWait?: (row: FileRow, first: FileRow) => boolean;
 }
 
-/** Yields the selected rows of a file in batches. Reads two batches ahead, so that parsing goes on while the database works. */
+/** Yields the selected rows of a file in batches. Reads one batch ahead, so that parsing goes on while the database works. */
 export function readBatches(
   file: RowSequence,
   options: BatchOptions = {},
 ): AsyncIterable<readonly FileRow[]> {
-  return Readable.from(cutIntoBatches(file, options), { highWaterMark: 2 });
+  return Readable.from(cutIntoBatches(file, options), { highWaterMark: 1 });
 }
 
 async function* cutIntoBatches(
@@ -36,7 +36,9 @@ async function* cutIntoBatches(
       const isFull = batch.length >= maxRows || characterCount >= maxCharacters;
       if (isFull || (batch[0] !== undefined && mustWait?.(row, batch[0]))) {
         yield batch;
-        // Lets the event loop send this batch, and serve other requests, before more rows are parsed.
+        // Lets the event loop serve other requests before more rows are parsed. A call leaves only at the end of an iteration
+        // (base/waves.ts), so without the second one, the database would be idle during the parsing.
+        await setImmediate();
         await setImmediate();
         batch = [];
         characterCount = 0;
