@@ -52,6 +52,8 @@ end
 local function answer_plainly(request)
     local read = tuple_fields.read
     local locate = columns.locate
+    local read_number = columns.read_number
+    columns.read_number = function() return 0 / 0 end
     tuple_fields.read = function(row, number) return row[number] end
     columns.locate = function(block)
         for position = 1, block.count do
@@ -61,6 +63,7 @@ local function answer_plainly(request)
     local function restore()
         tuple_fields.read = read
         columns.locate = locate
+        columns.read_number = read_number
     end
     return fibers.finally(restore, answer, request, meters.bounded({rows = math.huge, seconds = math.huge}))
 end

@@ -114,7 +114,8 @@ describe.each([
   { space: 'foreign_items', names: [...foreignNames], hasMisfits: true },
 ])('in $space', ({ space, names, hasMisfits }) => {
   const anyName = fc.constantFrom(...names);
-  const condition = fc.oneof(...names.map(anyConditions));
+  const search = word.map((text) => ({ $search: { fields: ['text', 'name'], text } }));
+  const condition = fc.oneof(search, ...names.map(anyConditions));
   const related = (filter: fc.Arbitrary<object>) =>
     fc
       .record({ filter, is_list: fc.boolean() })

@@ -100,6 +100,8 @@ test.each([
     local all = space.indexes
     space.indexes = require('fun').filter(function(index) return index.columns[1].field.name ~= 'size' end, all):totable()
     rawset(_G, 'show_index', function() space.indexes = all rawset(_G, 'show_index', nil) end)`;
+  // The first call ends after one row.
+  await lua(beforeCall('groups.add', { condition: 'true', action: 'original(...) return true' }));
   await lua(beforeCall('queries.parse', { condition: 'args[2].after ~= nil', action: hideIndex }));
 
   const { items } = await send(
@@ -137,6 +139,22 @@ test('rows count although their related row moves in an index while the relation
 
   expect(await lua(`return box.space.owners:get(${ownerCount}).name`)).toBe('c');
   expect(items.groups[0].count).toBe(rowCount);
+});
+
+test('a row that is added with its related row during a scan does not match the negation of their relation', async () => {
+  const hasListed = `args[2].space.name == 'owners' and select(2, next(args[3].relation_states)).list ~= nil`;
+  const action = `box.atomic(function()
+    box.space.owners:insert({9000, true, 'm'})
+    box.space.items:insert({2e6, 9000, 1, 1, 'c'})
+  end)`;
+  await lua(beforeCall('block_filters.keep_matches', { condition: hasListed, action }));
+
+  const { owners } = await send(
+    '{ owners(filter: { not: { items: { code: { contains: "c" }, not: { rank: { gt: 1, lt: 60000 } } } } }) { totalCount } }',
+  );
+
+  expect(await lua('return box.space.owners:get(9000) ~= nil')).toBe(true);
+  expect(owners.totalCount).toBe(0);
 });
 
 test('a scan that forgets its caches does not list a relation again', async () => {

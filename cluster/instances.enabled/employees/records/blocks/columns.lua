@@ -4,11 +4,13 @@
 -- Each type has a loop of its own, which calls the same decoder for every query. So LuaJIT compiles that loop once, and earlier
 -- queries do not slow later ones down.
 local blocks = require('records.blocks.blocks')
+local character_maps = require('records.values.character_maps')
 local ffi = require('ffi')
 local hot_loops = require('records.values.hot_loops')
 local msgpack = require('msgpack')
 local plain_letters = require('records.values.plain_letters')
 local tuple_fields = require('records.values.tuple_fields')
+local words = require('records.values.words')
 
 hot_loops.add_module()
 
@@ -42,7 +44,9 @@ local starts = ffi.new('const uint8_t *[?]', LENGTH)
 local sizes = ffi.new('int32_t[?]', LENGTH)
 
 local FOLDED_BYTES = blocks.MAX_BYTES + tuple_fields.MAX_STRING_BYTES
-local folded = ffi.new('uint8_t[?]', FOLDED_BYTES + plain_letters.SPARE_BYTES)
+local folded = ffi.new('uint8_t[?]', FOLDED_BYTES + character_maps.SPARE_BYTES)
+local PLAIN_LETTERS = character_maps.new(plain_letters.replace)
+local WORD_LETTERS = character_maps.new(words.fold_loosely)
 
 -- Maps the scale of a decimal to the value of its last digit.
 local UNITS = ffi.new('double[128]')
@@ -227,31 +231,64 @@ function columns.to_number(field, value)
     return DECODERS[columns.kind_of(field)](encode(value))
 end
 
-local function fold_contents(selection)
-    local used = 0
-    for i = 1, selection.count do
-        local position = selection.positions[i]
-        local size = sizes[position]
-        if size > 0 then
-            assert(used + size <= FOLDED_BYTES)
-            plain_letters.point_to(starts[position], folded + used)
-            sizes[position] = plain_letters.fold(size)
-            starts[position] = folded + used
-            used = used + size
-        end
+--- Returns what read_numbers() would give for a decimal or a float in one row, but NaN for null.
+function columns.read_number(row, field)
+    local bytes = locate(row, field.number)
+    if bytes == nil then
+        return UNKNOWN
     end
+    return (DECODERS[field.type.number_kind](bytes))
 end
 
---- Sets `starts` and `sizes`, with the size -1 for null and for unknown values. Strings with a collation are folded
---- (values/plain_letters.lua).
-function columns.read_contents(selection, field)
+local function find_contents(selection)
     for i = 1, selection.count do
         local position = selection.positions[i]
         starts[position], sizes[position] = find_content(encoded[position])
     end
-    if field.collation ~= nil then
-        fold_contents(selection)
+end
+
+-- Folds the contents from the index `first` of the selection on, behind `used` bytes of `folded`. Stops at a character that the map
+-- must learn, and then returns the arguments with which to go on.
+local function fold_learned(selection, map, first, used)
+    for i = first, selection.count do
+        local position = selection.positions[i]
+        local size = sizes[position]
+        if size > 0 then
+            assert(used + size <= FOLDED_BYTES)
+            character_maps.prepare(map, starts[position], folded + used)
+            sizes[position] = character_maps.convert(size)
+            starts[position] = folded + used
+            used = used + size
+            if sizes[position] == character_maps.UNLEARNED then
+                return i + 1, used
+            end
+        end
     end
+    return nil
+end
+
+-- A string with a new character stays unknown, so a block learns at most one character for each row.
+local function fold_contents(selection, map)
+    local first, used = fold_learned(selection, map, 1, 0)
+    while first ~= nil do
+        character_maps.learn(map)
+        first, used = fold_learned(selection, map, first, used)
+    end
+end
+
+--- Sets `starts` and `sizes`, with a negative size for null and for unknown values. Strings with a collation are folded
+--- (values/plain_letters.lua).
+function columns.read_contents(selection, field)
+    find_contents(selection)
+    if field.collation ~= nil then
+        fold_contents(selection, PLAIN_LETTERS)
+    end
+end
+
+--- Like read_contents(), but folds strings by words.fold_loosely().
+function columns.read_words(selection)
+    find_contents(selection)
+    fold_contents(selection, WORD_LETTERS)
 end
 
 --- Compares a known result of read_contents() with a string. Returns a negative number if the string is greater.

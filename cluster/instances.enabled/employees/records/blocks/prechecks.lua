@@ -359,4 +359,27 @@ function prechecks.not_null(verdict)
     end
 end
 
+local function reject_nulls(block, selection)
+    local found = block.verdicts
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        if tuple_fields.is_null(encoded[position]) then
+            found[position] = NO
+        end
+    end
+end
+
+--- Returns the precheck for a word of a full-text search. Only its verdict NO is sure: it ignores where words begin and end.
+---@param word string Folded.
+---@return BlockTest
+function prechecks.can_have_word(field, word)
+    return function(block, selection)
+        columns.read_words(selection)
+        find_substring(block, selection, word)
+        if field.default == nil then
+            reject_nulls(block, selection)
+        end
+    end
+end
+
 return prechecks

@@ -251,6 +251,12 @@ function recorder.position(name)
     return last and {last[2], last[3]} or nil
 end
 
+-- The number of the newest position of a space, or nil.
+function recorder.last_number(name)
+    local position = recorder.position(name)
+    return position and position[1]
+end
+
 -- Returns after the next commit to a recorded space, or after `timeout` seconds.
 function recorder.wait(name, timeout)
     wanted[name].changed:wait(timeout)

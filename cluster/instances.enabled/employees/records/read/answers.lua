@@ -12,6 +12,7 @@ local indexes = require('records.catalog.indexes')
 local merging = require('records.read.merging')
 local meters = require('records.read.meters')
 local queries = require('records.read.queries')
+local recorder = require('records.changes.recorder')
 local residuals = require('records.read.residuals')
 local rules = require('records.read.rules')
 local selections = require('records.read.selections')
@@ -172,7 +173,7 @@ end
 -- Like fill(), and confirms the rule for a count or groups. Rows and pages confirm it themselves.
 local function fill_and_confirm(answer, query, meter, options)
     local is_aggregate = query.kind == 'count' or query.kind == 'groups'
-    local last_change = is_aggregate and rules.can_be_outdated(query.filter) and rules.find_last_change(query.space)
+    local last_change = is_aggregate and rules.can_be_outdated(query.filter) and recorder.last_number(query.space.name)
     if not last_change then
         fill(answer, query, meter, options)
         return

@@ -7,6 +7,7 @@ local filter = require('records.read.filter')
 local hot_loops = require('records.values.hot_loops')
 local indexes = require('records.catalog.indexes')
 local prechecks = require('records.blocks.prechecks')
+local recorder = require('records.changes.recorder')
 local relations = require('records.read.relations')
 local residuals = require('records.read.residuals')
 local tuple_fields = require('records.values.tuple_fields')
@@ -59,41 +60,80 @@ COMPILE_CLAUSE['not'] = function(clause, scope)
     return verdicts.negate(compile(clause.filters[1], {meter = scope.meter, is_negated = true}))
 end
 
+-- Returns the test that gives the verdict NO to a row if none of the fields has a word.
+local function compile_word(fields, word, meter)
+    local tests = {}
+    for i, field in ipairs(fields) do
+        local precheck = prechecks.can_have_word(field, word)
+        tests[i] = function(block, selection)
+            columns.locate(block, selection, field)
+            precheck(block, selection)
+            meter:pause()
+        end
+    end
+    return verdicts.any(tests)
+end
+
 function COMPILE_CLAUSE.words(clause, scope)
     local function decide(row)
         return (verdicts.of(filter.matches_clause(clause, row, scope.meter)))
     end
-    return field_tests.by_row(decide, scope.meter)
+    local by_row = field_tests.by_row(decide, scope.meter)
+    -- Another program can store invalid UTF-8, which a search takes for spaces.
+    if clause.searched_space.is_existing then
+        return by_row
+    end
+
+    local word_tests = {}
+    for i, term in ipairs(clause.terms) do
+        word_tests[i] = compile_word(clause.searched, term.word, scope.meter)
+    end
+    return verdicts.first_decided({verdicts.distrusting(verdicts.all(word_tests), verdicts.YES), by_row})
+end
+
+-- True if a value that is not in the list of a relation needs no lookup.
+---@param list RelatedValues
+local function can_trust_absence(relation, list, scope)
+    if not list.is_complete or not scope.is_negated then
+        return list.is_complete == true
+    end
+    -- A row that was written after the listing can have had a related row from its start. Inside a $not, it would match although it
+    -- never did. And rules.confirm_written() knows only the results of lookups.
+    return not relation.is_rule and list.near_change ~= nil and list.near_change == recorder.last_number(relation.near_space.name)
 end
 
 -- Returns the test of a relation whose matches sources.find_related_values() has listed.
 ---@param list RelatedValues
-local function compile_listed(relation, list, scope)
-    -- Any list lacks the related rows that were written after it was made. Inside a $not, that would admit a row that never matched.
-    local looks_up_others = scope.is_negated or not list.is_complete
+---@param others Verdict For a value that is not in the list: NO, or UNDECIDED to look it up.
+local function compile_listed(relation, list, others, meter)
     local function decide(row)
         local value = relations.value_of(relation.near, row)
         if value ~= nil and list.is_listed[relations.key_of(relation, value)] then
             return verdicts.YES
         end
-        return (verdicts.of(looks_up_others and filter.matches_clause(relation, row, scope.meter)))
+        return (verdicts.of(others == verdicts.UNDECIDED and filter.matches_clause(relation, row, meter)))
     end
-    local precheck = prechecks.among_ids(relation.near, list.values, looks_up_others and verdicts.UNDECIDED or verdicts.NO)
-    return field_tests.new({field = relation.near, precheck = precheck, decide = decide}, scope.meter)
+    local precheck = prechecks.among_ids(relation.near, list.values, others)
+    return field_tests.new({field = relation.near, precheck = precheck, decide = decide}, meter)
 end
 
 function COMPILE_CLAUSE.related(relation, scope)
     local state = scope.meter:state_of(relation)
     local function look_up(row)
-        state.lookup_count = state.lookup_count + 1
-        return (verdicts.of(filter.matches_clause(relation, row, scope.meter)))
+        local steps_before = scope.meter.steps
+        local is_match = filter.matches_clause(relation, row, scope.meter)
+        state.lookup_steps = state.lookup_steps + (scope.meter.steps - steps_before)
+        return (verdicts.of(is_match))
     end
     local test = field_tests.new({field = relation.near, decide = look_up}, scope.meter)
-    local waits_for_list = relations.can_list(relation)
+    local compiled_others
     return function(block, selection)
-        if waits_for_list and state.list ~= nil then
-            test = compile_listed(relation, state.list, scope)
-            waits_for_list = false
+        if state.list ~= nil and relations.can_list(relation) then
+            local others = can_trust_absence(relation, state.list, scope) and verdicts.NO or verdicts.UNDECIDED
+            if others ~= compiled_others then
+                test = compile_listed(relation, state.list, others, scope.meter)
+                compiled_others = others
+            end
         end
         test(block, selection)
     end

@@ -27,8 +27,8 @@ local executor = {}
 local COLLECTORS = {page = collectors.page, count = collectors.count, groups = groups}
 -- The most rows that METHODS.buckets reads.
 local MAX_BUCKET_ROWS = 500
--- A scan reads this many rows one by one, and the others in blocks. Most scans end before preparing a filter for blocks would pay off.
-local SINGLE_ROWS = 128
+-- A scan reads rows one by one for this many steps, and then blocks. Most scans end before preparing a filter for blocks would pay off.
+local SINGLE_STEPS = 128
 
 ---@class Run The state of a plan that is being executed. It is also the Scan (read/ranges.lua) for its paths.
 ---@field query Query
@@ -97,7 +97,7 @@ local function read_block(run, plan)
     local meter = run.meter
     sources.list_busy_relations(plan.filter, meter)
     run.block = run.block or meter:take_block()
-    local max_count = math.min(math.floor(run.row_count / 2), blocks.MAX_ROWS, math.max(1, math.ceil(run.last_step - meter.steps)))
+    local max_count = math.min(math.ceil(run.row_count / 2), blocks.MAX_ROWS, math.max(1, math.ceil(run.last_step - meter.steps)))
     local has_more = cursors.read_block(run.cursor, run.block, max_count, meter)
     run.row_count = run.row_count + run.block.count
     if run.query.coverage ~= nil then
@@ -116,11 +116,11 @@ local function should_stop(run, plan)
     return plan.max_steps == nil and run.meter.should_stop
 end
 
--- The steps of a scan. Each takes a row or a block, and returns the outcome if the scan ends there.
----@alias ScanSteps table<'take_row'|'take_block', fun(run: Run, plan: Plan): Outcome?>
+-- Each function of a kind of scan takes a row or a block, and returns the outcome if the scan ends there.
+---@alias ScanKind table<'take_row'|'take_block', fun(run: Run, plan: Plan): Outcome?>
 
 -- For a path that is sorted by the whole order. Such a scan can stop at any row, and be continued by another call.
----@type ScanSteps
+---@type ScanKind
 local SORTED = {}
 
 function SORTED.take_row(run, plan)
@@ -163,7 +163,7 @@ function SORTED.take_block(run, plan)
 end
 
 -- For a path that is sorted only by the first `depth` parts of the order, or not at all. A page keeps the rows that sort first.
----@type ScanSteps
+---@type ScanKind
 local UNSORTED = {}
 
 -- True if a row and all rows that follow it in a path sort after the end of the page.
@@ -234,13 +234,13 @@ function UNSORTED.take_block(run, plan)
     return nil
 end
 
--- Returns the number of rows after which a scan reads blocks.
-local function count_single_rows(run, plan, steps)
-    local sends_each_row = steps == SORTED and run.query.kind == 'page' and residuals.matches_all(plan.filter)
+-- Returns the number of steps after which a scan reads blocks.
+local function count_single_steps(run, plan, kind)
+    local sends_each_row = kind == SORTED and run.query.kind == 'page' and residuals.matches_all(plan.filter)
     if sends_each_row or not run.meter:can_read_ahead(run.query.space) then
         return math.huge
     end
-    return SINGLE_ROWS
+    return SINGLE_STEPS
 end
 
 local function open_scan(run, path)
@@ -265,22 +265,22 @@ function METHODS.scan(run, plan)
     if not run.cursor then
         open_scan(run, path)
     end
-    local steps = SORTED
+    local kind = SORTED
     if path.depth == 0 or path.depth < #run.parts then
-        steps = UNSORTED
+        kind = UNSORTED
         prepare_for_any_order(run)
     end
 
     local meter = run.meter
-    local single_rows = count_single_rows(run, plan, steps)
     run.last_step = meter.steps + (plan.max_steps or math.huge)
+    local last_single_step = math.min(run.last_step, meter.steps + count_single_steps(run, plan, kind) - run.row_count)
     local outcome
-    while outcome == nil and meter.steps < run.last_step and run.row_count < single_rows do
+    while outcome == nil and meter.steps < last_single_step do
         run.row_count = run.row_count + 1
-        outcome = steps.take_row(run, plan)
+        outcome = kind.take_row(run, plan)
     end
     while outcome == nil and meter.steps < run.last_step do
-        outcome = steps.take_block(run, plan)
+        outcome = kind.take_block(run, plan)
     end
     return outcome
 end

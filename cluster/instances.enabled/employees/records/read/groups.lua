@@ -33,6 +33,7 @@ local groups = {}
 ---@field min table[] the fields whose minimum is wanted
 ---@field max table[] the fields whose maximum is wanted
 ---@field has_only_counts boolean true if an index of `by` could count the groups without reading their rows (read/ranks.lua)
+---@field width integer the number of values in a group
 ---@field work integer the cost of one row, as a multiple of the cost of reading it
 
 ---@class GroupCollection
@@ -59,6 +60,8 @@ local MAX_BYTES = 4 * 2 ^ 20
 -- Replaces MAX_VALUES if the rows of each group are adjacent, so that the next call does not send the same groups again. The gateway
 -- then merges one reply while the node computes the next.
 local MAX_ADJACENT_VALUES = 4500
+-- The next call can send all groups again. So a call gets a slice of time for this many values: a few times what sending them takes.
+local VALUES_PER_SLICE = 200
 -- The limit of a short read on its number of rows times Aggregation.work: about 2 ms if each row is a group.
 local SHORT_READ_WORK = 5000
 -- Sums are exact for nine million rows (values/sums.lua).
@@ -123,6 +126,7 @@ function groups.parse(space, request)
     aggregation.by, aggregation.calendars = parse_group_by(space, request)
 
     local comparison_count = #aggregation.min + #aggregation.max
+    aggregation.width = 1 + #aggregation.by + #aggregation.sum + comparison_count
     aggregation.work = 1 + #aggregation.by + #aggregation.sum + COMPARISON_COST * comparison_count
 
     local only_counts = #aggregation.sum == 0 and comparison_count == 0
@@ -155,7 +159,7 @@ function groups.new(query, meter)
         meter = meter,
         row_count = 0,
         max_rows = meter.kind == 'short' and SHORT_READ_WORK / query.groups.work or MAX_ROWS,
-        max_groups = find_max_values(query) / query.groups.work,
+        max_groups = find_max_values(query) / query.groups.width,
         waiting = {},
         waiting_bytes = 0,
         can_lose_buckets = query.coverage ~= nil and not meter.can_borrow,
@@ -222,6 +226,7 @@ function groups.add_block(collection, block, query)
         add_waiting_rows(collection, query)
         collection.row_count = collection.row_count + selection.count
         add_to_totals(collection, block)
+        collection.meter:allow_slices(#collection.grouping.counts * query.groups.width / VALUES_PER_SLICE)
     end
     return is_full(collection) and block.count or nil
 end
@@ -332,7 +337,7 @@ function groups.prefer_one_scan(query, meter)
 
     local row_count = count_rows(space.name)
     local fits_call = row_count <= MAX_ROWS and has_small_relations(query.filter) and not rules.cannot_confirm(query)
-    local fits_reply = has_short_values(aggregation) and count_rows(target) * aggregation.work <= MAX_VALUES
+    local fits_reply = has_short_values(aggregation) and count_rows(target) * aggregation.width <= MAX_VALUES
     return row_count >= SCATTERED_ROWS and fits_call and fits_reply
 end
 

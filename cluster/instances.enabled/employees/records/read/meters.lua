@@ -121,9 +121,9 @@ end
 ---@class RelationState What a read has found out about all matches of a relation. Unlike a cache, it lasts until the read ends.
 ---@field list RelatedValues?
 ---@field exceeded_max integer? The list needs more related rows than this.
----@field lookup_count integer The values that blocks have looked up for lack of the list.
+---@field lookup_steps integer The steps that blocks have spent on lookups for lack of the list.
 ---@field rows_read integer The rows of a one-to-many relation that were read for single values.
----@field next_listing_at integer? The `lookup_count` at which a scan tries to make the list.
+---@field next_listing_at integer? The `lookup_steps` at which a scan tries to make the list.
 ---@field path Path|false|nil The path to the matching rows of one value, once it is chosen.
 
 ---@return RelationState
@@ -131,7 +131,7 @@ function Meter:state_of(relation)
     self.relation_states = self.relation_states or {}
     local state = self.relation_states[relation]
     if state == nil then
-        state = {lookup_count = 0, rows_read = 0}
+        state = {lookup_steps = 0, rows_read = 0}
         self.relation_states[relation] = state
     end
     return state
@@ -255,13 +255,18 @@ function Meter:renew()
     end
 end
 
+--- Lets a long read go on until it has had at least this many slices.
+function Meter:allow_slices(count)
+    if self.kind == 'long' then
+        self.stop_at_yield = math.max(self.stop_at_yield, count)
+        self.should_stop = self.yield_count >= self.stop_at_yield
+    end
+end
+
 --- Gives a long read time for the scan with which it ends. The call that continues a scan is planned again, and planning a rule over
 --- several large spaces can use up all slices of a call. Without more time, each call would advance by only a few rows.
 function Meter:allow_last_scan()
-    if self.kind == 'long' then
-        self.stop_at_yield = math.max(self.stop_at_yield, (1 + SCAN_SLICES_PER_PLANNING_SLICE) * self.yield_count)
-        self.should_stop = self.yield_count >= self.stop_at_yield
-    end
+    self:allow_slices((1 + SCAN_SLICES_PER_PLANNING_SLICE) * self.yield_count)
 end
 
 ---@class Budget The rows that a read may examine for lack of an index. Only the released form of a request has one.

@@ -56,6 +56,7 @@ function relations.parse(space, given)
     local has_plain_values = near.type == far.type and near.type.has_one_encoding and not near.type.forms
     return {
         kind = 'related', space = other, is_list = given.is_list, near = near, far = far, index = index, collation = collation,
+        near_space = space,
         is_exact = has_plain_values and collation == nil and near.collation == nil and far.default == nil,
     }
 end

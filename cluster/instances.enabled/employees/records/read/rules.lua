@@ -118,24 +118,18 @@ function rules.can_be_outdated(compiled_filter)
     return rule ~= nil and rule.has_relations == true
 end
 
---- Returns the number of the last change of a space, for confirm_written(). Returns nil if its changes are not recorded.
-function rules.find_last_change(space)
-    local position = recorder.position(space.name)
-    return position and position[1]
-end
-
 --- True if a long read could count a row that was written after the caller has lost access, and confirm_written() cannot tell.
 ---@param query Query
 function rules.cannot_confirm(query)
-    return query.kind ~= 'page' and rules.can_be_outdated(query.filter) and rules.find_last_change(query.space) == nil
+    return query.kind ~= 'page' and rules.can_be_outdated(query.filter) and recorder.last_number(query.space.name) == nil
 end
 
 --- Like confirm(), for a count or groups, which do not keep their rows. Only the rows that were written during the read can be new to
 --- the caller, and the change log has these rows.
----@param since integer The result of find_last_change() at the start of the read.
+---@param since integer The result of recorder.last_number() at the start of the read.
 ---@param meter Meter It must have kept its caches.
 function rules.confirm_written(compiled_filter, since, meter)
-    local last = rules.find_last_change(compiled_filter.space) or since
+    local last = recorder.last_number(compiled_filter.space.name) or since
     while since < last do
         local entries = log.read(compiled_filter.space.name, since, LOG_LIMITS)
         local accepted_rows = {}

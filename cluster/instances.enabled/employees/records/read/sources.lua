@@ -15,6 +15,7 @@ local filter = require('records.read.filter')
 local msgpack = require('msgpack')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
+local recorder = require('records.changes.recorder')
 local related_values = require('records.read.related_values')
 local relations = require('records.read.relations')
 local residuals = require('records.read.residuals')
@@ -30,11 +31,11 @@ local sources = {}
 local ROWS_PER_CANDIDATE = 10
 -- Fewer candidates take less than a millisecond, so no scan in blocks replaces them.
 local MANY_CANDIDATES = 500
--- A long scan that has looked up this many values of a relation will probably need far more.
-local MANY_LOOKUPS = 50
+-- A long scan that has spent this many steps on the lookups of a relation will probably need far more.
+local MANY_LOOKUP_STEPS = 100
 -- Listing this many related rows takes a few milliseconds. A longer list must wait until the lookups have taken about as long.
 local CHEAP_LIST_ROWS = 32000
-local LISTED_ROWS_PER_LOOKUP = 40
+local LISTED_ROWS_PER_STEP = 40
 -- The most values that one read lists in place of lookups: about 20 MB.
 local MAX_LISTED_ROWS = 500000
 
@@ -348,6 +349,9 @@ function sources.find_related_values(relation, max, meter)
     end
 
     local list = related_values.new(found.size)
+    if meter.kind == 'long' then
+        list.near_change = recorder.last_number(relation.near_space.name)
+    end
     if found.size > MANY_CANDIDATES and is_one_path(found) and meter:can_read_ahead(relation.space) then
         list_by_blocks(list, relation, found, meter)
     else
@@ -360,12 +364,12 @@ end
 
 local function list_if_busy(relation, meter)
     local state = meter:state_of(relation)
-    local is_busy = state.list == nil and state.lookup_count >= (state.next_listing_at or MANY_LOOKUPS)
+    local is_busy = state.list == nil and state.lookup_steps >= (state.next_listing_at or MANY_LOOKUP_STEPS)
     if not is_busy or not relations.can_list(relation) or not meter:can_read_ahead(relation.space) then
         return
     end
-    state.next_listing_at = 2 * state.lookup_count
-    local affordable_rows = math.max(CHEAP_LIST_ROWS, LISTED_ROWS_PER_LOOKUP * state.lookup_count)
+    state.next_listing_at = 2 * state.lookup_steps
+    local affordable_rows = math.max(CHEAP_LIST_ROWS, LISTED_ROWS_PER_STEP * state.lookup_steps)
     local values = sources.find_related_values(relation, math.min(affordable_rows, MAX_LISTED_ROWS - (meter.listed_count or 0)), meter)
     if values ~= nil then
         meter.listed_count = (meter.listed_count or 0) + #values

@@ -2,8 +2,10 @@
 -- loop handles the values that blocks/columns.lua knows, and leaves the others to Tarantool's decoder. Nothing here yields.
 local blocks = require('records.blocks.blocks')
 local columns = require('records.blocks.columns')
+local ffi = require('ffi')
 local group_keys = require('records.read.group_keys')
 local hot_loops = require('records.values.hot_loops')
+local msgpack = require('msgpack')
 local sums = require('records.values.sums')
 local tuple_fields = require('records.values.tuple_fields')
 local wire = require('records.values.wire')
@@ -19,8 +21,9 @@ local totals = {}
 ---@field kind 'sum'|'min'|'max'
 ---@field field table
 ---@field sums Sums?
----@field values any[]? For each group: its minimum or maximum, which is box.NULL before the first value.
----@field bounds number[]? For each group: the smallest result of columns.read_numbers() so far, negated for a maximum.
+---@field values any[]? For each group: the minimum or maximum of the values that were decoded, or box.NULL.
+---@field undecoded (string|false)[]? For each group: the MessagePack of the minimum or maximum of the other numbers and times.
+---@field bounds number[]? For each group: what columns.read_numbers() gives for that value, negated for a maximum.
 
 local MAX_EXACT_DOUBLE = 2 ^ 53
 
@@ -32,7 +35,7 @@ function totals.new(kind, field)
     if kind == 'sum' then
         return {kind = kind, field = field, sums = sums.new()}
     end
-    return {kind = kind, field = field, values = {}, bounds = {}}
+    return {kind = kind, field = field, values = {}, undecoded = {}, bounds = {}}
 end
 
 local function can_aggregate(value)
@@ -107,28 +110,44 @@ local function update_sums(total, block, grouping)
     end
 end
 
-local function update_bounds(block, bounds, sign)
+local function copy_bytes(bytes)
+    return (ffi.string(bytes, tuple_fields.size_of(bytes)))
+end
+
+-- Finds the numbers that clearly surpass the others of their groups, and drops the values that they replace.
+local function update_bounds(block, total, sign)
     local groups = block.groups
     local selection = block.selection
+    local bounds = total.bounds
     for i = 1, selection.count do
         local position = selection.positions[i]
-        local group = groups[position]
-        if sign * numbers[position] < bounds[group] then
-            bounds[group] = sign * numbers[position]
+        local number = sign * numbers[position]
+        if number + math.abs(number) * columns.TOLERANCE < bounds[groups[position]] then
+            bounds[groups[position]] = number
+            total.undecoded[groups[position]] = false
         end
     end
 end
 
-local function select_rows_at_bounds(block, bounds, sign)
+-- Keeps the values that update_bounds() has found, and selects the rows with other values that can surpass them.
+local function update_undecoded(block, total, sign)
     local groups = block.groups
     local selection = block.selection
+    local bounds = total.bounds
+    local undecoded = total.undecoded
     rows_to_decode.count = 0
     for i = 1, selection.count do
         local position = selection.positions[i]
-        local bound = bounds[groups[position]]
-        local is_surpassed = sign * numbers[position] > bound + math.abs(bound) * columns.TOLERANCE
+        local group = groups[position]
+        local number = sign * numbers[position]
+        local is_surpassed = number - math.abs(number) * columns.TOLERANCE > bounds[group]
         if not is_surpassed and not tuple_fields.is_null(encoded[position]) then
-            blocks.select(rows_to_decode, position)
+            local bytes = copy_bytes(encoded[position])
+            if number == bounds[group] and not undecoded[group] then
+                undecoded[group] = bytes
+            elseif bytes ~= undecoded[group] then
+                blocks.select(rows_to_decode, position)
+            end
         end
     end
 end
@@ -152,8 +171,8 @@ local function select_rows_beyond_strings(block, total, sign)
     end
 end
 
--- Selects the rows that can have the minimum or maximum of their group.
-local function find_contenders(total, block)
+-- Handles the rows that need no decoding, and returns the selection of the others.
+local function update_by_bytes(total, block)
     local field = total.field
     if columns.kind_of(field) == nil or field.collation ~= nil then
         return block.selection
@@ -162,8 +181,8 @@ local function find_contenders(total, block)
     columns.locate(block, block.selection, field)
     if columns.has_numbers(field) then
         columns.read_numbers(block.selection, field)
-        update_bounds(block, total.bounds, sign)
-        select_rows_at_bounds(block, total.bounds, sign)
+        update_bounds(block, total, sign)
+        update_undecoded(block, total, sign)
     else
         columns.read_contents(block.selection, field)
         select_rows_beyond_strings(block, total, sign)
@@ -186,10 +205,11 @@ local function update_extremes(total, block, grouping)
     local field = total.field
     for group = #total.values + 1, #grouping.counts do
         total.values[group] = box.NULL
+        total.undecoded[group] = false
         total.bounds[group] = math.huge
     end
 
-    local contenders = find_contenders(total, block)
+    local contenders = update_by_bytes(total, block)
     for i = 1, contenders.count do
         local position = contenders.positions[i]
         local group = block.groups[position]
@@ -213,6 +233,18 @@ function totals.add(total, block, grouping)
     end
 end
 
+local function find_extreme(total, group)
+    local decoded = total.values[group]
+    if not total.undecoded[group] then
+        return decoded
+    end
+    local other = msgpack.decode(total.undecoded[group])
+    if not rawequal(decoded, box.NULL) and is_new_extreme(total.kind, total.field, decoded, other) then
+        return decoded
+    end
+    return other
+end
+
 --- Returns the totals of the groups from `first` to `last`, in the format of the reply.
 ---@param total Total
 function totals.encode(total, first, last)
@@ -221,7 +253,7 @@ function totals.encode(total, first, last)
     end
     local values = {}
     for group = first, last do
-        values[group - first + 1] = wire.value(total.field.type, total.values[group])
+        values[group - first + 1] = wire.value(total.field.type, find_extreme(total, group))
     end
     return values
 end

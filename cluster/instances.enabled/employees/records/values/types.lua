@@ -266,6 +266,12 @@ types.boolean = {
     alias = 'bool',
 }
 
+local UUID = ffi.typeof('struct tt_uuid')
+
+local function is_less_printed(a, b)
+    return tostring(a) < tostring(b)
+end
+
 types.uuid = {
     scalars = {'UUID'},
     is_shardable = true,
@@ -276,8 +282,15 @@ types.uuid = {
         return tostring(value):match('^%x+%-%x+%-%x+%-[EFef]%x+%-%x+$') and uuid.fromstr(value) == nil
             and 'this Tarantool has no UUIDs whose fourth group begins with e or f' or nil
     end,
-    has = function(value) return ffi.istype('struct tt_uuid', value) end,
-    less = function(a, b) return tostring(a) < tostring(b) end,
+    has = function(value) return ffi.istype(UUID, value) end,
+    less = function(a, b)
+        if not (ffi.istype(UUID, a) and ffi.istype(UUID, b)) then
+            return is_less_printed(a, b)
+        end
+        -- The first two groups of digits mostly decide, and need not be printed.
+        local difference = (a.time_low - b.time_low) * 0x10000 + (a.time_mid - b.time_mid)
+        return difference < 0 or (difference == 0 and is_less_printed(a, b))
+    end,
     key = tostring,
     text = tostring,
     example = '6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234',
@@ -362,7 +375,7 @@ types.varbinary = {
     operators = UNORDERED,
     parse = binary.from_base64,
     has = binary.is,
-    less = types.uuid.less,
+    less = is_less_printed,
     key = binary.to_base64,
     text = binary.to_base64,
     check = byte_limits.check,

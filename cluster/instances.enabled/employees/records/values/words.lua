@@ -143,6 +143,14 @@ local function fold_stored_text(text)
     return words.fold(text)
 end
 
+-- Folds one character so that a string contains each word of a search that it matches: without apostrophes, and the ends of runs.
+function words.fold_loosely(char)
+    if char == "'" or char == '’' then
+        return ''
+    end
+    return (words.fold(char):gsub('[' .. BETWEEN_RUNS .. ']', ''))
+end
+
 -- Returns the strings in the searched fields of a row, joined by spaces. `fields` is a list of {number, default}.
 function words.text_of(fields, row)
     local joined = ''
