@@ -246,7 +246,9 @@ export class Reader {
   ): (error: unknown) => Promise<ListResult> {
     return (error) => {
       const { restarts = 0 } = step;
-      if (!(error instanceof ContinuationRefusedError) || restarts === maxRestarts) throw error;
+      // No linearizable list is ever continued.
+      const canRestart = restarts < maxRestarts && read.mode.assurance !== 'linearizable';
+      if (!(error instanceof ContinuationRefusedError) || !canRestart) throw error;
       return this.#readList(read, { ...step, restarts: restarts + 1 }, operation);
     };
   }

@@ -135,9 +135,9 @@ describe.each([
     expect(inBlocks).toEqual(plainly);
   }
 
+  const cell = (name: Name) =>
+    fc.option(fc.option(pooled(name), { freq: 30 }), { freq: 30, nil: hasMisfits ? 'misfit' : null });
   beforeAll(async () => {
-    const cell = (name: Name) =>
-      fc.option(fc.option(pooled(name), { freq: 30 }), { freq: 30, nil: hasMisfits ? 'misfit' : null });
     const rows = fc.sample(fc.tuple(fc.option(anyId), ...names.map(cell)), {
       numRuns: rowCount,
       unbiased: true,
