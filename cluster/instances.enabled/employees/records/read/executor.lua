@@ -39,6 +39,7 @@ local SINGLE_STEPS = 128
 ---@field cursor Cursor?
 ---@field is_seeking boolean? True until a continued scan has found its first row. The time of the read then starts again.
 ---@field row_count integer The rows that the scan has read.
+---@field last_step number? The step of the meter at which the plan is given up.
 ---@field block Block? The latest of these rows, once the scan reads blocks.
 ---@field keep_after function? See block_filters.new_bound().
 ---@field keep_before function?
@@ -97,7 +98,8 @@ local function read_block(run, plan)
     local meter = run.meter
     sources.list_busy_relations(plan.filter, meter)
     run.block = run.block or meter:take_block()
-    local max_count = math.min(math.ceil(run.row_count / 2), blocks.MAX_ROWS, math.max(1, math.ceil(run.last_step - meter.steps)))
+    local steps_left = math.min(run.last_step, meter:get_stop_step()) - meter.steps
+    local max_count = math.ceil(math.min(run.row_count / 2, blocks.MAX_ROWS, math.max(1, steps_left)))
     local has_more = cursors.read_block(run.cursor, run.block, max_count, meter)
     run.row_count = run.row_count + run.block.count
     if run.query.coverage ~= nil then

@@ -211,6 +211,14 @@ function Meter:pause()
     end
 end
 
+--- Returns the step at which `should_stop` turns true at the latest. That is infinite if it is true already, or depends only on time.
+function Meter:get_stop_step()
+    if self.kind ~= 'short' or self.should_stop then
+        return math.huge
+    end
+    return self.can_borrow and SHORT_BORROWING_STEPS or SHORT_STEPS
+end
+
 --- Applies the limits now. Call it after work that can have taken long.
 function Meter:check()
     if self.steps > self.max_steps or (self.kind == 'bounded' and self.slice:is_over()) then
@@ -218,8 +226,7 @@ function Meter:check()
     end
     self:pause()
 
-    local short_steps = self.can_borrow and SHORT_BORROWING_STEPS or SHORT_STEPS
-    if self.kind == 'short' and self.steps >= short_steps and not self.should_stop then
+    if self.steps >= self:get_stop_step() then
         begin_grace(self)
     end
     -- The steps of a bounded read can be slow in a transaction, and its limit is exact.
