@@ -90,6 +90,16 @@ test('the groups of a reference in a large space are complete', async () => {
   ]);
 });
 
+test('groups that outgrow one reply are read by the index of their reference', async () => {
+  const action = 'args[1].grouping.bytes = 2 ^ 30';
+  const plan = await lua(`
+    ${beforeCall('groups.add_block', { condition: 'true', action })}
+    local read = {kind = 'count', space = 'items', groups = {by = {{field = 'owner_id'}}, sum = {'size'}}}
+    local function explain() return records.pages({read}, {timeout = 30, explain = true}).answers[1].plan end
+    return {too_large = explain(), usual = explain()}`);
+  expect(plan).toEqual({ too_large: expect.stringContaining('[owner_id'), usual: 'scan items by [id]' });
+});
+
 test.each([
   ['the order by id', ''],
   ['an index of the same type', 'rank: { gt: 0 }'],

@@ -230,7 +230,9 @@ function UNSORTED.take_block(run, plan)
     else
         run.collector.add_block(run.collection, block, run.query, run.meter)
     end
-    if not has_more or ends_page(run, plan.path, blocks.get_row(block, block.count)) then
+    if plan.path.must_fit_reply and groups.is_too_large(run.collection) then
+        run.last_step = 0
+    elseif not has_more or ends_page(run, plan.path, blocks.get_row(block, block.count)) then
         return finish(run)
     end
     return nil

@@ -9,22 +9,16 @@
 -- yields, and is deferred instead: abandoned, to be repeated as a long read. A 'bounded' read cannot be continued by another call.
 local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
-local columns = require('records.blocks.columns')
 local group_keys = require('records.read.group_keys')
 local hot_loops = require('records.values.hot_loops')
 local msgpack = require('msgpack')
 local packing = require('records.read.packing')
 local periods = require('records.values.periods')
 local ranks = require('records.read.ranks')
-local relations = require('records.read.relations')
-local row_versions = require('records.storage.row_versions')
-local rules = require('records.read.rules')
 local totals = require('records.read.totals')
 local validation = require('records.values.validation')
 
 hot_loops.add_module()
-
-local groups = {}
 
 ---@class Aggregation The parsed request. A query has it as `query.groups`.
 ---@field by table[] the fields to group by
@@ -45,6 +39,7 @@ local groups = {}
 ---@field max_groups number
 ---@field waiting Block[] Rows that are not in the totals yet.
 ---@field waiting_bytes integer Their size. Each of these rows can become a group, with a long string as its key.
+---@field total_bytes integer The most bytes that the numbers of the totals take in a reply.
 ---@field can_lose_buckets boolean True if all rows must wait until the end of the read, when it is known which buckets have stayed.
 
 local REQUEST_KEYS = validation.set({'by', 'sum', 'min', 'max', 'offsets'})
@@ -54,7 +49,7 @@ local USAGE_LABELS = {by = 'groups by', sum = 'a sum of', min = 'a minimum of', 
 local MAX_GROUP_BY_FIELDS = 3
 -- Decoding and comparing a decimal takes as long as reading this many rows.
 local COMPARISON_COST = 4
--- A call ends once its groups have this many values, or strings of this size. That limits its reply.
+-- A call ends once its groups have this many values, or this size. That limits its reply.
 local MAX_VALUES = 150000
 local MAX_BYTES = 4 * 2 ^ 20
 -- Replaces MAX_VALUES if the rows of each group are adjacent, so that the next call does not send the same groups again. The gateway
@@ -66,13 +61,13 @@ local VALUES_PER_SLICE = 200
 local SHORT_READ_WORK = 5000
 -- Sums are exact for nine million rows (values/sums.lua).
 local MAX_ROWS = 6e6
--- Fewer rows fit into the caches of the CPU, so the order in which they are read hardly matters.
-local SCATTERED_ROWS = 100000
 -- Tarantool encodes a reply without a yield, at about 5 microseconds for a group. More groups than this are encoded between yields.
 local MANY_GROUPS = 2000
 local GROUPS_PER_PAUSE = 50
 local TOTAL_KINDS = {'sum', 'min', 'max'}
 local NONE = {}
+
+local groups = {MAX_ROWS = MAX_ROWS, MAX_VALUES = MAX_VALUES}
 
 -- Returns the field with this name. Refuses the request if the field is unknown, or its type does not allow the usage.
 ---@param usage 'by'|'sum'|'min'|'max'
@@ -162,14 +157,20 @@ function groups.new(query, meter)
         max_groups = find_max_values(query) / query.groups.width,
         waiting = {},
         waiting_bytes = 0,
+        total_bytes = 0,
         can_lose_buckets = query.coverage ~= nil and not meter.can_borrow,
     }
 end
 
+--- True if the reply could become too large with further rows.
+---@param collection GroupCollection
+function groups.is_too_large(collection)
+    return collection.grouping.bytes + collection.total_bytes + collection.waiting_bytes >= MAX_BYTES
+end
+
 local function is_full(collection)
-    local grouping = collection.grouping
-    local bytes = grouping.bytes + collection.waiting_bytes
-    return collection.row_count >= collection.max_rows or #grouping.counts >= collection.max_groups or bytes >= MAX_BYTES
+    local has_most_groups = #collection.grouping.counts >= collection.max_groups
+    return collection.row_count >= collection.max_rows or has_most_groups or groups.is_too_large(collection)
 end
 
 -- Keeps a row for finish(). Returns true if this call should take no more rows.
@@ -195,8 +196,10 @@ end
 local function add_to_totals(collection, block)
     group_keys.add(collection.grouping, block)
     pause(collection)
+    collection.total_bytes = 0
     for _, total in ipairs(collection.totals) do
         totals.add(total, block, collection.grouping)
+        collection.total_bytes = collection.total_bytes + #collection.grouping.counts * totals.measure_number(total)
         pause(collection)
     end
 end
@@ -293,52 +296,6 @@ function groups.finish(collection, query, _, last_row)
     end
     add_waiting_rows(collection, query)
     return {result = encode_reply(collection), bytes = collection.grouping.bytes, last_row = last_row}
-end
-
--- True if no key or total of a group can be long.
-local function has_short_values(aggregation)
-    for _, fields in ipairs({aggregation.by, aggregation.min, aggregation.max}) do
-        for _, field in ipairs(fields) do
-            if not columns.has_numbers(field) and field.type_name ~= 'uuid' then
-                return false
-            end
-        end
-    end
-    return true
-end
-
-local function count_rows(space_name)
-    return row_versions.estimate_length(box.space[space_name].index[0])
-end
-
--- True if each relation of a filter is evaluated for at most MAX_VALUES values.
-local function has_small_relations(compiled)
-    local are_small = true
-    relations.visit(compiled, function(relation)
-        are_small = are_small and not relation.is_list and count_rows(relation.space.name) <= MAX_VALUES
-    end)
-    return are_small
-end
-
---- True if groups by a reference should be read in the order by id, which is about twice as fast: the index of the reference leads
---- to rows that are scattered over the memory. No call can continue that scan, so it must fit into one call, and into one reply.
----@param query Query
----@param meter Meter
-function groups.prefer_one_scan(query, meter)
-    local aggregation = query.groups
-    local space = query.space
-    local target = #aggregation.by == 1 and aggregation.by[1].references
-    local is_whole_space = query.after == nil and query.coverage == nil
-    local has_no_limit = meter.max_steps == math.huge and meter:can_read_ahead(space)
-    -- In a space of another program, a reference can have more values than its target has rows.
-    if not target or box.space[target] == nil or space.is_existing or not is_whole_space or not has_no_limit then
-        return false
-    end
-
-    local row_count = count_rows(space.name)
-    local fits_call = row_count <= MAX_ROWS and has_small_relations(query.filter) and not rules.cannot_confirm(query)
-    local fits_reply = has_short_values(aggregation) and count_rows(target) * aggregation.width <= MAX_VALUES
-    return row_count >= SCATTERED_ROWS and fits_call and fits_reply
 end
 
 -- Counts the groups by their positions in an index (read/ranks.lua). Returns nil if the rows must be read instead.

@@ -23,6 +23,7 @@ local paths = {}
 ---@field parameter_position integer? The position of the parameter in the prefixes.
 ---@field depth integer The rows arrive sorted by this many leading parts of the order.
 ---@field is_skip_scan boolean? True if the scan seeks from value to value, so that each of these parts can have its own direction.
+---@field must_fit_reply boolean? True if a scan for groups is given up once they outgrow one reply (read/group_scans.lua).
 ---@field is_hash_order boolean? True if the order of a hash index stands for the order by id.
 
 -- Each prefix costs a lookup. A filter has up to 100 values of a field, and up to 5 stored forms can count as equal to a string.

@@ -9,7 +9,7 @@
 -- (read/paths.lua) is the parts of one index to read. A meter (read/meters.lua) counts rows and index lookups as steps.
 -- `try(plan)` executes a plan, and returns its outcome (the result), or nil if it has given the plan up.
 local binary = require('records.values.binary')
-local groups = require('records.read.groups')
+local group_scans = require('records.read.group_scans')
 local needs = require('records.catalog.needs')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
@@ -247,9 +247,11 @@ function planner.propose(query, meter, try)
         outcome = try_ranks(query, resolved, try)
     end
 
+    local sorted_path = path
     local groups_all_rows = query.kind == 'groups' and paths.count_restricted_columns(path) == 0
-    if outcome == nil and groups_all_rows and groups.prefer_one_scan(query, meter) then
+    if outcome == nil and groups_all_rows and group_scans.prefers_order_by_id(query, meter) then
         path = paths.whole(query.space.indexes[1])
+        path.must_fit_reply = true
     end
 
     if query.offset ~= nil then
@@ -260,7 +262,8 @@ function planner.propose(query, meter, try)
             meter:allow_last_scan()
         end
     end
-    return outcome or try(plan_scan(resolved, path))
+    outcome = outcome or try(plan_scan(resolved, path))
+    return outcome or try(plan_scan(resolved, sorted_path))
 end
 
 -- True if a path finds exactly the rows whose field equals the parameter (the id of a parent), so that rows need no test for that.

@@ -26,6 +26,9 @@ local totals = {}
 ---@field bounds number[]? For each group: what columns.read_numbers() gives for that value, negated for a maximum.
 
 local MAX_EXACT_DOUBLE = 2 ^ 53
+-- The most bytes of a term of a sum, and of a printed decimal or time, in a reply.
+local TERM_BYTES = 11
+local PRINTED_BYTES = 42
 
 -- The rows that a fast loop passes on to the general decoder.
 local rows_to_decode = blocks.new_selection()
@@ -231,6 +234,12 @@ function totals.add(total, block, grouping)
     else
         update_extremes(total, block, grouping)
     end
+end
+
+--- Returns the most bytes that the total of one group takes in a reply, unless that total is a string.
+---@param total Total
+function totals.measure_number(total)
+    return total.kind == 'sum' and TERM_BYTES * #total.sums.exponents or PRINTED_BYTES
 end
 
 local function find_extreme(total, group)

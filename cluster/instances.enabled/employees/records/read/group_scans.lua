@@ -1,0 +1,45 @@
+-- Decides whether groups by a reference are read in the order by id. That is about twice as fast as the index of the reference, which
+-- leads to rows that are scattered over the memory. But no call can continue such a scan, so it must fit into one call and one reply.
+local groups = require('records.read.groups')
+local relations = require('records.read.relations')
+local row_versions = require('records.storage.row_versions')
+local rules = require('records.read.rules')
+
+local group_scans = {}
+
+-- Fewer rows fit into the caches of the CPU, so the order in which they are read hardly matters.
+local SCATTERED_ROWS = 100000
+
+local function count_rows(space_name)
+    return row_versions.estimate_length(box.space[space_name].index[0])
+end
+
+-- True if each relation of a filter is evaluated for at most groups.MAX_VALUES values.
+local function has_small_relations(compiled)
+    local are_small = true
+    relations.visit(compiled, function(relation)
+        are_small = are_small and not relation.is_list and count_rows(relation.space.name) <= groups.MAX_VALUES
+    end)
+    return are_small
+end
+
+---@param query Query
+---@param meter Meter
+function group_scans.prefers_order_by_id(query, meter)
+    local aggregation = query.groups
+    local space = query.space
+    local target = #aggregation.by == 1 and aggregation.by[1].references
+    local is_whole_space = query.after == nil and query.coverage == nil
+    local has_no_limit = meter.max_steps == math.huge and meter:can_read_ahead(space)
+    -- In a space of another program, a reference can have more values than its target has rows.
+    if not target or box.space[target] == nil or space.is_existing or not is_whole_space or not has_no_limit then
+        return false
+    end
+
+    local row_count = count_rows(space.name)
+    local fits_call = row_count <= groups.MAX_ROWS and has_small_relations(query.filter) and not rules.cannot_confirm(query)
+    local fits_reply = count_rows(target) * aggregation.width <= groups.MAX_VALUES
+    return row_count >= SCATTERED_ROWS and fits_call and fits_reply
+end
+
+return group_scans
