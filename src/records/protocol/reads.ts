@@ -17,7 +17,7 @@ export const maxPagesPerCall = 50;
 
 /**
  * A list whose filter or order can be expensive gets a "budget": the number of rows that the nodes may examine for it. With this
- * value, a list that is too expensive is refused within 100 ms: docs/performance.md#filters.
+ * value, a list that is too expensive is refused within 100 ms.
  */
 export const fullBudget = 12_000;
 

@@ -1,4 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { useProject } from '../releases/project.js';
 
@@ -6,7 +7,7 @@ import { useProject } from '../releases/project.js';
 
 const rowCount = 120_000;
 const ownerCount = 3_000;
-const { lua, send } = useProject(
+const { lua, release, send } = useProject(
   {
     owners: {
       fields: fieldsOf('id:unsigned is_open:boolean name:string', {
@@ -196,4 +197,20 @@ test('the rows of a block outlive their removal, and a failed scan gives them ba
     records.pages({{kind = 'count', space = 'items', filter = {code = {contains = 'x'}}}}, {timeout = 30})
     return {is_intact = is_intact, held_rows = block.count}`);
   expect(result).toEqual({ is_intact: true, held_rows: 0 });
+});
+
+test('a scan goes on after a release has removed the declaration with which it began', async () => {
+  const hash = await lua(`return require('records.releases.own_file').hash`);
+  await release({ notes: { fields: fieldsOf('id:unsigned body:string') } });
+  const isRemoved = `
+    require('records.catalog.spaces').follow_stored()
+    return not require('records.releases.stored').has(...)`;
+  await waitFor('the declaration is removed', async () => (await lua(isRemoved, hash)) === true);
+
+  const reply = await lua(
+    `return records.pages({{kind = 'rows', space = 'owners', ids = {1}}}, nil, ...)`,
+    hash,
+  );
+
+  expect(reply).toMatchObject({ status: 'ok', answers: [{ results: [[1, true, 'm']] }] });
 });

@@ -31,6 +31,10 @@ local schema_version, share
 local parsed_by_hash = {}
 -- The hashes of the stored declarations, as one text, when follow_stored() last saw them.
 local stored_hashes
+-- {hash -> list of parsed spaces} of those declarations, and of the declarations that were removed last. A request of several calls
+-- can outlast its declaration. Its gateway has another one by then, and so never sends the outline that the request needs.
+local stored_outlines = {}
+local removed_outlines = {}
 
 function spaces.configure(parsed, found)
     spaces.parsed, mistakes, schema_version = parsed, found, nil
@@ -78,6 +82,26 @@ function spaces.find_changed_meanings(declared, hash)
     return meanings.find_changes(declarations)
 end
 
+local function to_outline(hash)
+    local outline = {}
+    for _, space in pairs(hash == own_file.hash and spaces.parsed or parse_stored(hash)) do
+        table.insert(outline, space)
+    end
+    return outline
+end
+
+local function update_outlines(hashes)
+    local removed = stored_outlines
+    stored_outlines = {}
+    for _, hash in ipairs(hashes) do
+        stored_outlines[hash] = removed[hash] or to_outline(hash)
+        removed[hash] = nil
+    end
+    if next(removed) ~= nil then
+        removed_outlines = removed
+    end
+end
+
 -- Discards the catalogs if the stored declarations have changed, which the schema version does not show.
 function spaces.follow_stored()
     local hashes = {}
@@ -88,6 +112,7 @@ function spaces.follow_stored()
     if text ~= stored_hashes then
         stored_hashes = text
         spaces.invalidate()
+        update_outlines(hashes)
     end
 end
 
@@ -125,7 +150,7 @@ function spaces.catalog(hash)
     elseif hash == own_file.hash then
         return own()
     end
-    local outline = gateways.note_call(hash)
+    local outline = gateways.note_call(hash) or removed_outlines[hash]
     if stored.has(hash) then
         return of_stored(hash)
     end
