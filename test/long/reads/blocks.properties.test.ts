@@ -128,8 +128,8 @@ describe.each([
       fc.record({ $or: fc.array(inner, { maxLength: 3 }) }),
       fc.record({ $and: fc.array(inner, { maxLength: 2 }) }),
     );
-  const answerBothWays = (request: object) =>
-    run('return subject.answer_both_ways(...)', JSON.stringify({ space, ...request }));
+  const answerBothWays = async (request: object) =>
+    Object(await run('return subject.answer_both_ways(...)', JSON.stringify({ space, ...request })));
   async function expectSameAnswers(request: object) {
     const [inBlocks, plainly] = await answerBothWays(request);
     expect(inBlocks).toEqual(plainly);
