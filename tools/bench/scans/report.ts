@@ -9,7 +9,7 @@ const targets = { meanSpeed: 1.5, lowestSpeed: 0.7, importTime: 3 };
 
 /** How many times as fast as the baseline the subject is. */
 export function renderSpeeds(timings: Timings): string {
-  const speeds = timings.medians.map(({ subjectMs, baselineMs }) => baselineMs / subjectMs);
+  const speeds = timings.medians.map(({ ratio }) => 1 / ratio);
   return [
     ...renderTable(timings, { heading: 'relative speed', ratios: speeds }),
     `Geometric mean: ${judgeMinimum(geometricMean(speeds), targets.meanSpeed)}`,
@@ -19,7 +19,7 @@ export function renderSpeeds(timings: Timings): string {
 
 /** How many times as long as the baseline the subject takes. */
 export function renderSlowdowns(timings: Timings, target: number): string {
-  const ratios = timings.medians.map(({ subjectMs, baselineMs }) => subjectMs / baselineMs);
+  const ratios = timings.medians.map(({ ratio }) => ratio);
   return [
     ...renderTable(timings, { heading: 'relative time', ratios }),
     `Geometric mean: ${geometricMean(ratios).toFixed(2)}`,

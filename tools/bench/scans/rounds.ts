@@ -28,6 +28,8 @@ export interface Timings {
     readonly question: string;
     readonly subjectMs: number;
     readonly baselineMs: number;
+    /** The subject's time over the baseline's in the same round. A slow spell of the machine mostly hits both. */
+    readonly ratio: number;
   }[];
 }
 
@@ -79,6 +81,7 @@ export async function runRounds({ questions, subject, baseline, rounds }: Compar
     question: first.question.name,
     subjectMs: median(first.timesMs),
     baselineMs: median(second.timesMs),
+    ratio: median(first.timesMs.map((ms, round) => ms / (second.timesMs[round] ?? NaN))),
   }));
   return { subject: subject.name, baseline: baseline.name, medians };
 }

@@ -35,7 +35,8 @@ export function checkGroups(groups: readonly unknown[], expected: readonly Item[
 export function checkSequence(rows: readonly Item[], expected: readonly Item[]): string | null {
   const stable = rows.filter(({ isStable }) => isStable);
   for (let index = 0; index < Math.max(stable.length, expected.length); index++) {
-    const [actual, wanted] = [describe(stable[index]), describe(expected[index])];
+    const actual = describe(stable[index]);
+    const wanted = describe(expected[index]);
     if (actual !== wanted) return `stable row ${index + 1} is ${actual} instead of ${wanted}`;
   }
   return null;

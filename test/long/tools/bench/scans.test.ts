@@ -50,8 +50,8 @@ test('a wrong answer in the last round fails the comparison', async () => {
 
 test('the reports judge the ratios by their targets', () => {
   const medians = [
-    { question: 'count', subjectMs: 10, baselineMs: 80 },
-    { question: 'sum', subjectMs: 20, baselineMs: 10 },
+    { question: 'count', subjectMs: 10, baselineMs: 80, ratio: 0.125 },
+    { question: 'sum', subjectMs: 20, baselineMs: 10, ratio: 2 },
   ];
   const timings = { subject: 'gateway', baseline: 'peer', medians };
   expect(renderSpeeds(timings)).toContain('Geometric mean: 2.00 (target: at least 1.5, met)');

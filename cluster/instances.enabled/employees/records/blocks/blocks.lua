@@ -124,11 +124,11 @@ function blocks.fill(block, iterator, max_count)
     local slots = ffi.cast(TUPLE_POINTERS, rows)
     for position = block.count + 1, math.min(max_count, MAX_ROWS) do
         if block.bytes >= MAX_BYTES then
-            return
+            break
         elseif C.box_iterator_next(source, slots + position) ~= 0 then
             box.error()
         elseif rows[position] == nil then
-            return
+            break
         end
         C.box_tuple_ref(rows[position])
         block.count = position

@@ -30,8 +30,7 @@ local BYTE_POINTER = ffi.typeof('const uint8_t *')
 local UNKNOWN = 0 / 0
 local ENCODED_NULL = msgpack.encode(box.NULL)
 local LIMB = 10 ^ tuple_fields.LIMB_DIGITS
--- Added to an integer to make its key: LuaJIT does not compile the access to a table with integer keys beyond its array part.
-local KEY_OFFSET = 0.5
+local KEY_OFFSET = hot_loops.KEY_OFFSET
 -- Tarantool decodes integers from about here on as cdata.
 local MAX_NUMERIC_KEY = 2 ^ 46
 -- Tarantool is faster at finding one of the first fields, or a field of a few rows.
@@ -60,7 +59,6 @@ local columns = {
     numbers = numbers,
     starts = starts,
     sizes = sizes,
-    KEY_OFFSET = KEY_OFFSET,
     MAX_NUMERIC_KEY = MAX_NUMERIC_KEY,
     -- Two results of read_numbers() are in the order of their values if they differ by more than this fraction.
     TOLERANCE = 2 ^ -46,
@@ -250,6 +248,7 @@ end
 -- Folds the contents from the index `first` of the selection on, behind `used` bytes of `folded`. Stops at a character that the map
 -- must learn, and then returns the arguments with which to go on.
 local function fold_learned(selection, map, first, used)
+    local next_first
     for i = first, selection.count do
         local position = selection.positions[i]
         local size = sizes[position]
@@ -260,11 +259,12 @@ local function fold_learned(selection, map, first, used)
             starts[position] = folded + used
             used = used + size
             if sizes[position] == character_maps.UNLEARNED then
-                return i + 1, used
+                next_first = i + 1
+                break
             end
         end
     end
-    return nil
+    return next_first, used
 end
 
 -- A string with a new character stays unknown, so a block learns at most one character for each row.
@@ -296,6 +296,11 @@ function columns.compare_content(position, content)
     local size = sizes[position]
     local difference = ffi.C.memcmp(starts[position], content, math.min(size, #content))
     return difference ~= 0 and difference or size - #content
+end
+
+--- True if a known result of read_contents() starts with a string.
+function columns.has_prefix(position, prefix)
+    return sizes[position] >= #prefix and ffi.C.memcmp(starts[position], prefix, #prefix) == 0
 end
 
 --- Returns what read_contents() would give for a value, or nil if the value is unknown.

@@ -15,7 +15,6 @@ ffi.cdef([[
     struct key_def;
     int box_tuple_compare_with_key(box_tuple_t *tuple, const char *key, struct key_def *definition);
     void *memchr(const void *text, int byte, size_t size);
-    int memcmp(const void *a, const void *b, size_t size);
     void *memmem(const void *text, size_t text_size, const void *part, size_t part_size);
 ]])
 
@@ -291,7 +290,7 @@ local function find_prefix(block, selection, prefix)
         if size < 0 then
             found[position] = UNDECIDED
         else
-            found[position] = size >= #prefix and C.memcmp(starts[position], prefix, #prefix) == 0 and YES or NO
+            found[position] = columns.has_prefix(position, prefix) and YES or NO
         end
     end
 end

@@ -113,7 +113,7 @@ local function read_key(grouping, level, row)
     elseif rawequal(value, INVALID) then
         return INVALID
     elseif calendar ~= nil then
-        return periods.of_value(calendar, value) + columns.KEY_OFFSET
+        return periods.of_value(calendar, value) + hot_loops.KEY_OFFSET
     end
     -- A table compares cdata keys by identity. And the value itself could equal the key of another value from columns.read_keys().
     local key = type(value) == 'cdata' and field.type.key(value) or value
@@ -129,7 +129,7 @@ local function read_periods(block, calendar)
         local position = selection.positions[i]
         local seconds = numbers[position]
         if seconds == seconds then
-            keys[position] = periods.of_seconds(calendar, seconds) + columns.KEY_OFFSET
+            keys[position] = periods.of_seconds(calendar, seconds) + hot_loops.KEY_OFFSET
         else
             keys[position] = tuple_fields.is_null(columns.encoded[position]) and NULL_KEY
         end

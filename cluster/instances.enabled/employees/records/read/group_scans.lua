@@ -23,16 +23,31 @@ local function has_small_relations(compiled)
     return are_small
 end
 
+-- Returns the name of the space whose ids are the keys of the groups, or nil.
+local function find_target(aggregation)
+    if #aggregation.by ~= 1 then
+        return nil
+    end
+    local name = aggregation.by[1].references
+    if name == nil or box.space[name] == nil then
+        return nil
+    end
+    return name
+end
+
 ---@param query Query
 ---@param meter Meter
 function group_scans.prefers_order_by_id(query, meter)
     local aggregation = query.groups
     local space = query.space
-    local target = #aggregation.by == 1 and aggregation.by[1].references
+    local target = find_target(aggregation)
+    -- In a space of another program, a reference can have more values than its target has rows.
+    if target == nil or space.is_existing then
+        return false
+    end
     local is_whole_space = query.after == nil and query.coverage == nil
     local has_no_limit = meter.max_steps == math.huge and meter:can_read_ahead(space)
-    -- In a space of another program, a reference can have more values than its target has rows.
-    if not target or box.space[target] == nil or space.is_existing or not is_whole_space or not has_no_limit then
+    if not is_whole_space or not has_no_limit then
         return false
     end
 

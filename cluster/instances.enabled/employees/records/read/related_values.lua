@@ -43,7 +43,7 @@ local function list_integers(list, field, block)
         local position = selection.positions[i]
         local integer = columns.numbers[position]
         if math.abs(integer) < columns.MAX_NUMERIC_KEY then
-            related_values.add(list, integer + columns.KEY_OFFSET, integer)
+            related_values.add(list, integer + hot_loops.KEY_OFFSET, integer)
         else
             blocks.select(selection, position)
         end

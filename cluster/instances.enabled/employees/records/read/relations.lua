@@ -90,7 +90,7 @@ end
 -- A table key for a value of a relation.
 function relations.key_of(relation, value)
     if type(value) == 'number' and relation.near.type.number_kind == 'integer' and math.abs(value) < columns.MAX_NUMERIC_KEY then
-        return value + columns.KEY_OFFSET
+        return value + hot_loops.KEY_OFFSET
     end
     return type(value) == 'cdata' and relation.near.type.key(value) or value
 end

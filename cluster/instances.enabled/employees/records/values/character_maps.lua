@@ -60,13 +60,15 @@ function character_maps.convert(size)
             code = bit.bor(first_bits, bit.lshift(bit.band(input[read + 1], 0x3f), 6), bit.band(input[read + 2], 0x3f))
             read = bit.tobit(read + 3)
         else
-            return UNKNOWN
+            written = UNKNOWN
+            break
         end
 
         local replacement_size = state.replacements[code].size
         if replacement_size < 0 then
             state.last_code = code
-            return replacement_size
+            written = replacement_size
+            break
         end
         ffi.cast(WORD_POINTER, state.output + written)[0] = state.replacements[code].word
         written = bit.tobit(written + replacement_size)

@@ -1,5 +1,6 @@
 -- Maps a date or a time to its period, for grouping. A period is a day, month or year, written as a number: 20260131, 202601 or
 -- 2026. src/records/values/periods.ts does the same in the gateway.
+local epoch_days = require('records.values.epoch_days')
 local hot_loops = require('records.values.hot_loops')
 
 hot_loops.add_module()
@@ -7,9 +8,6 @@ hot_loops.add_module()
 local periods = {}
 
 local SECONDS_PER_DAY = 86400
-local DAYS_FROM_MARCH_0000_TO_1970 = 719468
-local DAYS_PER_400_YEARS = 146097
-local DAYS_PER_4_YEARS = 1461
 -- Dividing a day in the form YYYYMMDD by this number, rounded down, gives its period.
 local DIVISORS = {day = 1, month = 100, year = 10000}
 
@@ -37,9 +35,8 @@ local function count_transitions(offsets, seconds)
     return low
 end
 
--- The key of a day is its noon, in days since 1970. LuaJIT compiles the access to a table with scattered integer keys badly.
 local function to_day_key(seconds)
-    return math.floor(seconds / SECONDS_PER_DAY) + 0.5
+    return math.floor(seconds / SECONDS_PER_DAY) + hot_loops.KEY_OFFSET
 end
 
 local function find_utc_offset(calendar, seconds)
@@ -55,28 +52,13 @@ local function find_utc_offset(calendar, seconds)
     return offset
 end
 
--- Returns a day since 1970 in the form YYYYMMDD. LuaJIT does not compile os.date(). Counts in years that begin with March, so that a
--- leap day is the last day of its year, and in quarters of days, so that centuries and years have whole lengths.
-local function to_date(days)
-    local quarters = 4 * (days + DAYS_FROM_MARCH_0000_TO_1970) + 3
-    local century = math.floor(quarters / DAYS_PER_400_YEARS)
-    local quarters_of_century = 4 * math.floor(quarters % DAYS_PER_400_YEARS / 4) + 3
-    local year = 100 * century + math.floor(quarters_of_century / DAYS_PER_4_YEARS)
-    local day_of_year = math.floor(quarters_of_century % DAYS_PER_4_YEARS / 4)
-    -- From March on, the lengths of the months repeat as 31, 30, 31, 30, 31: 153 days in 5 months.
-    local months_since_march = math.floor((5 * day_of_year + 2) / 153)
-    local day = day_of_year - math.floor((153 * months_since_march + 2) / 5) + 1
-    local months_since_january = months_since_march + 2
-    return 10000 * (year + math.floor(months_since_january / 12)) + 100 * (months_since_january % 12 + 1) + day
-end
-
 --- Returns the period of a time in seconds since 1970.
 ---@param calendar Calendar
 function periods.of_seconds(calendar, seconds)
     local day = to_day_key(seconds + find_utc_offset(calendar, seconds))
     local period = calendar.period_by_day[day]
     if period == nil then
-        period = math.floor(to_date(math.floor(day)) / calendar.divisor)
+        period = math.floor(epoch_days.to_date(math.floor(day)) / calendar.divisor)
         calendar.period_by_day[day] = period
     end
     return period

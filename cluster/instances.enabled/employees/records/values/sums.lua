@@ -18,9 +18,7 @@ local LIMB_DIGITS = tuple_fields.LIMB_DIGITS
 local TERM_DIGITS = 9
 local TERM_BASE = 10 ^ TERM_DIGITS
 local MAX_EXACT_DOUBLE = 2 ^ 53
--- Added to an exponent to make its key in `amounts`, so that no key is an integer. Exponents can be negative, and LuaJIT does not
--- compile the access to a table that has integer keys both inside its array part and below it.
-local KEY_OFFSET = 0.5
+local KEY_OFFSET = hot_loops.KEY_OFFSET
 -- Captures the sign, the whole part, the fraction and the exponent of a number such as -12.5e3.
 local NUMBER_PATTERN = '^(%-?)(%d*)%.?(%d*)[eE]?([+-]?%d*)'
 

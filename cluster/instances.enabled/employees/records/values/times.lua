@@ -5,6 +5,7 @@
 --
 -- Tarantool has no type for dates, and before 2.10 none for times. Such values are stored as strings of a fixed length, whose
 -- alphabetical order is chronological.
+local epoch_days = require('records.values.epoch_days')
 local ffi = require('ffi')
 local has_datetime, datetime = pcall(require, 'datetime')
 
@@ -25,7 +26,6 @@ local SECONDS_PER_DAY = 86400
 -- Seconds since 1970.
 local START_OF_YEAR_0 = -62167219200
 local START_OF_YEAR_10000 = 253402300800
-local DAYS_FROM_MARCH_0000_TO_1970 = 719468
 -- The range of a datetime: from -5879610-06-22 to 5879611-07-11.
 local FIRST_NATIVE_SECOND = -185604722870400
 local LAST_NATIVE_SECOND = 185480451503999
@@ -50,14 +50,7 @@ local function compute_midnight(year, month, day)
     if not is_valid_date(year, month, day) then
         return nil
     end
-    -- Counts in years that begin with March, so that a leap day is the last day of its year.
-    local years = month > 2 and year or year - 1
-    local months_since_march = (month + 9) % 12
-    local leap_days = math.floor(years / 4) - math.floor(years / 100) + math.floor(years / 400)
-    -- From March on, the lengths of the months repeat as 31, 30, 31, 30, 31: 153 days in 5 months.
-    local days_before_month = math.floor((153 * months_since_march + 2) / 5)
-    local days = 365 * years + leap_days + days_before_month + (day - 1)
-    return (days - DAYS_FROM_MARCH_0000_TO_1970) * SECONDS_PER_DAY
+    return epoch_days.from_date(year, month, day) * SECONDS_PER_DAY
 end
 
 local function read_two_digits(text, position)
@@ -102,7 +95,9 @@ local function parse_instant(value)
     local nanoseconds = parse_fraction(text:sub(month_at + #'MM-DDThh:mm:ss', zone_at - 1))
     local offset = parse_zone_offset(text:sub(zone_at))
     local midnight = compute_midnight(year, month, day)
-    if not (midnight and nanoseconds and offset) or minute > 59 or second > 59 then
+    if midnight == nil or nanoseconds == nil or offset == nil then
+        return nil
+    elseif minute > 59 or second > 59 then
         return nil
     end
 
