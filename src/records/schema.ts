@@ -1,5 +1,6 @@
 import { addRowFeature } from './api/mutations/add.js';
 import { changesFeature } from './api/changes.js';
+import { derivedFeature } from './api/derived.js';
 import { childrenFeature } from './api/mutations/children.js';
 import { forEachSpace, type SchemaFeature } from './api/feature.js';
 import { filtersFeature } from './api/filters.js';
@@ -30,6 +31,7 @@ import { findSpace, type Space } from './model/space.js';
 export const firstFeatures: readonly SchemaFeature[] = [
   forEachSpace(
     rowsFeature,
+    derivedFeature,
     relationsFeature,
     listsFeature,
     filtersFeature,

@@ -1,4 +1,4 @@
-import { listPermissionsToReveal } from '../model/permissions.js';
+import { listPermissionsToReveal, listRelationPermissions } from '../model/permissions.js';
 import { findSpace, type Space, type SpaceField } from '../model/space.js';
 import { listGraphqlFilterKeys, hasIdType, getKeyAsIdField, type FilterKey } from '../query/filter-keys.js';
 import { namedOperators, listFieldOperators } from '../query/filter.js';
@@ -9,7 +9,7 @@ import {
   type SpaceFeature,
   type SchemaMember,
 } from './feature.js';
-import { buildRelationDeprecation, listRelationPermissions } from './relations.js';
+import { buildRelationDeprecation } from './relations.js';
 import { printLines, printDescription } from './sdl.js';
 
 const allMustMatch = 'All conditions must match. Null is ignored.';
@@ -83,7 +83,7 @@ function printFilterKey(key: FilterKey, { names, search }: Space, spaces: readon
     return `${printDescription(description)} ${key.name}: ${nameOperatorInput(key.field)}`;
   }
   if (key.kind === 'relation') {
-    const description = key.isList
+    const description = key.hasMany
       ? 'At least one related row matches.'
       : 'The related row exists and matches.';
     return `${printDescription(description)} ${key.name}: ${findSpace(key.space, spaces).names.type}Filter`;

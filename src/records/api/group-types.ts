@@ -9,9 +9,16 @@ import {
 import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
-import { listPermissionsToReveal, toReadPermission } from '../model/permissions.js';
+import { listPermissionsToSelect, toReadPermission } from '../model/permissions.js';
 import { readOutputValue, Row } from '../model/row.js';
-import { findSpace, getOrderName, getRelationName, type Space, type SpaceField } from '../model/space.js';
+import {
+  findSpace,
+  getOrderName,
+  getRelationName,
+  type Space,
+  type SpaceField,
+  isDerived,
+} from '../model/space.js';
 import {
   nameGroupKey,
   listFieldsForTotal,
@@ -229,13 +236,13 @@ function printMember({ name, type, description }: MemberSpec): string {
 
 const buildFieldEnumValue = (field: SpaceField): MemberSpec => ({
   name: getOrderName(field),
-  requires: listPermissionsToReveal([field]),
+  requires: listPermissionsToSelect(field),
   ...buildFieldDeprecation(field, getOrderName),
 });
 
 const buildKeyEnumValue = ({ name, field, period }: NamedGroupKey): MemberSpec => ({
   name,
-  requires: listPermissionsToReveal([field]),
+  requires: listPermissionsToSelect(field),
   ...buildFieldDeprecation(field, (former) => nameGroupKey({ field: former, period }).name),
 });
 
@@ -274,7 +281,7 @@ function buildKeyFields(key: NamedGroupKey, { spaces }: FeatureContext): readonl
   const { field, period } = key;
   const common = {
     name: key.graphqlName,
-    requires: listPermissionsToReveal([field]),
+    requires: listPermissionsToSelect(field),
     ...buildFieldDeprecation(field, (former) => nameGroupKey({ field: former, period }).graphqlName),
   };
 
@@ -291,7 +298,7 @@ function buildKeyFields(key: NamedGroupKey, { spaces }: FeatureContext): readonl
     type: getFieldType(field).scalar,
     resolve: (source: GroupSource) => toOutputValue(field, readKeyValue(key, source)),
   };
-  if (field.references === null) return [valueField];
+  if (field.references === null || isDerived(field)) return [valueField];
   return [valueField, buildRelatedRowField(key, findSpace(field.references, spaces))];
 }
 
@@ -306,7 +313,7 @@ function buildRelatedRowField(key: NamedGroupKey, target: Space): MemberSpec {
   return {
     name: getRelationName(field),
     type: target.names.type,
-    requires: [toReadPermission(target.name), ...listPermissionsToReveal([field])],
+    requires: [toReadPermission(target.name), ...listPermissionsToSelect(field)],
     ...buildFieldDeprecation(field, nameFormerRelation),
     resolve(source: GroupSource, _args: unknown, context: RecordContext, info: GraphQLResolveInfo) {
       const value = readKeyValue(key, source);
@@ -339,7 +346,7 @@ function createSumOverflowError({ graphqlName }: SpaceField): GraphQLError {
 const buildTotalField = (field: SpaceField, scalar: GraphQLLeafType): MemberSpec => ({
   name: field.graphqlName,
   type: scalar,
-  requires: listPermissionsToReveal([field]),
+  requires: listPermissionsToSelect(field),
   ...buildFieldDeprecation(field),
   resolve({ group, grouping, kind }: TotalsSource) {
     // Averages are computed for the same fields as sums.

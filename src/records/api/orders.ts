@@ -1,4 +1,4 @@
-import { listPermissionsToReveal } from '../model/permissions.js';
+import { listPermissionsToSelect } from '../model/permissions.js';
 import { getOrderName } from '../model/space.js';
 import { describeIndexFilter, maxOrderFields, getOrdersByName, type Order } from '../query/order.js';
 import {
@@ -49,7 +49,7 @@ enum ${type}OrderField {
 /** Returns the permissions and the deprecation of an enum value. */
 function buildOrderMetadata(name: string, variants: readonly Order[]): SchemaMember {
   // Cursors contain the values of all fields of an order, so the client must be allowed to see all these fields.
-  const requires = listPermissionsToReveal(variants.flatMap(({ parts }) => parts));
+  const requires = variants.flatMap(({ parts }) => parts).flatMap(listPermissionsToSelect);
   const [firstVariant] = variants;
   // `ID` is not named after a field, so it inherits no former name or deprecation. All variants have the same `field`.
   if (name === 'ID' || firstVariant === undefined) return { requires };

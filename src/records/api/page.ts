@@ -67,7 +67,7 @@ interface PageOptions {
    * Supplies the caller's row-level rule. A composite index can serve an order only if its leading fields must equal a value,
    * and that condition can come from the rule as well as from the filter.
    */
-  readonly store?: Pick<Store, 'ruleOf' | 'isSelectOnly'>;
+  readonly store?: Pick<Store, 'ruleOf' | 'maskOrder' | 'isSelectOnly'>;
   /** Restricts the list to the rows that refer to one row. */
   readonly refersTo?: ParentReference | null;
 }
@@ -103,7 +103,8 @@ export function createPageRequest(list: ListArguments, { store, refersTo }: Page
   const parent = refersTo == null ? undefined : createListParent(list.filter, refersTo);
   const filter = parent?.filter ?? list.filter;
 
-  const order = chooseOrder(list.orderVariants, filter, store?.ruleOf(space));
+  const chosenOrder = chooseOrder(list.orderVariants, filter, store?.ruleOf(space));
+  const order = store?.maskOrder(space, chosenOrder) ?? chosenOrder;
   if (store?.isSelectOnly) assertIndexed(order, list.orderVariants);
 
   const scope = new LazyCursorScope(order, list.filter, parent);
@@ -130,7 +131,7 @@ function assertIndexed(order: Order, variants: readonly Order[]): void {
   );
 }
 
-const createListParent = (sharedFilter: RowFilter, { field, id }: ParentReference): ListParent => ({
+export const createListParent = (sharedFilter: RowFilter, { field, id }: ParentReference): ListParent => ({
   field,
   id,
   sharedFilter,

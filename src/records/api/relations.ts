@@ -1,9 +1,18 @@
 import type { RecordContext } from '../context.js';
 import { getFormerRelationName } from '../model/former-names.js';
-import { listPermissionsToReveal, toReadPermission, listPermissionsToSelect } from '../model/permissions.js';
+import type { Id } from '../model/ids.js';
+import { listRelationPermissions, toReadPermission, listPermissionsToSelect } from '../model/permissions.js';
 import { Row } from '../model/row.js';
 import { alwaysHasTarget, findSpace, type Space } from '../model/space.js';
 import { listFilterKeys, type RelationKey } from '../query/filter-keys.js';
+import {
+  createCompoundFilter,
+  createIdFilter,
+  everyRow,
+  intersectFilters,
+  toRelationFilter,
+} from '../query/filter.js';
+import { createFirstRowsRead } from '../query/read.js';
 import { resolveConnection } from './connection.js';
 import {
   buildFieldDeprecation,
@@ -12,12 +21,14 @@ import {
   type SpaceFeature,
   type SchemaMember,
 } from './feature.js';
+import { cacheBySelection } from './field-cache.js';
 import { buildListCost, createListFieldParser, printPageArguments } from './lists.js';
-import { createPageRequest, type PageArgs } from './page.js';
+import { createPageRequest, type PageArgs, createListParent, type ListArguments } from './page.js';
 import { getRootReadMode } from './read-options.js';
 import { createRowByIdReader } from './row-by-id.js';
 import { guardWithReadRule } from './rows.js';
 import { printLines } from './sdl.js';
+import { parseRowSelection } from './selections.js';
 
 /**
  * Adds the fields that follow a reference between spaces in both directions: to the target row, as in `Employee.department`, and back to
@@ -31,23 +42,34 @@ export const relationsFeature: SpaceFeature = (space, { spaces }) => {
   return {
     typeDefs: relations.length === 0 ? '' : `extend type ${type} { ${definitions} }`,
     members: buildSchemaMembers(relations, (relation) => {
-      const member = relation.isList
-        ? buildListMember(space, relation, spaces)
-        : buildTargetMember(space, relation, spaces);
+      const member = buildMember(space, relation, spaces);
       return [`${type}.${relation.name}`, { ...member, ...buildRelationDeprecation(relation, spaces) }];
     }),
   };
 };
 
+function buildMember(space: Space, relation: RelationKey, spaces: readonly Space[]): SchemaMember {
+  if (relation.hasMany) return buildListMember(space, relation, spaces);
+  return relation.isList
+    ? buildInverseRowMember(space, relation, spaces)
+    : buildTargetMember(space, relation, spaces);
+}
+
+function describeList({ names }: Space, { isList, isRecursive }: RelationKey): string {
+  if (!isRecursive) return `The rows that refer to this ${names.one}.`;
+  return `The rows on all levels ${isList ? 'below' : 'above'} this ${names.one}.`;
+}
+
 function printRelation(space: Space, relation: RelationKey, spaces: readonly Space[]): string {
   const relatedSpace = findSpace(relation.space, spaces);
   const relatedType = relatedSpace.names.type;
-  if (relation.isList) {
-    const description = `"The rows that refer to this ${space.names.one}. Uses the read options of the root field."`;
+  if (relation.hasMany) {
+    const description = `"${describeList(space, relation)} Uses the read options of the root field."`;
     return `${description} ${relation.name}(${printPageArguments(relatedType)}): ${relatedType}Connection @semanticNonNull`;
   }
 
-  const directive = alwaysHasTarget(space, relation.field, relatedSpace) ? ' @semanticNonNull' : '';
+  const directive =
+    !relation.isList && alwaysHasTarget(space, relation.field, relatedSpace) ? ' @semanticNonNull' : '';
   return `${relation.name}: ${relatedType}${directive}`;
 }
 
@@ -56,17 +78,13 @@ function printRelation(space: Space, relation: RelationKey, spaces: readonly Spa
  * lists a renamed space under the former name.
  */
 export function buildRelationDeprecation(relation: RelationKey, spaces: readonly Space[]): SchemaMember {
-  const fromField = buildFieldDeprecation(relation.field, () => getFormerRelationName(relation));
+  const fromField = buildFieldDeprecation(relation.field, () =>
+    relation.isRecursive ? relation.name : getFormerRelationName(relation),
+  );
   if (!relation.isList) return fromField;
   const fromSpace = buildSpaceDeprecation(findSpace(relation.space, spaces));
   return { ...fromField, ...fromSpace };
 }
-
-/** Returns the permissions to list or filter by a relation. The client must be allowed to read the related space and the reference. */
-export const listRelationPermissions = ({ space, field }: RelationKey): readonly string[] => [
-  toReadPermission(space),
-  ...listPermissionsToReveal([field]),
-];
 
 /** Builds the resolver and permissions of a field such as `Employee.department`. */
 function buildTargetMember(
@@ -102,12 +120,48 @@ function buildListMember(space: Space, relation: RelationKey, spaces: readonly S
     resolve(row: Row, args: PageArgs, context: RecordContext, info) {
       const refersTo = { field: relation.field, id: Row.idPart(row, idField) };
       const { list, selection } = parseListField(args, info);
-      const request = createPageRequest(list, { store: context.store, refersTo });
+      const request = relation.isRecursive
+        ? createPageRequest(narrowToTree(list, relation, refersTo.id), { store: context.store })
+        : createPageRequest(list, { store: context.store, refersTo });
       return resolveConnection(request, {
         store: context.store,
         mode: getRootReadMode(context, info),
         selection,
       });
+    },
+  };
+}
+
+/** The descendants of a row are the rows that have it as an ancestor, and vice versa. */
+function narrowToTree(list: ListArguments, { space, field, isList }: RelationKey, id: Id): ListArguments {
+  const opposite = { space, by: field.name, isList: !isList, isRecursive: true };
+  const related = toRelationFilter(opposite, createIdFilter(list.space, id));
+  return { ...list, filter: intersectFilters([list.filter, createCompoundFilter({ $related: [related] })]) };
+}
+
+/** Builds the resolver and permissions of a field such as `Employee.profile`: the first row of a list that has at most one. */
+function buildInverseRowMember(space: Space, relation: RelationKey, spaces: readonly Space[]): SchemaMember {
+  const referringSpace = findSpace(relation.space, spaces);
+  const [idField] = space.key;
+  const getSelection = cacheBySelection((info) => parseRowSelection(referringSpace, info));
+  return {
+    requires: listRelationPermissions(relation),
+    usesFields: [idField],
+    async resolve(row: Row, _args: unknown, context: RecordContext, info) {
+      const parent = createListParent(everyRow, { field: relation.field, id: Row.idPart(row, idField) });
+      const selection = {
+        space: referringSpace,
+        filter: parent.filter,
+        mode: getRootReadMode(context, info),
+      };
+      const fields = getSelection(info).projection;
+      const { rows } = await context.store.read({
+        ...createFirstRowsRead(selection, 1),
+        parent,
+        fields,
+        omitsPosition: true,
+      });
+      return rows[0] ?? null;
     },
   };
 }

@@ -4,10 +4,12 @@ import { singularizeLegacy, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
 import { findPatternDoubt } from '../values/patterns.js';
 import { parseConstraints } from './declared-constraints.js';
+import { addDerivedFields, addImplicitFields } from './declared-derived.js';
 import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { addParsedRules } from './declared-rules.js';
 import { parseSpace } from './declared-space.js';
 import { nameEnums } from './declared-values.js';
+import { checkDerivedShards } from './derived-shards.js';
 import { checkFirstRows } from './first-rows.js';
 import { addFormerSpaces, checkFormerNames } from './former-names.js';
 import { checkLowercaseClaims } from './lowercase-claims.js';
@@ -15,7 +17,7 @@ import { addReferrers } from './referrers.js';
 
 /*
  * Parses the declaration. The nodes parse it too (declaration/declaration.lua) and report the same problems; a test compares the two.
- * Only the gateway validates row-level rules and constraints.
+ * Only the gateway validates row-level rules, constraints, derived fields, `tree` and `inverse_row`.
  */
 
 export interface ParsedDeclaration {
@@ -48,17 +50,20 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   // A former space is a copy of a renamed space that keeps its old API. Its `renamedTo` is the new name.
   const withFormerSpaces = addFormerSpaces(namedSpaces, declaration);
   const withEnumNames = nameEnums(withFormerSpaces);
-  const withReferrers = addReferrers(withEnumNames, spaceNames, report);
-  const withConstraints = withReferrers.map((space) => {
+  const withReferrers = addReferrers(withEnumNames, declaration, report);
+  const withDerived = addDerivedFields(withReferrers, declaration, report);
+  const withConstraints = withDerived.map((space) => {
     // A former space has the same constraints as its renamed space, whose problems are reported.
     const reportOnce = space.renamedTo === null ? report : () => {};
-    const constraints = parseConstraints({ space, spaces: withReferrers, declaration, report: reportOnce });
+    const constraints = parseConstraints({ space, spaces: withDerived, declaration, report: reportOnce });
     return { ...space, constraints };
   });
-  const spaces = addParsedRules(withConstraints, declaration);
+  const withRules = addParsedRules(withConstraints, declaration);
+  const spaces = withRules.map((space) => addImplicitFields(space, withRules));
 
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);
   checkFormerNames(parsedSpaces, declaration, report);
+  checkDerivedShards(spaces, report);
   checkLowercaseClaims(spaces, report);
   return { spaces, problems, warnings: [...warnings, ...declaredSpaces.flatMap(warnOfPatterns)] };
 }

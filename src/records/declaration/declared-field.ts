@@ -117,6 +117,8 @@ function buildBaseField(
     ...noLimits,
     references,
     inverse: isIdentifier(keys.inverse) ? keys.inverse : null,
+    inverseRow: isIdentifier(keys.inverse_row) ? keys.inverse_row : null,
+    isTree: keys.tree === true && references !== null,
     collation: keys.collation === 'unicode_ci' ? keys.collation : null,
     values: null,
     enumName: null,

@@ -7,6 +7,8 @@ import {
   ruleKinds,
   type Space,
   type SpaceField,
+  isDerived,
+  toRelationRule,
 } from '../model/space.js';
 import { listFilterKeys, type FilterKey, type RelationKey } from '../query/filter-keys.js';
 import { listFieldOperators } from '../query/filter.js';
@@ -34,7 +36,10 @@ import {
 /** What all rules of a declaration share. */
 interface RuleScope {
   readonly spaces: readonly Space[];
-  readonly inheritable: InheritableRules;
+  /** Null in the filter of a derived field. */
+  readonly inheritable: InheritableRules | null;
+  /** Finds a stored or derived field. Absent in a rule, which can test only stored fields. */
+  readonly findField?: (space: Space, name: string) => SpaceField | undefined;
 }
 
 /** The position of the parser inside a rule. */
@@ -79,7 +84,17 @@ export function addParsedRules(spaces: readonly Space[], declaration: DeclaredMa
   return spaces.map((space) => addRulesToSpace(space, getEntry(space), { spaces, inheritable }));
 }
 
-function addRulesToSpace(space: Space, entry: DeclaredMap, scope: RuleScope): Space {
+/** Parses the `filter` of a derived field, which has the syntax of a rule. */
+export const parseDerivedFilter = (
+  value: unknown,
+  { spaces, findField, ...place }: Required<Pick<RuleContext, 'space' | 'path' | 'spaces' | 'findField'>>,
+): ParsedRule => parseWholeRule(value, place, { spaces, findField, inheritable: null });
+
+function addRulesToSpace(
+  space: Space,
+  entry: DeclaredMap,
+  scope: RuleScope & { readonly inheritable: InheritableRules },
+): Space {
   const rules = new Map<string, Rule>();
   const mistakes: string[] = [];
   const addRule = (path: string, parsed: ParsedRule): void => {
@@ -170,6 +185,8 @@ function parseRule(rule: unknown, context: RuleContext): Rule {
 
 /** Parses `readable` or `writable`, which test the row that the nearest enclosing relation leads to. */
 function parseInheritance(word: InheritanceWord, context: RuleContext): Rule {
+  if (context.inheritable === null)
+    return recordMistake(context, `must be a filter; ${word} is for rules only`);
   if (context.relationDepth === 0)
     return recordMistake(context, `must name the relation to inherit from, as in { organization: ${word} }`);
 
@@ -182,12 +199,18 @@ function parseInheritance(word: InheritanceWord, context: RuleContext): Rule {
 /** Parses one key of a filter: `permission`, a field, a relation, `not`, `and` or `or`. */
 function parseKey(name: string, value: unknown, context: RuleContext): Rule {
   const filterKeys = listFilterKeys(context.space);
-  const field = context.space.fields.find((candidate) => candidate.name === name);
+  const hasName = (candidate: SpaceField) => candidate.name === name;
+  const field = context.space.fields.find(hasName) ?? context.findField?.(context.space, name);
 
   // A field can also be named `permission`, but the conditions on a field are never a string.
   const meansPermission = name === 'permission' && (field === undefined || typeof value === 'string');
   if (meansPermission) return parsePermission(value, context);
   if (field !== undefined) return parseConditions(value, field, context);
+  if (context.space.derived.some(hasName))
+    return recordMistake(
+      context,
+      'is a derived field, which itself depends on rules; test the stored field through its relation',
+    );
 
   const key = filterKeys.find((candidate) => matchesName(candidate, name));
   if (key?.kind === 'relation') return parseRelation(value, key, context);
@@ -204,6 +227,7 @@ const matchesName = (key: FilterKey, name: string): boolean =>
 function listAllowedKeys(keys: readonly FilterKey[]): readonly string[] {
   return keys
     .filter(({ kind }) => kind !== 'id' && kind !== 'search')
+    .filter((key) => key.kind !== 'field' || !isDerived(key.field))
     .map((key) => (key.kind === 'field' ? key.field.name : snakeCase(key.name)));
 }
 
@@ -236,11 +260,11 @@ function parseRelation(value: unknown, relation: RelationKey, context: RuleConte
   const acceptsAnyRow = JSON.stringify(value) === '{}';
   const rule = acceptsAnyRow ? true : parseRule(value, relatedContext);
 
-  const { space, field, isList } = relation;
+  const { field, isList } = relation;
   const isEnforced = hasReferentialIntegrity(context.space) && hasReferentialIntegrity(relatedSpace);
   // A relation that is written out always asks for its row: `department: {}` has no other purpose.
   const alwaysExists = isInheritanceWord(value) && isEnforced && !isList && !field.isNullable;
-  return { kind: 'relation', space, by: field.name, isList, alwaysExists, rule };
+  return { ...toRelationRule(relation, rule), alwaysExists };
 }
 
 /** Parses the conditions on one field, such as `{ eq: 1 }` or `{ claim: sub }`. All conditions must match. */

@@ -104,9 +104,11 @@ export function parseSpace(
     fields,
     ...structure,
 
-    // declaration.ts fills in these six properties, which depend on the other spaces.
+    // declaration.ts fills in these properties, which depend on the other spaces.
     renamedTo: null,
     referrers: [],
+    derived: [],
+    implicitFields: [],
     rules: new Map(),
     hasRules: false,
     ruleMistakes: [],

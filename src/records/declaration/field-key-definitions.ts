@@ -45,6 +45,10 @@ export const fieldKeys = {
     default: 'the plural of this space',
     description: 'For a reference: the name of the [list on the other side](spaces.md#one-to-many).',
   },
+  inverse_row: {
+    type: 'string',
+    description: 'For a unique reference: the name of the single row on the other side, such as `profile`.',
+  },
   is_nullable: {
     type: 'boolean',
     default: '`false`',
@@ -128,6 +132,12 @@ export const fieldKeys = {
     shape: shapes.map,
     description:
       'For an enum: the [allowed changes](constraints.md#transitions) of the value, such as `{ OPEN: [DONE] }`.',
+  },
+  tree: {
+    type: 'boolean',
+    default: '`false`',
+    description:
+      'For a reference to its own space: `true` refuses cycles, and adds [`ancestors` and `descendants`](derived.md#trees).',
   },
   trim: {
     type: 'boolean',

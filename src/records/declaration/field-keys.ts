@@ -37,6 +37,7 @@ export const primaryKeyKeys = pickKeys([
   'generated',
   'index',
   'inverse',
+  'inverse_row',
   'lowercase',
   'max',
   'min',
@@ -110,6 +111,16 @@ const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
   inverse({ references, inverse }) {
     if (references === null) return 'is for a field with references only';
     return inverse === null ? identifierRule : null;
+  },
+  inverse_row({ references, inverseRow, isUnique }) {
+    if (references === null) return 'is for a field with references only';
+    if (!isUnique) return 'needs unique: true, so that there is only one row';
+    return inverseRow === null ? identifierRule : null;
+  },
+  tree({ references, isNullable }, { tree }) {
+    if (tree !== true) return null;
+    if (references === null) return 'is for a field with references only';
+    return isNullable ? null : 'needs is_nullable: true, because a root has no parent';
   },
   on_remove({ references, isNullable }, { on_remove: action }, space) {
     if (references === null) return 'is for a field with references only';

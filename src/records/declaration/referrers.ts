@@ -9,7 +9,8 @@ import {
   snakeCase,
 } from '../model/names.js';
 import { getRelationName, type Referrer, type Space, type SpaceField } from '../model/space.js';
-import type { ReportProblem } from './declared-entries.js';
+import { listDerivedNames } from './declared-derived.js';
+import type { DeclaredMap, ReportProblem } from './declared-entries.js';
 
 /*
  * Links the declared spaces by their references, and checks that all GraphQL names are unique. A referrer of a space is a field that
@@ -42,13 +43,14 @@ interface LinkContext {
 
 /**
  * Returns the spaces with their referrers, and reports invalid references and conflicts of GraphQL names.
- * `spaceNames` also includes the spaces that could not be parsed.
+ * `declaration` also has the spaces that could not be parsed.
  */
 export function addReferrers(
   spaces: readonly Space[],
-  spaceNames: readonly string[],
+  declaration: DeclaredMap,
   report: ReportProblem,
 ): readonly Space[] {
+  const spaceNames = Object.keys(declaration).toSorted();
   const reservedNames = spaceNames.flatMap((name) => reservedFields.map((field) => `${name}.${field}`));
   const builtInNames = listBuiltInNamesForFields(spaces.flatMap(({ fields }) => fields));
   const context: LinkContext = {
@@ -61,6 +63,8 @@ export function addReferrers(
   for (const space of spaces) claimSpaceNames(space, context);
   for (const space of spaces) claimFieldNames(space, context);
   for (const space of spaces) registerReferences(space, context);
+  for (const space of spaces) registerTree(space, context);
+  for (const space of spaces) claimDerivedNames(space, listDerivedNames(space, declaration), context);
 
   return spaces.map((space) => {
     const referrers = context.referrersByTarget.get(space.renamedTo ?? space.name) ?? [];
@@ -128,8 +132,52 @@ function registerReferences(space: Space, context: LinkContext): void {
       // If the name is taken, the list of a former space is left out silently. For a declared space, `claimName` has reported
       // the conflict, so the declaration is invalid anyway.
       const isLeftOut = !wasFree && isFormerSpace(space);
-      if (!isLeftOut) referrers.push({ space: space.name, field, graphqlName: listName });
+      if (!isLeftOut)
+        referrers.push({
+          space: space.name,
+          field,
+          graphqlName: listName,
+          ...claimRowName(space, field, context),
+        });
     }
+  }
+}
+
+function claimRowName(space: Space, field: SpaceField, context: LinkContext): Pick<Referrer, 'rowName'> {
+  if (field.inverseRow === null) return {};
+  const rowName = camelCase(field.inverseRow);
+  const wasFree = claimName(
+    `${field.references}.${rowName}`,
+    `${formatFieldPath(space, field)}.inverse_row`,
+    context,
+  );
+  return wasFree ? { rowName } : {};
+}
+
+/** Checks the field with `tree: true`, and takes the names of its relations. */
+function registerTree(space: Space, context: LinkContext): void {
+  for (const [position, field] of space.fields.filter(({ isTree }) => isTree).entries()) {
+    const path = `${formatFieldPath(space, field)}.tree`;
+    if (field.references !== space.name) {
+      context.report(path, `is for a reference to its own space, ${space.name}`);
+    } else if (position > 0) {
+      context.report(path, 'can be true for only one field of a space');
+    } else if (space.shardingKey !== null) {
+      context.report(path, 'is not for a space with a sharding_key: a parent can be on another shard');
+    } else {
+      claimName(`${space.name}.ancestors`, path, context);
+      claimName(`${space.name}.descendants`, path, context);
+    }
+  }
+}
+
+function claimDerivedNames(space: Space, names: readonly string[], context: LinkContext): void {
+  for (const name of names) {
+    const path = `spaces.${space.name}.derived.${name}`;
+    claimName(`${space.name}.${camelCase(name)}`, path, context);
+    const renamed = space.fields.find(({ renamedFrom }) => camelCase(renamedFrom ?? '') === camelCase(name));
+    if (renamed !== undefined)
+      context.report(path, `is the former name of ${renamed.name}; use another name`);
   }
 }
 

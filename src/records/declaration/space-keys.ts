@@ -13,6 +13,12 @@ export const spaceKeys = {
     description:
       'Named [conditions that each row must meet](constraints.md#checks), such as `{ in_order: { ends_on: { gt: { field: starts_on } } } }`.',
   },
+  derived: {
+    type: 'any',
+    shape: shapes.optionalMap,
+    description:
+      '[Fields that are computed when they are read](derived.md), such as `{ city: { from: office.city } }`.',
+  },
   description: {
     type: 'string',
     description: 'The documentation of the space in the GraphQL schema.',

@@ -258,6 +258,13 @@ export class ScanTooLongError extends StoreError {
   }
 }
 
+/** A node has reached a limit that it explains itself, such as the depth of a tree. */
+export class NodeLimitError extends StoreError {
+  constructor({ message, limit, max }: Readonly<Record<string, unknown>>) {
+    super('LIMIT_EXCEEDED', String(message), { limit: String(limit), max: Number(max) });
+  }
+}
+
 /** The gateway has read too many rows to evaluate a filter by related rows. */
 export class TooManyRelatedRowsError extends StoreError {
   constructor(max: number) {

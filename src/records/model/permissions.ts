@@ -1,5 +1,5 @@
 import { decideRule, flattenRule, type Permissions, type Rule } from './rule.js';
-import type { Space, SpaceField } from './space.js';
+import type { Relation, Space, SpaceField } from './space.js';
 
 /*
  * The permissions that a caller needs for spaces and their fields. Before an operation runs, row-level rules are checked like
@@ -27,18 +27,26 @@ export const listDeclaredFieldPermissions = (fields: readonly SpaceField[]): rea
   fields.flatMap(({ permission }) => permission ?? []);
 
 /**
- * Returns the permissions needed where a response can reveal the values of these fields in any row, as a filter or an
- * order can.
+ * Returns the permissions needed where a response can reveal the values of these fields in any row, as a filter can.
  */
 export const listPermissionsToReveal = (fields: readonly SpaceField[]): readonly string[] => [
   ...listDeclaredFieldPermissions(fields),
-  ...fields.flatMap(({ readRule }) => toAllRowsPermissions(readRule)),
+  ...fields.flatMap(({ derivation, readRule }) => derivation?.permissions ?? toAllRowsPermissions(readRule)),
 ];
 
-/** Returns the permissions needed to select a field. The field's rule can still hide its value in some rows. */
+/** Returns the permissions needed to select, sort or aggregate a field. The field's rule can still hide its value in some rows. */
 export const listPermissionsToSelect = (field: SpaceField): readonly string[] => [
   ...listDeclaredFieldPermissions([field]),
-  ...toSomeRowsPermissions(field.readRule),
+  ...(field.derivation?.permissions ?? toSomeRowsPermissions(field.readRule)),
+];
+
+/** Returns the permissions to list or filter by a relation. The client must be allowed to read the related space and the reference. */
+export const listRelationPermissions = ({
+  space,
+  field,
+}: Pick<Relation, 'space' | 'field'>): readonly string[] => [
+  toReadPermission(space),
+  ...listPermissionsToReveal([field]),
 ];
 
 const listPermissionsInRule = (rule: Rule): readonly string[] =>

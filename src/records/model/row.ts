@@ -8,7 +8,7 @@ import type { StoredValue } from '../values/stored-value.js';
 import { InvalidStoredValueError } from './errors.js';
 import { getFormerNameMap } from './former-names.js';
 import { formatId, toIdPart, type Id } from './ids.js';
-import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
+import { hasSerialIds, isId, type Space, type SpaceField, isDerived } from './space.js';
 import { hasType } from './values.js';
 
 /**
@@ -22,6 +22,8 @@ export class Row {
   #usedIndexes: Set<number> | null = null;
   /** The fields whose values were removed. Null unless the row is a copy that `Row.without` has made. */
   #hiddenFields: readonly SpaceField[] | null = null;
+  /** False if values behind the stored fields mean nothing: a newer node can send fields that this gateway does not know. */
+  #hasDerivedValues = false;
 
   constructor(values: unknown) {
     if (!Array.isArray(values)) throw new TypeError('A row that is no list');
@@ -42,6 +44,7 @@ export class Row {
   static observed(space: Space, row: Row, used: Set<number>): Row {
     const SpaceRow = getRowClass(space);
     const copy = new SpaceRow(row.#values);
+    copy.#hasDerivedValues = row.#hasDerivedValues;
     copy.#usedIndexes = used;
     return copy;
   }
@@ -52,9 +55,30 @@ export class Row {
     for (const { index } of hidden) values[index] = null;
     const SpaceRow = getRowClass(space);
     const copy = new SpaceRow(values);
+    copy.#hasDerivedValues = row.#hasDerivedValues;
     copy.#usedIndexes = row.#usedIndexes;
     copy.#hiddenFields = hidden;
     return copy;
+  }
+
+  /** Builds a row that has the derived fields whose values are not undefined. */
+  static withDerived(space: Space, values: readonly unknown[]): Row {
+    const SpaceRow = getRowClass(space);
+    const row = new SpaceRow(values);
+    row.#hasDerivedValues = true;
+    return row;
+  }
+
+  /** Returns a past version of a row with null in its derived fields. Their present values would not belong to that version. */
+  static asPastVersion(space: Space, row: Row): Row {
+    if (space.derived.length === 0) return row;
+    const storedValues = space.fields.map(({ index }) => row.#values[index]);
+    return Row.withDerived(space, [...storedValues, ...space.derived.map(() => null)]);
+  }
+
+  /** True if the row was read with this derived field. */
+  static hasDerived(row: Row, { index }: SpaceField): boolean {
+    return row.#hasDerivedValues && row.#values[index] !== undefined;
   }
 
   /** True if the row is a copy without the value of this field. */
@@ -188,9 +212,10 @@ export function createPartialRowParser(
 ): (values: unknown) => Row {
   const SpaceRow = getRowClass(space);
   const indexes = fields.map(({ index }) => index);
+  const hasDerived = fields.some(isDerived);
   const areFirstFields = indexes.every((index, position) => index === position);
   // If the fields are the first fields of the space, each value is already at its index.
-  if (areFirstFields) return (values) => new SpaceRow(values);
+  if (areFirstFields && !hasDerived) return (values) => new SpaceRow(values);
 
   const nulls = space.fields.map((): unknown => null);
   return (values) => {
@@ -198,7 +223,7 @@ export function createPartialRowParser(
     const allValues = nulls.slice();
     let position = 0;
     for (const index of indexes) allValues[index] = values[position++];
-    return new SpaceRow(allValues);
+    return hasDerived ? Row.withDerived(space, allValues) : new SpaceRow(allValues);
   };
 }
 

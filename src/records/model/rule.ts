@@ -28,12 +28,14 @@ export type Rule =
   | RelationRule;
 
 /** Matches if a related row in `space` matches `rule`. */
-interface RelationRule {
+export interface RelationRule {
   readonly kind: 'relation';
   readonly space: string;
   /** The foreign key: a field of the related row if `isList`, otherwise of the tested row. */
   readonly by: string;
   readonly isList: boolean;
+  /** See `Relation`. */
+  readonly isRecursive?: true;
   /** True if each row is known to have a related row. A caller for whom `rule` matches all rows then needs no lookup. */
   readonly alwaysExists: boolean;
   readonly rule: Rule;
@@ -51,7 +53,7 @@ const splitAnd = (rule: Rule): readonly Rule[] =>
   typeof rule !== 'boolean' && rule.kind === 'and' ? rule.rules.flatMap(splitAnd) : [rule];
 
 const followsReference = (rule: Rule): rule is RelationRule =>
-  typeof rule !== 'boolean' && rule.kind === 'relation' && !rule.isList;
+  typeof rule !== 'boolean' && rule.kind === 'relation' && !rule.isList && !rule.isRecursive;
 
 /**
  * Combines rules of one space with AND. Relations by the same reference lead to the same row, so they become one relation,

@@ -1,7 +1,7 @@
 import { isIntegerType, fieldTypes, type TypeName } from '../values/field-types.js';
 import type { FieldLimits, StoredValue } from '../values/stored-value.js';
 import { avoidTakenNames, snakeCase, type SpaceNames } from './names.js';
-import type { Rule } from './rule.js';
+import type { RelationRule, Rule } from './rule.js';
 
 /* The model of the spaces that config.yaml declares. A row-level rule is identified by its path in config.yaml. */
 
@@ -35,6 +35,10 @@ export interface SpaceField extends Required<FieldLimits> {
   readonly references: string | null;
   /** The declared name of the list on the other side of a reference. */
   readonly inverse: string | null;
+  /** The declared name of the single row on the other side of a unique reference. */
+  readonly inverseRow: string | null;
+  /** True if the field refers to the parent of its row in a tree. */
+  readonly isTree: boolean;
   /** What happens to a row when the row that this field refers to is removed. */
   readonly onRemove: 'restrict' | 'cascade' | 'set_null';
   /** If set, strings are compared without case and accents. */
@@ -61,7 +65,55 @@ export interface SpaceField extends Required<FieldLimits> {
   readonly isSetOnUpdate: boolean;
   /** The claim of the caller's token that each update stores in the field. An update without that claim stores null. */
   readonly updateClaim: string | null;
+  /** Absent for a stored field. */
+  readonly derivation?: Derivation;
 }
+
+/** A way from a row to other rows along a reference. */
+export interface Relation {
+  /** The name of the other space. */
+  readonly space: string;
+  /** The foreign key: a field of the other space if `isList`, otherwise of this space. */
+  readonly field: SpaceField;
+  readonly isList: boolean;
+  /** True if the reference is followed again and again: to the descendants in a tree if `isList`, otherwise to the ancestors. */
+  readonly isRecursive: boolean;
+}
+
+/** Returns the rule that matches if a related row matches `rule`. */
+export const toRelationRule = (
+  { space, field, isList, isRecursive }: Relation,
+  rule: Rule,
+): RelationRule => ({
+  kind: 'relation',
+  space,
+  by: field.name,
+  isList,
+  ...(isRecursive && { isRecursive }),
+  alwaysExists: false,
+  rule,
+});
+
+/** How a node computes a derived field: see derived.ts. An operand can be derived too. */
+export type Derivation = {
+  /** The permissions for all that the field reads, including the pseudo-permissions of rules. */
+  readonly permissions: readonly string[];
+} & (
+  | {
+      readonly kind: 'related';
+      readonly take: 'value' | 'count' | 'sum' | 'min' | 'max';
+      readonly relation: Relation;
+      readonly filter: Rule;
+      /** A field of the related space. Null for a count. */
+      readonly operand: SpaceField | null;
+    }
+  | { readonly kind: 'json'; readonly operand: SpaceField; readonly keys: readonly string[] }
+  /** A string is a constant. */
+  | { readonly kind: 'add' | 'subtract' | 'multiply'; readonly terms: readonly (SpaceField | string)[] }
+  | { readonly kind: 'masked'; readonly operand: SpaceField }
+);
+
+export const isDerived = ({ derivation }: SpaceField): boolean => derivation !== undefined;
 
 export const hasDefault = (field: SpaceField): boolean => field.default !== null || field.defaultsToNow;
 
@@ -106,7 +158,12 @@ export interface Space {
   readonly constraints: readonly Constraint[];
   /** False if writes are acknowledged before a majority of the nodes has them. */
   readonly isSync: boolean;
+  /** The stored fields. */
   readonly fields: NonEmptyFields;
+  /** The fields that config.yaml declares under `derived`. */
+  readonly derived: readonly SpaceField[];
+  /** Derived fields that the gateway adds to sort and aggregate by them. No client can select them. */
+  readonly implicitFields: readonly SpaceField[];
   /** The names in `removed`: the fields to erase. */
   readonly removedFields: readonly string[];
   /** The primary key. */
@@ -140,6 +197,8 @@ export interface Referrer {
   readonly field: SpaceField;
   /** The name of the list on the type that is referred to: `employees` of `Department`. */
   readonly graphqlName: string;
+  /** The name of the single row on that type, if the field has `inverse_row`. */
+  readonly rowName?: string;
 }
 
 /** A filter on the fields of one row. */
@@ -186,9 +245,19 @@ export function findSpace(name: string, spaces: readonly Space[]): Space {
   return found;
 }
 
-/** @throws Error if no field has this name */
+/** Returns the fields that clients can read: the stored fields, and then the derived fields. */
+export const listReadableFields = ({ fields, derived }: Space): readonly SpaceField[] =>
+  derived.length === 0 ? fields : [...fields, ...derived];
+
+/** Returns all fields that a `Row` can have, in the order of their indexes. */
+export const listAllFields = (space: Space): readonly SpaceField[] =>
+  space.implicitFields.length === 0
+    ? listReadableFields(space)
+    : [...listReadableFields(space), ...space.implicitFields];
+
+/** @throws Error if no stored or derived field has this name */
 export function findField(name: string, space: Space): SpaceField {
-  const found = space.fields.find((field) => field.name === name);
+  const found = listAllFields(space).find((field) => field.name === name);
   if (found === undefined) throw new Error(`${space.name} has no field ${name}`);
   return found;
 }

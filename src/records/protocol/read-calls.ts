@@ -3,7 +3,12 @@ import { BadInputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import { replyTooLargeCode } from '../../tarantool/connection.js';
-import { BytesExceededError, FilterTooExpensiveError, ScanTooLongError } from '../model/errors.js';
+import {
+  BytesExceededError,
+  FilterTooExpensiveError,
+  ScanTooLongError,
+  NodeLimitError,
+} from '../model/errors.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { parsePosition } from '../query/position.js';
@@ -102,7 +107,7 @@ export async function getPages(
     if (page.too_expensive != null) return new FilterTooExpensiveError(page.too_expensive);
     // A request can ask the node only to merge lists of keys. The reply then has no rows.
     const isMergeReply = page.merged !== undefined;
-    const rows = isMergeReply ? [] : parseRowsAndRecordDigests(space, page);
+    const rows = isMergeReply ? [] : parseRowsAndRecordDigests(space, page, wanted[index]?.request.select);
     const { positions: logEnds } = fields;
     return Object.assign(page, {
       rows,
@@ -182,6 +187,7 @@ async function callReadFunction<Fields>(
   if (reply.code === 'BOOKMARK_UNKNOWN')
     throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
   if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
+  if (reply.code === 'LIMIT_EXCEEDED') throw new NodeLimitError(reply);
   if (reply.code === 'TOO_MANY_EXAMINED')
     throw new ScanTooLongError(Number(reply['max']), work.missing_index);
   if (reply.code === replyTooLargeCode) throw new BytesExceededError('replyBytes', Number(reply['max']));

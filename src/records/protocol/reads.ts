@@ -1,6 +1,8 @@
 import { replaceBigInt } from '../../base/json.js';
 import type { Id } from '../model/ids.js';
-import type { Space } from '../model/space.js';
+import { isDerived, type Space } from '../model/space.js';
+import type { DerivedDefinition } from '../query/derived-definitions.js';
+import { defineDerivedFields } from '../query/derived-reads.js';
 import { needsBudget, type RowFilter } from '../query/filter.js';
 import type { RowSortKey } from '../query/order.js';
 import type { Assurance } from '../query/read-mode.js';
@@ -37,6 +39,10 @@ export interface NodeListRequest<CursorKey = readonly unknown[]> extends Request
   readonly filter: RowFilter;
   /** The filter of the rows that row-level rules let the caller see. Nodes before version 0.5 refuse this key. */
   readonly access?: RowFilter;
+  /** Nodes before version 0.7 refuse this key. */
+  readonly derived?: readonly DerivedDefinition[];
+  /** The fields of each row. Outside a batch, it is set only if one of them is derived. */
+  readonly select?: readonly string[];
   /**
    * The key after which the list starts: a cursor, or `scanned_to` of the previous reply. Null starts at the first
    * row.
@@ -97,6 +103,15 @@ export const buildRequestTarget = ({
   hasRules,
 }: Space): Pick<RowsRequest, 'space' | 'access'> => (hasRules ? { space, access: true } : { space });
 
+/** Returns the keys that the derived fields of a read add to its request. */
+export function buildDerivedKeys(read: Read): Pick<NodeListRequest, 'derived' | 'select'> {
+  const { kind, viewpoint, fields = [] } = read;
+  const derived = viewpoint === undefined ? [] : defineDerivedFields(read, viewpoint).list;
+  if (derived.length === 0) return {};
+  const selectsDerived = (kind === 'row' || kind === 'page') && fields.some(isDerived);
+  return selectsDerived ? { derived, select: fields.map(({ name }) => name) } : { derived };
+}
+
 export function buildPageRequest(read: Read<'page'>): NodePageRequest {
   const { space, filter, rule, order, descending, after, before, limit, offset, dependencies: logs } = read;
   const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
@@ -119,6 +134,7 @@ export function buildPageRequest(read: Read<'page'>): NodePageRequest {
     limit,
     ...(offset !== undefined && { offset }),
     ...(rule && { access: rule }),
+    ...(read.viewpoint && buildDerivedKeys(read)),
     ...(hasLogs && { logs }),
     ...(canBeExpensive && { budget: fullBudget }),
   };
@@ -128,6 +144,7 @@ export const buildCountRequest = (read: Read<'count' | 'groups'>): CountRequest 
   space: read.space.name,
   filter: read.filter,
   after: null,
+  ...(read.viewpoint && buildDerivedKeys(read)),
   ...(read.rule && { access: read.rule }),
   ...(needsBudget(read.space, read.filter) && { budget: fullBudget }),
   ...(read.kind === 'groups' && { groups: buildGroupsRequest(read.grouping) }),

@@ -1,5 +1,5 @@
-import { parseRows, Row, type StoredColumnNumbers } from '../model/row.js';
-import type { Space } from '../model/space.js';
+import { parseRows, Row, type StoredColumnNumbers, createPartialRowParser } from '../model/row.js';
+import { findField, type Space } from '../model/space.js';
 import { everyRow } from '../query/filter.js';
 import { toPageRead, type ReadResults, type PlacedRead, type Read, type SeenRead } from '../query/read.js';
 import { buildCountRequest, buildPageRequest, buildRequestTarget } from './reads.js';
@@ -17,9 +17,17 @@ interface RowsWithDigests {
 
 const digestsByRow = new WeakMap<Row, string>();
 
-/** Parses the rows of a reply, and records their digests for `digestReadResult`. */
-export function parseRowsAndRecordDigests(space: Space, reply: RowsWithDigests): readonly Row[] {
-  const rows = parseRows(space, reply.rows, reply.columns);
+/** Parses the rows of a reply, and records their digests for `digestReadResult`. `select` is that key of the request. */
+export function parseRowsAndRecordDigests(
+  space: Space,
+  reply: RowsWithDigests,
+  select?: readonly string[],
+): readonly Row[] {
+  const fields = select?.map((name) => findField(name, space));
+  const rows =
+    fields !== undefined && Array.isArray(reply.rows)
+      ? reply.rows.map(createPartialRowParser(space, fields))
+      : parseRows(space, reply.rows, reply.columns);
   reply.digests?.forEach((digest, index) => rows[index] && digestsByRow.set(rows[index], digest));
   return rows;
 }

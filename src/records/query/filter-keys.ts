@@ -1,20 +1,24 @@
 import { GraphQLID } from 'graphql';
 import { avoidTakenNames } from '../model/names.js';
 import { toFormerField } from '../model/former-names.js';
-import { isId, getRelationName, type Space, type SpaceField } from '../model/space.js';
+import {
+  isId,
+  getRelationName,
+  type Space,
+  type SpaceField,
+  listReadableFields,
+  type Relation,
+} from '../model/space.js';
 import { getFieldType } from '../values/field-types.js';
 
 /* The keys that a filter object can have for a space: its fields, its relations, `id`, `and`, `or`, `not` and `search`. */
 
 /** A key that filters by related rows, such as `department` in a filter of employees. */
-export interface RelationKey {
+export interface RelationKey extends Relation {
   readonly kind: 'relation';
   readonly name: string;
-  /** The name of the other space. */
-  readonly space: string;
-  /** The foreign key: a field of the other space if `isList`, otherwise of the filtered space. */
-  readonly field: SpaceField;
-  readonly isList: boolean;
+  /** True if GraphQL shows the related rows as a connection, and false for a single row. */
+  readonly hasMany: boolean;
 }
 
 /** A key of a filter. The kind `id` exists only if no field is named `id` in GraphQL, as with a composite primary key. */
@@ -39,7 +43,11 @@ export function listFilterKeys(space: Space): readonly FilterKey[] {
 }
 
 function buildFilterKeys(space: Space): readonly FilterKey[] {
-  const keys = space.fields.map((field): FilterKey => ({ kind: 'field', name: field.graphqlName, field }));
+  const keys = listReadableFields(space).map((field): FilterKey => ({
+    kind: 'field',
+    name: field.graphqlName,
+    field,
+  }));
   if (!space.fields.some(isId)) keys.push({ kind: 'id', name: 'id' });
   keys.push(...listRelationKeys(space));
 
@@ -55,14 +63,29 @@ function buildFilterKeys(space: Space): readonly FilterKey[] {
   return keys;
 }
 
-/** Yields a key for each foreign key of the space, and then for each foreign key that refers to the space. */
-function* listRelationKeys({ fields, referrers }: Space): Iterable<RelationKey> {
+/** Returns the keys for the foreign keys of the space, and then for the foreign keys that refer to the space. */
+export function listRelationKeys({ fields, referrers }: Space): readonly RelationKey[] {
+  const keys: RelationKey[] = [];
   for (const field of fields) {
-    if (field.references !== null)
-      yield { kind: 'relation', name: getRelationName(field), space: field.references, field, isList: false };
+    if (field.references === null) continue;
+    const outward = {
+      kind: 'relation',
+      space: field.references,
+      field,
+      isList: false,
+      isRecursive: false,
+    } as const;
+    keys.push({ ...outward, name: getRelationName(field), hasMany: false });
+    if (!field.isTree) continue;
+    keys.push({ ...outward, name: 'ancestors', hasMany: true, isRecursive: true });
+    keys.push({ ...outward, name: 'descendants', hasMany: true, isRecursive: true, isList: true });
   }
-  for (const { space, field, graphqlName } of referrers)
-    yield { kind: 'relation', name: graphqlName, space, field, isList: true };
+  for (const { space, field, graphqlName, rowName } of referrers) {
+    const inward = { kind: 'relation', space, field, isList: true, isRecursive: false } as const;
+    keys.push({ ...inward, name: graphqlName, hasMany: true });
+    if (rowName !== undefined) keys.push({ ...inward, name: rowName, hasMany: false });
+  }
+  return keys;
 }
 
 /** Returns the keys that the GraphQL schema offers: all but the JSON fields, which have no operators. */

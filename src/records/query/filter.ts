@@ -1,7 +1,7 @@
 import type { Id } from '../model/ids.js';
 import { camelCase } from '../model/names.js';
 import { fitsDeclaredType, Row } from '../model/row.js';
-import { findField, type Space, type SpaceField } from '../model/space.js';
+import { findField, type Space, type SpaceField, listAllFields } from '../model/space.js';
 import { isFloat, getFieldType, fieldTypes } from '../values/field-types.js';
 import { filterOperators, sameSymbolsOperator, type FilterOperator } from '../values/filter-operators.js';
 import type { StoredValue } from '../values/stored-value.js';
@@ -22,6 +22,8 @@ export interface RelationFilter {
   /** The foreign key: a field of the related row if `is_list`, otherwise of the filtered row. */
   readonly by: string;
   readonly is_list: boolean;
+  /** Follows the reference again and again, also through rows that do not match. Nodes before version 0.7 refuse this key. */
+  readonly is_recursive?: true;
   readonly filter: RowFilter;
   /**
    * The rows of `space` that the caller may read. Absent if that space has no access rules, or if this relation is
@@ -58,6 +60,37 @@ export const createCompoundFilter = (
   others: Combinations,
   fields: Record<string, FieldConditions> = {},
 ): RowFilter => Object.assign(fields, others);
+
+export const toRelationFilter = (
+  { space, by, isList, isRecursive }: { space: string; by: string; isList: boolean; isRecursive?: boolean },
+  filter: RowFilter,
+): RelationFilter => ({
+  space,
+  by,
+  is_list: isList,
+  ...(isRecursive === true && { is_recursive: true }),
+  filter,
+});
+
+/** Restates a recursive relation as its first step: an ancestor matches if the parent matches, or an ancestor of the parent. */
+export function unrollRelation(related: RelationFilter): RelationFilter {
+  if (related.is_recursive !== true) return related;
+  const known = unrolledRelations.get(related);
+  if (known !== undefined) return known;
+
+  const { space, by, is_list: isList, filter, access = everyRow } = related;
+  const furtherSteps = createCompoundFilter({ $related: [related] });
+  const firstStep = toRelationFilter(
+    { space, by, isList },
+    uniteFilters([intersectFilters([filter, access]), furtherSteps]),
+  );
+  const unrolled = related.access === undefined ? firstStep : { ...firstStep, access: everyRow };
+  unrolledRelations.set(related, unrolled);
+  return unrolled;
+}
+
+/** Reads are batched only if their filters are the same object. */
+const unrolledRelations = new WeakMap<RelationFilter, RelationFilter>();
 
 export const noRow: RowFilter = createCompoundFilter({ $or: [] });
 
@@ -122,8 +155,8 @@ export function getJoinFields(
 }
 
 /** Returns the fields that a filter tests or searches at its top level, ignoring nested filters. */
-export const listTestedFields = ({ fields }: Space, filter: RowFilter): readonly SpaceField[] =>
-  fields.filter(({ name }) => name in filter || filter.$search?.fields.includes(name));
+export const listTestedFields = (space: Space, filter: RowFilter): readonly SpaceField[] =>
+  listAllFields(space).filter(({ name }) => name in filter || filter.$search?.fields.includes(name));
 
 /** The filter operators, each with its name in GraphQL. */
 export const namedOperators = filterOperators.map((operator) => ({
@@ -254,9 +287,9 @@ function createSearchMatcher(space: Space, { text }: Search): Matcher {
 const publicAndInternalOperators = [...filterOperators, sameSymbolsOperator];
 
 /** Compiles the conditions on fields at the top level of a filter. */
-function createFieldsMatcher({ fields }: Space, filter: RowFilter): (row: Row) => boolean {
+function createFieldsMatcher(space: Space, filter: RowFilter): (row: Row) => boolean {
   const matchers: ((row: Row) => boolean)[] = [];
-  for (const field of fields) {
+  for (const field of listAllFields(space)) {
     for (const operator of publicAndInternalOperators) {
       const operand = filter[field.name]?.[operator.name];
       if (operand !== undefined) matchers.push(createConditionMatcher(field, operator, operand));

@@ -7,6 +7,7 @@ import {
   isNumeric,
   type Space,
   type SpaceField,
+  listReadableFields,
 } from '../model/space.js';
 import { getFieldType, fieldTypes } from '../values/field-types.js';
 import type { TimeZoneOffsets, Period } from '../values/periods.js';
@@ -84,7 +85,7 @@ export const nameGroupKey = ({ field, period }: RowGroupKey): NamedGroupKey => (
 
 /** Returns all keys by which a space can be grouped: its fields, and then the periods of its dates and times. */
 export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
-  const fields = space.fields.filter(canAggregate);
+  const fields = listReadableFields(space).filter(canAggregate);
   const keys = fields.map((field) => nameGroupKey({ field, period: null }));
 
   // If a field or relation already has the name of a period's key, that key gets a suffix.
@@ -105,8 +106,8 @@ export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
 const isOrdered = (field: SpaceField): boolean => getFieldType(field).operators.includes('range');
 
 /** Returns the fields for which this kind of total can be computed. */
-export function listFieldsForTotal({ fields }: Space, kind: TotalKind): readonly SpaceField[] {
-  const orderedFields = fields.filter((field) => canAggregate(field) && isOrdered(field));
+export function listFieldsForTotal(space: Space, kind: TotalKind): readonly SpaceField[] {
+  const orderedFields = listReadableFields(space).filter((field) => canAggregate(field) && isOrdered(field));
   if (kind === 'min' || kind === 'max') return orderedFields;
   return orderedFields.filter(isNumeric);
 }

@@ -3,7 +3,7 @@ import { toFormerField } from '../model/former-names.js';
 import { formatId, toIdPart } from '../model/ids.js';
 import { avoidTakenNames } from '../model/names.js';
 import { Row } from '../model/row.js';
-import { hasDefault, getOrderName, type Space, type SpaceField } from '../model/space.js';
+import { hasDefault, getOrderName, type Space, type SpaceField, listReadableFields } from '../model/space.js';
 import { hasType, toStored } from '../model/values.js';
 import { fieldTypes, isFloat, getIdFieldType } from '../values/field-types.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
@@ -115,7 +115,7 @@ export function getOrdersByName(space: Space): ReadonlyMap<string, OrderVariants
   const cached = ordersBySpace.get(space);
   if (cached !== undefined) return cached;
 
-  const fieldOrders = space.fields.flatMap((field) => buildVariantsForField(space, field));
+  const fieldOrders = listReadableFields(space).flatMap((field) => buildVariantsForField(space, field));
   const ordersByName = new Map<string, OrderVariants>();
   for (const order of [getPrimaryKeyOrder(space), ...fieldOrders]) {
     const earlierOrders = ordersByName.get(order.name);
@@ -220,6 +220,19 @@ export function chooseOrder(orders: readonly Order[], filter: RowFilter, rule = 
   const found = orders.find(({ fixed }) => fixed.every(isFixed));
   if (found === undefined) throw new Error('Every variant of an order needs a filter');
   return found;
+}
+
+/** Returns the order with other fields in place of some fields. No index has the new fields. */
+export function replaceOrderFields(order: Order, replace: (field: SpaceField) => SpaceField): Order {
+  const parts = order.parts.map(replace);
+  const newFields = parts.filter((field) => !order.parts.includes(field));
+  if (newFields.length === 0) return order;
+
+  const tieBreakers = order.thenBy ?? order.following?.map((field) => ({ field, isReversed: false })) ?? [];
+  const thenBy = tieBreakers.map(({ field, isReversed }) => ({ field: replace(field), isReversed }));
+  const unindexed = [...(order.unindexed ?? []), ...newFields];
+  const replaced = { ...order, field: replace(order.field), following: null, unindexed, parts };
+  return thenBy.length === 0 ? replaced : { ...replaced, thenBy };
 }
 
 /** Returns the sort key of a row in an order. */

@@ -3,7 +3,7 @@ import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { withPresentKeys } from '../model/former-names.js';
 import { formatId, splitId } from '../model/ids.js';
-import { findSpace, type Space, type SpaceField } from '../model/space.js';
+import { findSpace, type Space, type SpaceField, isDerived } from '../model/space.js';
 import { parseOperand } from '../model/values.js';
 import { getFieldType } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
@@ -18,6 +18,7 @@ import {
   namedOperators,
   type FieldConditions,
   type RowFilter,
+  toRelationFilter,
 } from './filter.js';
 import type { Input } from './inputs.js';
 
@@ -180,7 +181,7 @@ function addToTotal(name: 'filters' | 'values', amount: number, { counts }: Pars
 
 function parseRelation(
   given: unknown,
-  { space, field, isList }: RelationKey,
+  { space, field, isList, isRecursive }: RelationKey,
   context: ParseContext,
 ): RowFilter | null {
   const { spaces, path, relations } = context;
@@ -197,7 +198,9 @@ function parseRelation(
   const relatedContext = { ...context, space: findSpace(space, spaces), relations: relations + 1 };
   const filter = parseNested(given, relatedContext);
   if (filter === null) return null;
-  return createCompoundFilter({ $related: [{ space, by: field.name, is_list: isList, filter }] });
+  return createCompoundFilter({
+    $related: [toRelationFilter({ space, by: field.name, isList, isRecursive }, filter)],
+  });
 }
 
 /** Turns conditions on the id into conditions on the fields of the primary key. */
@@ -239,6 +242,11 @@ function parseCompositeId(id: unknown, context: ParseContext): RowFilter {
 /** Parses the conditions on one field, such as `{ gt: 1, lt: 5 }`. */
 function parseConditions(given: Input, field: SpaceField, context: ParseContext): FieldConditions {
   assertKnownKeys(given, operatorNames, context);
+  if (isDerived(field) && context.spaces === null)
+    throw new BadInputError(
+      context.path,
+      'is a derived field, but a subscription sees only stored values: use a live query',
+    );
   const conditions: Record<string, FieldConditions[string]> = {};
   const parse = (value: unknown, path: string) => parseFilterValue(value, field, { ...context, path });
 

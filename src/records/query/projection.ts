@@ -1,7 +1,7 @@
-import type { Space, SpaceField } from '../model/space.js';
+import { isDerived, listAllFields, type Space, type SpaceField } from '../model/space.js';
 import { isFloat, isIntegerType } from '../values/field-types.js';
 
-/** The value of `Read.fields`: the fields that are needed of each row, or undefined for whole rows. */
+/** The value of `Read.fields`: the fields that are needed of each row, or undefined for all stored fields. */
 export type Projection = readonly SpaceField[] | undefined;
 
 interface PageProjection {
@@ -20,17 +20,17 @@ const sharedLists = new WeakMap<Space, Map<string, readonly SpaceField[]>>();
  */
 export function chooseProjection(space: Space, usedFields: readonly SpaceField[]): Projection {
   const isNeeded = (field: SpaceField) => field.isKey || usedFields.includes(field);
-  const needed = space.fields.filter(isNeeded);
+  const needed = listAllFields(space).filter(isNeeded);
   const omitted = space.fields.filter((field) => !isNeeded(field));
 
   const savesLittle = omitted.every(isSmall) && omitted.length * 2 <= needed.length;
-  return savesLittle ? undefined : shareList(space, needed);
+  return savesLittle && !needed.some(isDerived) ? undefined : shareList(space, needed);
 }
 
 /** Returns a read whose rows also have the fields of its order, for code that compares rows or makes cursors of them. */
 export function withOrderFields<T extends PageProjection>(read: T): T {
-  const { space, fields, order } = read;
-  if (fields === undefined || order.parts.every((part) => fields.includes(part))) return read;
+  const { space, fields = space.fields, order } = read;
+  if (order.parts.every((part) => fields.includes(part))) return read;
   return { ...read, fields: chooseProjection(space, [...fields, ...order.parts]) };
 }
 

@@ -2,6 +2,7 @@ import { toCanonicalIdKey, type Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
+import type { Viewpoint } from './derived-definitions.js';
 import { everyRow, matchesNothing, noRow, createIdFilter, type RowFilter } from './filter.js';
 import type { RowGroup, RowGrouping } from './grouping.js';
 import { getPrimaryKeyOrder, type RowSortKey, type Order } from './order.js';
@@ -22,10 +23,12 @@ export interface ReadSelection {
    * `filter`, so that cursors and the budget of examined rows do not depend on it.
    */
   readonly rule?: RowFilter | undefined;
+  /** The rules with which derived fields are computed. Set by the `Store` if the read has such fields. */
+  readonly viewpoint?: Viewpoint | undefined;
   readonly mode: ReadMode;
   /**
    * The fields that the caller needs of each row, including the primary key. The rows can lack all other values, even
-   * those of the order. Without this list, rows are complete. Equal lists should be the same array.
+   * those of the order. Without this list, rows have all stored fields. Equal lists should be the same array.
    */
   readonly fields?: readonly SpaceField[] | undefined;
   /** Set for a list under a parent row, so that the lists of many parents can share one request. */
@@ -210,5 +213,7 @@ export const createFirstRowsRead = (
 });
 
 /** Turns a read by id into the read of a page with one row. Every node can apply an access rule to a page, but not to a read by id. */
-export const toPageRead = (read: Read<'row'>): Read<'page'> =>
-  createFirstRowsRead({ ...read, filter: createIdFilter(read.space, read.id) }, 1);
+export function toPageRead(read: Read<'row'>): Read<'page'> {
+  const { space, id, fields, viewpoint } = read;
+  return { ...createFirstRowsRead({ ...read, filter: createIdFilter(space, id) }, 1), fields, viewpoint };
+}

@@ -15,6 +15,7 @@ import {
   negateFilter,
   type FieldConditions,
   type RowFilter,
+  toRelationFilter,
 } from './filter.js';
 
 /*
@@ -57,7 +58,7 @@ export function buildRuleFilter(rule: Rule, space: Space, scope: RuleScope): Row
   if (rule.kind === 'claim') return compareWithClaim(findField(rule.field, space), rule.claim, scope);
   if (rule.kind === 'relation') {
     const filter = buildRuleFilter(rule.rule, findSpace(rule.space, scope.spaces), scope);
-    const related = { space: rule.space, by: rule.by, is_list: rule.isList, filter };
+    const related = toRelationFilter(rule, filter);
     return filter === noRow ? noRow : createCompoundFilter({ $related: [related] });
   }
 

@@ -3,6 +3,7 @@ import { findClaim, type Claims } from '../../base/claims.js';
 import { BadInputError, parseEach, createRequiredInputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { listFieldsRevealedByUpdate } from '../model/constraints.js';
+import { findMaskedField } from '../model/derived.js';
 import { toAllRowsPermissions, describeMissingPermission, type Permissions } from '../model/permissions.js';
 import {
   canBeGenerated,
@@ -15,6 +16,7 @@ import {
 } from '../model/space.js';
 import { parseValueToStore } from '../model/values.js';
 import { listCascadeSpaces } from '../query/cascades.js';
+import type { Viewpoint } from '../query/derived-definitions.js';
 import {
   intersectFilters,
   everyRow,
@@ -25,7 +27,8 @@ import {
   withEqualCondition,
   type RowFilter,
 } from '../query/filter.js';
-import { listGroupingFields } from '../query/grouping.js';
+import type { RowGrouping } from '../query/grouping.js';
+import { replaceOrderFields, type Order } from '../query/order.js';
 import type { ListParent, Read, ReadKind } from '../query/read.js';
 import { buildRuleFilter, listRuleClaims, readClaimInputs } from '../query/rule-filter.js';
 import {
@@ -65,8 +68,8 @@ interface AccessOptions {
  * Row-level security for one caller. Turns the rules of config.yaml into filters by filling in the claims of the caller, and adds these
  * filters to reads and writes. Also fills in presets and authors. Methods throw NotAvailableError for a space whose rules are invalid.
  */
-export class Access {
-  readonly #spaces: readonly Space[];
+export class Access implements Viewpoint {
+  readonly spaces: readonly Space[];
   readonly #isSelectOnly: boolean;
   readonly #caller: StoreCaller;
   readonly #isRestricted: boolean;
@@ -75,6 +78,8 @@ export class Access {
   readonly #restrictions = new Map<Space, ReadRestriction>();
   /** Caches `#restrictFilter` for the filter of a nested list, which is the same object for all parent rows. */
   readonly #sharedFilters = new WeakMap<RowFilter, RowFilter>();
+  readonly #maskedOrders = new WeakMap<Order, Order>();
+  readonly #maskedGroupings = new WeakMap<RowGrouping, RowGrouping>();
 
   /** With `rows` set to 'all', rules are bypassed, but presets and authors still apply. */
   constructor(
@@ -83,7 +88,7 @@ export class Access {
     rows: 'all' | 'own' = 'own',
   ) {
     this.#isSelectOnly = isSelectOnly;
-    this.#spaces = spaces;
+    this.spaces = spaces;
     this.#caller = caller;
     this.#isRestricted = rows === 'own' && caller.claims !== null;
   }
@@ -92,7 +97,7 @@ export class Access {
   get key(): unknown {
     const { claims } = this.#caller;
     if (claims === null || !this.#isRestricted) return null;
-    return listRuleClaims(this.#spaces).map((name) => findClaim(claims, name));
+    return listRuleClaims(this.spaces).map((name) => findClaim(claims, name));
   }
 
   /** Returns the filter for the rule at a path of config.yaml. Without a rule, the filter matches all rows. */
@@ -110,7 +115,7 @@ export class Access {
     const rule = space.rules.get(path);
     if (rule === undefined) return everyRow;
 
-    const scope = { permissions, claims, spaces: this.#spaces, isSelectOnly: this.#isSelectOnly };
+    const scope = { permissions, claims, spaces: this.spaces, isSelectOnly: this.#isSelectOnly };
     const filter = this.#filtersByRulePath.get(path) ?? buildRuleFilter(rule, space, scope);
     this.#filtersByRulePath.set(path, filter);
     return filter;
@@ -140,7 +145,7 @@ export class Access {
 
   /**
    * Returns the read, limited to the rows that the caller can see.
-   * @throws FORBIDDEN if the read filters, sorts or groups by a field that a rule can hide
+   * @throws FORBIDDEN if the read filters by a field that a rule can hide, or has an order that `maskOrder` would change
    */
   restrictRead<Kind extends ReadKind>(read: Read<Kind>): Read<Kind>;
   restrictRead(requested: Read): Read {
@@ -152,10 +157,39 @@ export class Access {
       parent === null ? this.#restrictOwnFilter(requested) : this.#restrictSharedFilter(requested, parent);
     if (!space.hasRules) return read;
 
-    if (read.kind === 'groups') this.#assertVisible(space, listGroupingFields(read.grouping));
-    if (read.kind === 'page') this.#assertVisible(space, read.order.parts);
+    if (read.kind === 'groups')
+      return { ...read, ...this.#getRestriction(space), grouping: this.#maskGrouping(space, read.grouping) };
+    if (read.kind === 'page') this.assertVisible(space, read.order.parts);
     // For a nested list, this line runs once per parent row. A spread that adds keys would be several times slower.
     return Object.assign({}, read, this.#getRestriction(space));
+  }
+
+  /** Returns the order in which values that are hidden from the caller count as null. Throws like `maskField`. */
+  maskOrder(space: Space, order: Order): Order {
+    const masked =
+      this.#maskedOrders.get(order) ?? replaceOrderFields(order, (field) => this.maskField(space, field));
+    this.#maskedOrders.set(order, masked);
+    return masked;
+  }
+
+  #maskGrouping(space: Space, grouping: RowGrouping): RowGrouping {
+    const mask = (field: SpaceField) => this.maskField(space, field);
+    const masked = this.#maskedGroupings.get(grouping) ?? {
+      ...grouping,
+      by: grouping.by.map((key) => ({ ...key, field: mask(key.field) })),
+      sum: grouping.sum.map(mask),
+      min: grouping.min.map(mask),
+      max: grouping.max.map(mask),
+    };
+    this.#maskedGroupings.set(grouping, masked);
+    return masked;
+  }
+
+  maskField(space: Space, field: SpaceField): SpaceField {
+    if (this.getRuleFilter(space, field.readRule) === everyRow) return field;
+    const masked = this.#isSelectOnly ? field : (findMaskedField(space, field) ?? field);
+    this.assertVisible(space, [masked]);
+    return masked;
   }
 
   #getRestriction(space: Space): ReadRestriction {
@@ -176,7 +210,7 @@ export class Access {
    * object, so that their lists can still be batched into one read.
    */
   #restrictSharedFilter(read: Read, { field, id, sharedFilter: requested }: ListParent): Read {
-    if (field.readRule !== null) this.#assertVisible(read.space, [field]);
+    if (field.readRule !== null) this.assertVisible(read.space, [field]);
     if (requested === everyRow) return read;
 
     const sharedFilter = this.#sharedFilters.get(requested) ?? this.#restrictFilter(read.space, requested);
@@ -225,7 +259,7 @@ export class Access {
 
   /** Lists the caller's values for the fields with a claim in `on_update`, in the spaces whose rows the steps can update. */
   #listAuthors(steps: readonly WriteStep[]): readonly AuthorValue[] {
-    const updatedSpaces = new Set(steps.flatMap((step) => listUpdatedSpaces(step, this.#spaces)));
+    const updatedSpaces = new Set(steps.flatMap((step) => listUpdatedSpaces(step, this.spaces)));
     const authors: AuthorValue[] = [];
     for (const space of updatedSpaces) {
       for (const field of space.fields) {
@@ -265,7 +299,7 @@ export class Access {
 
     const dependsOnCaller = ({ preset, references }: SpaceField): boolean => {
       if (preset !== null) return true;
-      return references !== null && findSpace(references, this.#spaces).hasRules;
+      return references !== null && findSpace(references, this.spaces).hasRules;
     };
     return spaces.some(({ hasRules, fields }) => hasRules || fields.some(dependsOnCaller));
   }
@@ -274,7 +308,7 @@ export class Access {
   #listReferencedSpaces(step: WriteStep): readonly Space[] {
     return step.space.fields.flatMap((field) => {
       if (field.references === null || getNewValue(step, field) === null) return [];
-      return findSpace(field.references, this.#spaces);
+      return findSpace(field.references, this.spaces);
     });
   }
 
@@ -287,9 +321,9 @@ export class Access {
     this.#assertFilteredFieldsVisible(space, filter);
 
     return replaceRelations(filter, (related) => {
-      const relatedSpace = findSpace(related.space, this.#spaces);
+      const relatedSpace = findSpace(related.space, this.spaces);
       const referringSpace = related.is_list ? relatedSpace : space;
-      this.#assertVisible(referringSpace, [findField(related.by, referringSpace)]);
+      this.assertVisible(referringSpace, [findField(related.by, referringSpace)]);
 
       const access = this.getReadFilter(relatedSpace);
       const restricted = { ...related, filter: this.#restrictFilter(relatedSpace, related.filter) };
@@ -299,7 +333,7 @@ export class Access {
   }
 
   #assertFilteredFieldsVisible(space: Space, filter: RowFilter): void {
-    this.#assertVisible(space, listTestedFields(space, filter));
+    this.assertVisible(space, listTestedFields(space, filter));
     const { $and = [], $or = [], $not = [] } = filter;
     for (const nested of [$and, $or, $not].flat()) this.#assertFilteredFieldsVisible(space, nested);
   }
@@ -308,7 +342,7 @@ export class Access {
    * Throws FORBIDDEN if a rule can hide one of the fields, because comparing that field would reveal its value.
    * GraphQL arguments are checked before the execution; this check is for custom operations.
    */
-  #assertVisible(space: Space, fields: readonly SpaceField[]): void {
+  assertVisible(space: Space, fields: readonly SpaceField[]): void {
     const hiddenField = fields.find(({ readRule }) => this.getRuleFilter(space, readRule) !== everyRow);
     // The error names the pseudo-permission "all of <rule path>". `missingPermission` is undefined if no field is hidden.
     const [missingPermission] = toAllRowsPermissions(hiddenField?.readRule ?? null);
@@ -328,7 +362,7 @@ export class Access {
    * @throws FORBIDDEN if the step compares a hidden field
    */
   #buildWriteFilters(step: WriteStep): readonly RowFilter[] {
-    this.#assertVisible(step.space, listComparedFields(step));
+    this.assertVisible(step.space, listComparedFields(step));
     return listWriteRulePaths(step).map((paths) => {
       const filters = paths.map((path) => this.getRuleFilter(step.space, path));
       return intersectFilters(filters);

@@ -15,7 +15,7 @@ export function findParent({ parent, filter }: ReadSelection): ListParent | null
  */
 export function areAlike(a: Read, b: Read): boolean {
   if (a.kind !== b.kind || a.space !== b.space || a.rule !== b.rule || a.fields !== b.fields) return false;
-  if (!haveAlikeFilters(a, b)) return false;
+  if (a.viewpoint !== b.viewpoint || !haveAlikeFilters(a, b)) return false;
   if (a.kind === 'page' && b.kind === 'page') return haveSameOrder(a, b) && haveSameRange(a, b);
   if (a.kind === 'groups' && b.kind === 'groups') return a.grouping === b.grouping;
   return true;

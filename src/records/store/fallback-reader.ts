@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
-import { BytesExceededError, ScanUnfinishedError } from '../model/errors.js';
+import { BytesExceededError, ScanUnfinishedError, NodeLimitError } from '../model/errors.js';
 import { toCanonicalIdKey, type Id } from '../model/ids.js';
 import { readRowId } from '../model/row.js';
 import type { Space } from '../model/space.js';
@@ -37,7 +37,7 @@ export interface FallbackOptions {
 }
 
 /** The errors with which a single page can fail a whole call. Only nodes before version 0.4 cause BytesExceededError in this way. */
-const singlePageErrors = [NotAvailableError, NodeOutdatedError, BytesExceededError];
+const singlePageErrors = [NotAvailableError, NodeLimitError, NodeOutdatedError, BytesExceededError];
 
 /**
  * Reads from one shard with separate calls for rows by id, pages and counts. It takes the reads that `BatchReader`, which
@@ -46,7 +46,7 @@ const singlePageErrors = [NotAvailableError, NodeOutdatedError, BytesExceededErr
  * - LINEARIZABLE reads, and reads that ask for a hash of each row (digests);
  * - requests that a node sort the keys of several shards (`merge`).
  *
- * Rows always have all their fields. An expensive list has a budget: a limit on the rows that the node may examine.
+ * Rows without derived fields are complete. An expensive list has a budget: a limit on the rows that the node may examine.
  * Equal requests share a result.
  */
 export class FallbackReader {
@@ -72,10 +72,10 @@ export class FallbackReader {
     });
   }
 
-  /** Rejects with NodeOutdatedError if the node is to evaluate the rule of a read by id. */
+  /** Rejects with NodeOutdatedError if the node is to evaluate the rule or the derived fields of a read by id. */
   read(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
     if (read.kind === 'row') {
-      if (step.sendsRule !== true) return this.#readRow(read, operation);
+      if (step.sendsRule !== true && read.viewpoint === undefined) return this.#readRow(read, operation);
       return Promise.reject(new NodeOutdatedError(this.#replicaSet.view.leader ?? 'A node'));
     }
 

@@ -26,6 +26,7 @@ import {
   type ListPart,
   ContinuationRefusedError,
 } from './lists.js';
+import { splitMaskedRead } from './masked-reads.js';
 import { skipRows } from './offsets.js';
 import { beginAggregation, type StoreOperation } from './operation.js';
 import type { ReadStep } from './read-step.js';
@@ -91,6 +92,15 @@ export class Reader {
 
   read<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
   read(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
+    if (read.viewpoint === undefined) return this.#readAsOne(read, operation);
+    if (read.kind === 'row' && !canReadBatches(this.#cluster.home.view, read.mode))
+      return this.#readAsOne(toPageRead(read), operation).then(({ rows }) => rows[0] ?? null);
+    const split = splitMaskedRead(read, { read: (part) => this.#readAsOne(part, operation) });
+    return split ?? this.#readAsOne(read, operation);
+  }
+
+  #readAsOne<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
+  #readAsOne(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
     if (read.kind === 'row') {
       const { space, rule = everyRow } = read;
       if (rule === everyRow) return this.#findRow(read, plainRowStep, operation);
@@ -144,7 +154,7 @@ export class Reader {
     operation: StoreOperation,
   ): Promise<Row | null> {
     const readAsPage = async () => {
-      const { rows } = await this.read({ ...toPageRead(read), fields: read.fields, tally }, operation);
+      const { rows } = await this.read({ ...toPageRead(read), tally }, operation);
       return rows[0] ?? null;
     };
     if (!canReadBatches(this.#cluster.home.view, read.mode)) return readAsPage();
@@ -175,13 +185,14 @@ export class Reader {
   /** Serves a list with relations that no node can evaluate. */
   async #join(read: Read<ListKind>, reach: NodeReach, operation: StoreOperation): Promise<ListResult> {
     if (this.#sharded !== null) assertNotLinearizable(read);
-    const { mode, tally } = read;
+    const { mode, tally, viewpoint } = read;
     const join = new Join({
       reach,
       judge: this.judge,
       operation,
       mode,
-      read: (part, joinOperation) => this.read(Object.assign({ tally }, part), joinOperation),
+      read: (part, joinOperation) =>
+        this.#readAsOne(Object.assign({ tally, viewpoint }, part), joinOperation),
     });
     if (read.kind === 'count') return join.count(read);
     if (read.kind === 'groups') return join.readGroups(read);

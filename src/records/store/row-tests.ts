@@ -8,6 +8,7 @@ import {
   listRelationFilters,
   type RelationFilter,
   type RowFilter,
+  unrollRelation,
 } from '../query/filter.js';
 import type { ReadMode } from '../query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type RowReadable } from '../query/read.js';
@@ -104,7 +105,7 @@ export async function hasMatchingRelatedRow(
   if (value === null) return false;
 
   // The filter of the relation takes the place of the rule of the related space: inside a rule, no other rule applies.
-  const rule = related.filter;
+  const rule = unrollRelation(related).filter;
   if (!related.is_list) {
     const referencedRow = await source.read({
       ...createRowRead(other, value, mode),

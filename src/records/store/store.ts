@@ -4,8 +4,10 @@ import { toReadPermission } from '../model/permissions.js';
 import { getRowClass, type Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { ChangeLogEntry } from '../protocol/changes.js';
+import { hasDerivedFields } from '../query/derived-reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
+import type { Order } from '../query/order.js';
 import { requireSinglePosition, type ChangeLogPosition, type ChangeLogPositions } from '../query/position.js';
 import { leaderMode, type ReadMode } from '../query/read-mode.js';
 import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
@@ -75,6 +77,8 @@ export class Store {
   readonly #caller: StoreCaller;
   /** The rules of the caller. Null if the declaration has neither rules nor fields that a claim fills. */
   readonly #access: Access | null;
+  /** The same as `#access`, but created for the first derived field if that is null. */
+  #viewpoint: Access | null;
   readonly #operation: StoreOperation;
 
   constructor(
@@ -86,6 +90,7 @@ export class Store {
     this.#services = services;
     this.#caller = caller;
     this.#access = access;
+    this.#viewpoint = access;
     this.#operation = operation;
     operation.subject = caller.subject;
   }
@@ -189,13 +194,13 @@ export class Store {
    */
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults<MaskedRow>[Kind]>;
   read(requested: Read): Promise<ReadResults[ReadKind]> {
-    if (this.#access === null) return this.#readUnmasked(requested, this.#operation);
+    if (this.#access === null) return this.#readUnmasked(this.#withViewpoint(requested), this.#operation);
 
-    const read: Read = this.#access.restrictRead(requested);
+    const read: Read = this.#withViewpoint(this.#access.restrictRead(requested));
     if (!read.space.hasRules) return this.#readUnmasked(read, this.#operation);
     const mask = this.#access.getFieldMask(read.space);
     if (mask.rules.size === 0) return this.#readUnmasked(read, this.#operation);
-    // These results have no rows to mask, and `restrictRead` has refused any use of a hidden field.
+    // These results have no rows to mask, and `restrictRead` has masked or refused any use of a hidden field.
     if (read.kind === 'count' || read.kind === 'groups') return this.#readUnmasked(read, this.#operation);
 
     if (read.kind === 'row')
@@ -206,6 +211,18 @@ export class Store {
       ...page,
       rows: page.rows.map((row) => mask.withhold(row)),
     }));
+  }
+
+  #withViewpoint(read: Read): Read {
+    const { spaces, cluster } = this.#services;
+    if (!hasDerivedFields(read, spaces)) return read;
+    this.#viewpoint ??= new Access(cluster, this.#caller);
+    return Object.assign({}, read, { viewpoint: this.#viewpoint });
+  }
+
+  /** Returns the order that a read of this caller must have, and by which its cursors are made. Throws like `Access.maskOrder`. */
+  maskOrder(space: Space, order: Order): Order {
+    return space.hasRules && this.#access !== null ? this.#access.maskOrder(space, order) : order;
   }
 
   #readUnmasked<Kind extends ReadKind>(

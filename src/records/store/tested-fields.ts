@@ -9,9 +9,10 @@ const extendedLists = new WeakMap<RowFilter, WeakMap<Fields, Fields>>();
 
 /** Returns a read whose rows also have the values that the gateway needs to evaluate `filter` on them. */
 export function withTestedFields<T extends ReadSelection>(read: T, filter: RowFilter): T {
-  if (read.fields === undefined || filter === everyRow) return read;
-  const fields = getExtendedList(read.space, read.fields, filter);
-  return fields.length === read.fields.length ? read : { ...read, fields };
+  if (filter === everyRow) return read;
+  const selected = read.fields ?? read.space.fields;
+  const fields = getExtendedList(read.space, selected, filter);
+  return fields.length === selected.length ? read : { ...read, fields };
 }
 
 function getExtendedList(space: Space, selected: Fields, filter: RowFilter): Fields {

@@ -2,7 +2,7 @@ import type { Clock } from '../../../base/clock.js';
 import { ClusterUnavailableError, NodeOutdatedError, NotAvailableError } from '../../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../../replicaset/replica-set.js';
 import { NodeError } from '../../../tarantool/errors.js';
-import { BytesExceededError, ScanUnfinishedError } from '../../model/errors.js';
+import { BytesExceededError, ScanUnfinishedError, NodeLimitError } from '../../model/errors.js';
 import { getBatch, type ReadCall } from '../../protocol/read-calls.js';
 import type { BatchAnswer } from '../../protocol/read-replies.js';
 import { combineCallOptions } from '../batcher.js';
@@ -36,7 +36,13 @@ const maxReadsPerCall = 200;
 const replyMarginMs = 25;
 
 /** Errors with which a single read can fail a whole call. */
-const singleReadErrors = [NotAvailableError, NodeOutdatedError, BytesExceededError, NodeError];
+const singleReadErrors = [
+  NotAvailableError,
+  NodeLimitError,
+  NodeOutdatedError,
+  BytesExceededError,
+  NodeError,
+];
 
 /** Makes the calls for jobs, and keeps the failure of one read from failing the other reads of its call. */
 export class BatchSender {

@@ -1,7 +1,7 @@
 import type { Id } from '../../model/ids.js';
 import { createPartialRowParser, type Row } from '../../model/row.js';
-import type { Space, SpaceField } from '../../model/space.js';
-import { serializeListRequest } from '../../protocol/reads.js';
+import { isDerived, listAllFields, type Space, type SpaceField } from '../../model/space.js';
+import { serializeListRequest, buildDerivedKeys } from '../../protocol/reads.js';
 import type { Read, ReadKind } from '../../query/read.js';
 import { areAlike, findParent } from '../alike-reads.js';
 import { buildCountStepRequest, buildPageStepRequest, type ReadStep } from '../read-step.js';
@@ -43,8 +43,9 @@ export class ReadTemplate {
   }
 }
 
-function buildRowsRequest({ space, rule }: Read<'row'>, step: ReadStep): Record<string, unknown> {
-  const request: Record<string, unknown> = { kind: 'rows', space: space.name };
+function buildRowsRequest(read: Read<'row'>, step: ReadStep): Record<string, unknown> {
+  const { space, rule } = read;
+  const request: Record<string, unknown> = { kind: 'rows', space: space.name, ...buildDerivedKeys(read) };
   // `access` is the caller's row-level rule, or `true` to tell the node that the gateway evaluates the rule itself.
   if (step.sendsRule) request['access'] = rule;
   else if (space.hasRules) request['access'] = true;
@@ -72,9 +73,9 @@ function getSelection({ kind, space, fields }: Read): Selection | null {
   const known = selections.get(fields);
   if (known !== undefined) return known;
 
-  const selected = space.fields.filter(({ index }) => fields.some((field) => field.index === index));
+  const selected = listAllFields(space).filter(({ index }) => fields.some((field) => field.index === index));
   const names = selected.map(({ name }) => name);
-  const isComplete = selected.length === space.fields.length;
+  const isComplete = selected.length === space.fields.length && !selected.some(isDerived);
   const selection = isComplete ? null : { names, parseRow: createPartialRowParser(space, selected) };
   selections.set(fields, selection);
   return selection;

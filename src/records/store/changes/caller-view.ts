@@ -103,6 +103,12 @@ export class CallerView {
     return hideFields(this.space, row, this.#findHiddenFields(row));
   }
 
+  /** Like `mask`, for a version that is no longer current. */
+  maskPast(row: Row | null): MaskedRow | null {
+    if (row === null) return null;
+    return hideFields(this.space, Row.asPastVersion(this.space, row), this.#findHiddenFields(row));
+  }
+
   /** Returns a key that is equal for all callers from whom the same fields of an entry are hidden. */
   buildMaskKey({ previous, row }: ChangeLogEntry): string {
     if (this.#fieldsWithRules.length === 0) return '';

@@ -161,8 +161,8 @@ function toPastChange(entry: AuthoredLogEntry, shard: string, view: CallerView):
   if (variant === null) return null;
 
   const kind = variant === 'GONE' ? 'REMOVED' : variant;
-  const previous = kind === 'ADDED' ? null : view.mask(entry.previous);
-  const row = kind === 'REMOVED' ? null : view.mask(entry.row);
+  const previous = kind === 'ADDED' ? null : view.maskPast(entry.previous);
+  const row = kind === 'REMOVED' ? null : view.maskPast(entry.row);
   const { number, bytes, transaction, author } = entry;
   const id = String((row ?? previous)?.id);
   // Times in the log are in microseconds.

@@ -25,7 +25,7 @@ export class RowChange {
     // Times in the log are in microseconds.
     this.at = new Date(entry.at / 1000);
     this.row = this.kind === 'REMOVED' ? null : view.mask(entry.row);
-    this.previous = variant === 'ADDED' || variant === 'GONE' ? null : view.mask(entry.previous);
+    this.previous = variant === 'ADDED' || variant === 'GONE' ? null : view.maskPast(entry.previous);
     this.#entry = entry;
   }
 

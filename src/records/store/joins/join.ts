@@ -1,7 +1,10 @@
+import { NotAvailableError } from '../../../replicaset/errors.js';
 import { TooManyRelatedRowsError } from '../../model/errors.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import { createCompoundFilter, everyRow, type RelationFilter } from '../../query/filter.js';
+import { listGroupingFields } from '../../query/grouping.js';
+import { chooseProjection, type Projection } from '../../query/projection.js';
 import type { ReadMode } from '../../query/read-mode.js';
 import {
   createFirstRowsRead,
@@ -94,8 +97,7 @@ export class Join {
   }
 
   async readPage(read: Read<'page'>): Promise<ReadResults['page']> {
-    const withFilterFields = withTestedFields(read, read.filter);
-    const rows = await this.#findRows(withTestedFields(withFilterFields, read.rule ?? everyRow));
+    const rows = await this.#findRows(withTestedFields(read, read.rule ?? everyRow));
 
     const bytesPerRow = this.#bytesPerRow.get(read.space) ?? 0;
     const error = chargeResponseBytes(this.#scope.operation, rows.length * bytesPerRow);
@@ -122,7 +124,8 @@ export class Join {
   async readGroups(read: Read<'groups'>): Promise<ReadResults['groups']> {
     const { operation } = this.#scope;
     let singleRead: ReadSelection | undefined;
-    const rows = this.#readRowsToGroup(this.#createScan(read), (selection) => {
+    const fields = chooseProjection(read.space, [...read.space.fields, ...listGroupingFields(read.grouping)]);
+    const rows = this.#readRowsToGroup(this.#createScan(read, fields), (selection) => {
       singleRead = selection;
     });
     const groups = await groupRows(read, rows, beginAggregation(operation));
@@ -142,6 +145,10 @@ export class Join {
   getMatches(space: Space, related: RelationFilter, origin: RelationOrigin): RelationMatches {
     const cached = this.#matchesByRelation.get(related);
     if (cached !== undefined) return cached;
+    if (related.is_recursive === true) {
+      const message = `A filter on the ancestors or descendants of ${related.space} cannot test rows of a sharded space: filter by their ids`;
+      throw new NotAvailableError({ message });
+    }
 
     const { reach, mode } = this.#scope;
     const matches = new RelationMatches(reach.resolveLink(space, related, origin), {
@@ -153,11 +160,12 @@ export class Join {
     return matches;
   }
 
-  #createScan(selection: ReadSelection): TwoSidedScan {
+  /** The rows of the scan have `fields`, or all stored fields, and the derived fields of the filter. */
+  #createScan(selection: ReadSelection, fields?: Projection): TwoSidedScan {
     const { parent, isTentative = false } = selection;
     const firstBatch = createFirstRowsRead(selection, batchRows.first);
     return new TwoSidedScan(
-      { ...firstBatch, fields: undefined, parent, isTentative },
+      withTestedFields({ ...firstBatch, fields, parent, isTentative }, selection.filter),
       this.#scanScope,
       'all',
     );
@@ -230,7 +238,8 @@ export class Join {
     }
 
     const firstBatchSize = Math.min(Math.max(read.limit, batchRows.first), batchRows.max);
-    const scan = new TwoSidedScan({ ...read, limit: firstBatchSize }, this.#scanScope, 'first');
+    const firstBatch = withTestedFields({ ...read, limit: firstBatchSize }, read.filter);
+    const scan = new TwoSidedScan(firstBatch, this.#scanScope, 'first');
     const rows: Row[] = [];
     while (rows.length < read.limit) {
       const result = await scan.next();

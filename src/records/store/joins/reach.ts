@@ -1,3 +1,4 @@
+import { areColocated } from '../../model/colocation.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import {
   getJoinFields,
@@ -7,7 +8,6 @@ import {
   type RowFilter,
 } from '../../query/filter.js';
 import type { ReadSelection } from '../../query/read.js';
-import { sharesBuckets } from '../sharded/row-buckets.js';
 
 /**
  * A relation in a filter, with its names resolved: a row of `space` matches if a row of `other` has the same join
@@ -74,8 +74,6 @@ export class NodeReach {
    */
   canFollow({ space, near, far, other }: JoinLink): boolean {
     if (this.#isSelectOnly) return false;
-    // All spaces without a sharding key are on the same shard.
-    if (space.shardingKey === null) return other.space.shardingKey === null;
-    return sharesBuckets({ space, field: near }, { space: other.space, field: far });
+    return areColocated({ space, field: near }, { space: other.space, field: far });
   }
 }

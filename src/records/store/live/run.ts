@@ -2,7 +2,12 @@ import { BadInputError } from '../../../base/errors.js';
 import { toCanonicalIdKey } from '../../model/ids.js';
 import { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import { buildCountRequest, buildPageRequest, serializeListRequest } from '../../protocol/reads.js';
+import {
+  buildCountRequest,
+  buildPageRequest,
+  serializeListRequest,
+  buildDerivedKeys,
+} from '../../protocol/reads.js';
 import type { LogEndStamp } from '../../query/position.js';
 import type { ReadMode } from '../../query/read-mode.js';
 import { withOrderFields } from '../../query/projection.js';
@@ -233,7 +238,7 @@ function buildReadKey(read: Read): string {
 
 function buildRowsKey(read: Read): string {
   if (read.kind === 'row')
-    return `${read.space.name} ${toCanonicalIdKey(read.space, read.id)} ${JSON.stringify(read.rule)}`;
+    return `${read.space.name} ${toCanonicalIdKey(read.space, read.id)} ${JSON.stringify([read.rule, buildDerivedKeys(read)])}`;
   // A count request also describes an aggregation.
   const request = read.kind === 'page' ? buildPageRequest(read) : buildCountRequest(read);
   return serializeListRequest(request);

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Row } from '../../model/row.js';
-import { findSpace, type Space, type SpaceField } from '../../model/space.js';
+import { findSpace, type Space, type SpaceField, isDerived } from '../../model/space.js';
 import type { ChangeLogEntry } from '../../protocol/changes.js';
+import { toDependencyFilter } from '../../query/derived-reads.js';
 import {
   intersectFilters,
   uniteFilters,
@@ -46,6 +47,7 @@ export interface FieldSpan {
 
 /** True if the gateway can reproduce the order in which a node returns the rows of a page. */
 function hasKnownOrder({ space, order }: Read<'page'>): boolean {
+  if (order.parts.some(isDerived)) return false;
   if (!space.isExisting) return true;
   // `isExisting` means that another program has created the space. Its primary index can be a hash, and an index of strings can have
   // an undeclared collation.
@@ -157,8 +159,8 @@ export class Watch {
 /** Creates the watch for the space of a read, followed by one watch for each relation in its filter and its row-level rule. */
 export function createWatches(read: Read, spaces: readonly Space[]): readonly [Watch, ...Watch[]] {
   const { space, rule = everyRow } = read;
-  const requestedRows = read.kind === 'row' ? createIdFilter(space, read.id) : read.filter;
-  const filter = intersectFilters([requestedRows, rule]);
+  const requestedRows = read.kind === 'row' ? createIdFilter(space, read.id) : everyRow;
+  const filter = intersectFilters([requestedRows, toDependencyFilter(read), rule]);
   const decidingFields = [...listDecidingFields(space, filter, spaces), ...listOrderOrGroupFields(read)];
   return [new Watch(space, { filter, decidingFields, read }), ...createRelatedWatches(space, filter, spaces)];
 }
@@ -177,14 +179,19 @@ function createRelatedWatches(space: Space, filter: RowFilter, spaces: readonly 
     // The two join fields are equal in joined rows, so the conditions on `ownField` also hold for `relatedField`, and narrow its
     // watch. That is not true for strings, because the two fields can have different collations.
     const comparesAlike = ownField.type === relatedField.type && ownField.type !== 'string';
-    const joinConditions = comparesAlike ? filter[ownField.name] : undefined;
+    const joinConditions = comparesAlike && related.is_recursive !== true ? filter[ownField.name] : undefined;
     const joinFilter: RowFilter =
       joinConditions === undefined ? everyRow : { [relatedField.name]: joinConditions };
 
     const relatedFilter = intersectFilters([related.filter, related.access ?? everyRow, joinFilter]);
     const decidingFields = [relatedField, ...listDecidingFields(relatedSpace, relatedFilter, spaces)];
     const watch = new Watch(relatedSpace, { filter: relatedFilter, decidingFields, read: null });
-    return [watch, ...createRelatedWatches(relatedSpace, relatedFilter, spaces)];
+    const watches = [watch, ...createRelatedWatches(relatedSpace, relatedFilter, spaces)];
+    if (related.is_recursive !== true) return watches;
+
+    // A walk also passes through rows that do not match.
+    const moves = { filter: everyRow, decidingFields: [ownField, relatedField], read: null };
+    return [...watches, new Watch(relatedSpace, moves)];
   });
 }
 

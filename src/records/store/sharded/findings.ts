@@ -1,3 +1,4 @@
+import { sharesBuckets } from '../../model/colocation.js';
 import { findOwnConstraint } from '../../model/constraints.js';
 import { toCanonicalIdKey, type Id } from '../../model/ids.js';
 import { readRowId, Row } from '../../model/row.js';
@@ -14,7 +15,7 @@ import { everyRow, withEqualCondition, type RowFilter } from '../../query/filter
 import { leaderMode } from '../../query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type RowReadable } from '../../query/read.js';
 import { getStepRowId, getNewValue, type FieldValues, type WriteStep } from '../../query/write.js';
-import { computeBucket, findBucketForRow, findBucketForStep, sharesBuckets } from './row-buckets.js';
+import { computeBucket, findBucketForRow, findBucketForStep } from './row-buckets.js';
 
 /*
  * A node cannot check ids and references against rows on other shards. So just before a write, the gateway reads

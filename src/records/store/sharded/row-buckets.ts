@@ -57,21 +57,6 @@ export function findBucketForStep(step: WriteStep, bucketCount: number): number 
   return values.includes(null) ? null : computeBucket(key, values, bucketCount);
 }
 
-interface JoinSide {
-  readonly space: Space;
-  readonly field: SpaceField;
-}
-
-const isShardedByField = ({ space: { shardingKey }, field }: JoinSide): boolean =>
-  shardingKey?.length === 1 && shardingKey[0].name === field.name;
-
-/** True if rows of two spaces have the same bucket whenever the two fields are equal. */
-export function sharesBuckets(a: JoinSide, b: JoinSide): boolean {
-  if (!isShardedByField(a) || !isShardedByField(b)) return false;
-  // A generated id and a hashed key map the same value to different buckets.
-  return isShardedById(a.space.shardingKey) === isShardedById(b.space.shardingKey);
-}
-
 /**
  * Returns the only bucket that can have matching rows. Null unless the filter or the rule has `eq` on each field
  * of the sharding key.

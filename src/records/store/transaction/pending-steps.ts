@@ -2,6 +2,7 @@ import { toCanonicalIdKey, type Id } from '../../model/ids.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import { toEqualityKey } from '../../model/values.js';
 import { listCascadeSpaces } from '../../query/cascades.js';
+import { toDependencyFilter } from '../../query/derived-reads.js';
 import { everyRow, listRelationFilters, type RowFilter } from '../../query/filter.js';
 import { listGroupingFields } from '../../query/grouping.js';
 import type { Read } from '../../query/read.js';
@@ -118,6 +119,7 @@ export class PendingSteps {
   /** False if the steps change neither a count or groups, nor which rows a page has, nor their order. */
   canChangeList(read: Read<'page' | 'count' | 'groups'>, count: number): boolean {
     if (this.canChangeRelatedRows(read, count)) return true;
+    if (read.viewpoint !== undefined) return this.canChangeSpace(read.space, count);
 
     const indexes = this.#bySpace.get(getPresentName(read.space))?.all ?? [];
     const fields = listDecisiveFields(read);
@@ -130,9 +132,11 @@ export class PendingSteps {
     });
   }
 
-  /** Lists the spaces that the filter and the rule of a read reach by relations. */
-  listRelatedSpaces({ filter, rule = everyRow }: Read): readonly Space[] {
-    return [filter, rule].flatMap(listRelatedNames).map((name) => findSpace(name, this.#spaces));
+  /** Lists the spaces that the filter, the rule and the derived fields of a read reach by relations. */
+  listRelatedSpaces(read: Read): readonly Space[] {
+    return [toDependencyFilter(read), read.rule ?? everyRow]
+      .flatMap(listRelatedNames)
+      .map((name) => findSpace(name, this.#spaces));
   }
 
   /** Lists the spaces in which a step can change rows through `on_remove`. */

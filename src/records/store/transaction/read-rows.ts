@@ -1,5 +1,6 @@
 import { toCanonicalIdKey, type Id } from '../../model/ids.js';
 import { readRowId, Row } from '../../model/row.js';
+import { buildDerivedKeys } from '../../protocol/reads.js';
 import type { Read, ReadKind, ReadResults } from '../../query/read.js';
 import type { ReadRowIds } from '../../query/write.js';
 
@@ -10,7 +11,14 @@ const maxIdsPerSpace = 1_000;
 export class ReadRows {
   readonly #bySpace = new Map<string, Map<string | number, Id> | 'all'>();
 
-  add({ space }: Read, result: ReadResults[ReadKind]): void {
+  add(read: Read, result: ReadResults[ReadKind]): void {
+    // A derived field can have values of related rows, whose ids are unknown.
+    for (const definition of buildDerivedKeys(read).derived ?? []) {
+      if (definition.kind === 'related' && definition.take !== 'count')
+        this.#bySpace.set(definition.relation.space, 'all');
+    }
+
+    const { space } = read;
     const ids = this.#bySpace.get(space.name) ?? new Map<string | number, Id>();
     if (result === null || typeof result === 'number' || ids === 'all') return;
 

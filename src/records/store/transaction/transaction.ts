@@ -3,6 +3,7 @@ import type { Id } from '../../model/ids.js';
 import type { Permissions } from '../../model/permissions.js';
 import { readRowId, type Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
+import { buildDerivedKeys } from '../../protocol/reads.js';
 import { digestReadResult, parseRowsAndRecordDigests } from '../../protocol/repeated-reads.js';
 import { createIdFilter, everyRow, intersectFilters } from '../../query/filter.js';
 import { leaderMode, repeatableMode } from '../../query/read-mode.js';
@@ -16,6 +17,7 @@ import {
   type ReadKind,
   type ReadLog,
   type ReadResults,
+  toPageRead,
 } from '../../query/read.js';
 import type { DryRun, InputPathResolver, Write, WriteStep } from '../../query/write.js';
 import type { Access } from '../access.js';
@@ -171,6 +173,12 @@ export class StoreTransaction {
   }
 
   async #readRow(read: Read<'row'>, stepCount: number): Promise<Row | null> {
+    if (read.viewpoint !== undefined) {
+      // In a transaction, a node computes derived fields only for a page.
+      const { rows } = await this.#readPage(toPageRead(read), stepCount);
+      return rows[0] ?? null;
+    }
+
     const { space, id, rule = everyRow } = read;
     const choice = this.#pending.chooseForRow(space, id, stepCount);
     if (choice === null && !this.#pending.canChangeRelatedRows(read, stepCount))
@@ -259,7 +267,7 @@ export class StoreTransaction {
     if (read.kind === 'count') return Number(answer.result);
     if (read.kind === 'groups')
       return completeGroups(read.grouping, answer.groups, beginAggregation(operation));
-    const rows = parseRowsAndRecordDigests(read.space, answer);
+    const rows = parseRowsAndRecordDigests(read.space, answer, buildDerivedKeys(read).select);
     return read.kind === 'row' ? (rows[0] ?? null) : { rows, answeredBy: null, position: null };
   }
 

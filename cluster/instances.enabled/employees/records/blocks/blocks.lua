@@ -24,6 +24,7 @@ local blocks = {MAX_ROWS = MAX_ROWS, MAX_BYTES = MAX_BYTES}
 ---@field verdicts cdata The result of the last test of each row (blocks/verdicts.lua).
 ---@field keys any[] The result of the last columns.read_keys().
 ---@field groups cdata The number of the group of each row (read/group_keys.lua).
+---@field derived table<table, DerivedColumn> By field (blocks/derived_columns.lua).
 ---@field selection Selection The rows that have passed all tests so far.
 
 ---@class Selection Some rows of a block.
@@ -69,6 +70,7 @@ local function new_block()
         verdicts = VERDICTS(),
         keys = table.new(MAX_ROWS, 0),
         groups = blocks.new_integers(),
+        derived = {},
         selection = SELECTION(),
     }
 end
@@ -96,6 +98,7 @@ end
 ---@param block Block
 function blocks.release(block)
     blocks.clear(block)
+    table.clear(block.derived)
     if #unused_blocks < MAX_UNUSED_BLOCKS then
         table.insert(unused_blocks, block)
     end

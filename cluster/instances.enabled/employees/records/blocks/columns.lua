@@ -5,6 +5,7 @@
 -- queries do not slow later ones down.
 local blocks = require('records.blocks.blocks')
 local character_maps = require('records.values.character_maps')
+local derived_columns = require('records.blocks.derived_columns')
 local ffi = require('ffi')
 local hot_loops = require('records.values.hot_loops')
 local msgpack = require('msgpack')
@@ -165,7 +166,9 @@ end
 ---@param selection Selection
 function columns.locate(block, selection, field)
     local absent = ffi.cast(BYTE_POINTER, encode_absent(field))
-    if field.number > NEAR_FIELDS and selection.count > FEW_ROWS then
+    if field.derivation ~= nil then
+        derived_columns.copy(selection, block.derived[field].pointers, encoded)
+    elseif field.number > NEAR_FIELDS and selection.count > FEW_ROWS then
         locate_together(block, selection, field.number, absent)
     else
         locate_each(block, selection, field.number, absent)

@@ -2,6 +2,7 @@
 -- a precheck (blocks/prechecks.lua) decides the clear cases, and the verdict for each other value is remembered.
 local blocks = require('records.blocks.blocks')
 local columns = require('records.blocks.columns')
+local derived_columns = require('records.blocks.derived_columns')
 local hot_loops = require('records.values.hot_loops')
 local verdicts = require('records.blocks.verdicts')
 
@@ -63,7 +64,7 @@ local function by_value(test, meter)
             local key = block.keys[position]
             local verdict = verdict_by_key[key]
             if verdict == nil then
-                verdict = test.decide(blocks.get_row(block, position))
+                verdict = test.decide(derived_columns.get_row(block, position, test.field))
                 if key and meter:reserve(measure_entry(key)) then
                     verdict_by_key[key] = verdict
                 end
@@ -84,6 +85,7 @@ function field_tests.new(test, meter)
         decide = verdicts.first_decided({test.precheck, decide})
     end
     return function(block, selection)
+        derived_columns.prepare(block, selection, test.field)
         columns.locate(block, selection, test.field)
         decide(block, selection)
         meter:pause()

@@ -103,6 +103,27 @@ local function compare_collated(block, selection, comparison)
     end
 end
 
+local LIST_OF_ONE = 0x91
+local MAX_KEY_BYTES = 1024
+local key_buffer = ffi.new('uint8_t[?]', 1 + MAX_KEY_BYTES, LIST_OF_ONE)
+
+-- No tuple has a derived value, so that value is the key here, and the given value is the tuple.
+local function compare_derived_collated(block, selection, comparison)
+    local found = block.verdicts
+    local tuple = comparison.tuple
+    local definition = comparison.definition
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        local size = tuple_fields.size_of(encoded[position])
+        local difference = 0
+        if tuple_fields.is_string(encoded[position]) and size <= MAX_KEY_BYTES then
+            ffi.copy(key_buffer + 1, encoded[position], size)
+            difference = 0 - C.box_tuple_compare_with_key(tuple, key_buffer, definition)
+        end
+        found[position] = to_verdict(difference, comparison)
+    end
+end
+
 --- Returns the precheck that compares a field with a value.
 ---@param outcomes Outcomes
 ---@return BlockTest
@@ -115,6 +136,12 @@ function prechecks.compare(field, value, outcomes)
         return function(block, selection)
             columns.read_numbers(selection, field)
             compare_numbers(block, selection, comparison)
+        end
+    elseif field.collation ~= nil and field.derivation ~= nil and type(value) == 'string' then
+        comparison.tuple = box.tuple.new({value})
+        comparison.definition = key_def.new({{fieldno = 1, type = 'string', collation = field.collation}})
+        return function(block, selection)
+            compare_derived_collated(block, selection, comparison)
         end
     elseif field.collation ~= nil and type(value) == 'string' then
         comparison.key = msgpack.encode({value})

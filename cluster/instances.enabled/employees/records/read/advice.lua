@@ -124,7 +124,7 @@ function advice.for_order(query, path)
     for _, part in ipairs(query.parts) do
         names[#names + 1] = part.slot <= #query.order.fields and part.field.name or nil
     end
-    if path.depth >= #names then
+    if path.depth >= #names or query.order.has_derived then
         return nil
     elseif path.depth == 0 then
         names = list_index_fields(query)
@@ -161,6 +161,8 @@ function advice.missing_index(query, plan)
     local of_filter = advice.for_filter(query.filter)
     if of_filter and of_filter.can_index then
         return of_filter
+    elseif query.order.has_derived then
+        return nil
     end
     -- A relation can have made a better index usable than that of the query.
     local source = plan and plan.candidates and plan.candidates[1] or plan

@@ -62,6 +62,7 @@ local function read_row(query, id, meter)
     meter:step()
     local row = find_row(query.space, id, meter)
     local is_visible = row and (residuals.matches_all(query.filter) or filter.matches(query.filter, row, meter))
+    local computed = is_visible and query.derived and selections.compute(query, row)
     if not meter.can_borrow then
         -- The read can have yielded, so the rule and the buckets can have changed.
         local rows = is_visible and {row} or {}
@@ -73,7 +74,7 @@ local function read_row(query, id, meter)
     if not is_visible then
         return box.NULL, 0
     end
-    return selections.encode(query, row, meter)
+    return selections.encode(query, row, meter, computed)
 end
 
 -- Adds a result. Returns false instead if it covers fewer buckets than the earlier results, because a bucket has left meanwhile.
@@ -170,11 +171,25 @@ local function fill(answer, query, meter, options)
     end
 end
 
--- Like fill(), and confirms the rule for a count or groups. Rows and pages confirm it themselves.
+-- Maps each filter whose rule must be confirmed after a long read to the last change of its space. Rows and pages confirm the rule
+-- of the query themselves.
+local function find_rules_to_confirm(query)
+    local filters = table.copy(query.derived and query.derived.filters or {})
+    if query.kind == 'count' or query.kind == 'groups' then
+        table.insert(filters, query.filter)
+    end
+    local last_changes = {}
+    for _, compiled in ipairs(filters) do
+        if rules.can_be_outdated(compiled) then
+            last_changes[compiled] = recorder.last_number(compiled.space.name)
+        end
+    end
+    return last_changes
+end
+
 local function fill_and_confirm(answer, query, meter, options)
-    local is_aggregate = query.kind == 'count' or query.kind == 'groups'
-    local last_change = is_aggregate and rules.can_be_outdated(query.filter) and recorder.last_number(query.space.name)
-    if not last_change then
+    local last_changes = find_rules_to_confirm(query)
+    if next(last_changes) == nil then
         fill(answer, query, meter, options)
         return
     end
@@ -182,7 +197,9 @@ local function fill_and_confirm(answer, query, meter, options)
     -- If the meter interrupts the read, the answer must not have unconfirmed results.
     local unconfirmed = {results = {}, bytes = 0, buckets = answer.buckets}
     fill(unconfirmed, query, meter, options)
-    rules.confirm_written(query.filter, last_change, meter)
+    for compiled, last_change in pairs(last_changes) do
+        rules.confirm_written(compiled, last_change, meter)
+    end
     for key, value in pairs(unconfirmed) do
         answer[key] = value
     end
@@ -239,6 +256,10 @@ end
 ---@return Answer
 function answers.build(query, meter, options)
     local answer = {results = {}, bytes = 0, examined = 0, buckets = query.coverage and query.coverage.covered.text}
+    meter.list_if_cheaper = rules.list_if_cheaper
+    if query.derived ~= nil then
+        query.derived.meter = meter
+    end
     local is_done, interruption = try_to_fill(answer, query, meter, options)
     meter:close()
     if not is_done then

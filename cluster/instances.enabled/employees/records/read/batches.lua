@@ -25,10 +25,10 @@ local MAX_TIMEOUT = 3600
 local MAX_REPLY_DELAY = 0.3e-3
 
 local KEYS_BY_KIND = {
-    rows = validation.set({'kind', 'space', 'access', 'buckets', 'select', 'ids'}),
-    count = validation.set({'kind', 'space', 'access', 'buckets', 'filter', 'each', 'after', 'groups'}),
+    rows = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'select', 'ids'}),
+    count = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'filter', 'each', 'after', 'groups'}),
     page = validation.set({
-        'kind', 'space', 'access', 'buckets', 'select', 'filter', 'each',
+        'kind', 'space', 'derived', 'access', 'buckets', 'select', 'filter', 'each',
         'order', 'then', 'then_by', 'descending', 'after', 'before', 'limit', 'offset', 'logs', 'omits_positions',
     }),
 }

@@ -23,7 +23,7 @@ local NO_ESTIMATE = 0 / 0
 local function estimate(query, row)
     local part = query.parts[1]
     local kind = part.field.type.number_kind
-    if (kind ~= 'decimal' and kind ~= 'float') or part.ordering ~= indexes.DECLARED_ORDERING then
+    if (kind ~= 'decimal' and kind ~= 'float') or part.ordering ~= indexes.DECLARED_ORDERING or part.field.derivation ~= nil then
         return NO_ESTIMATE
     end
     local number = columns.read_number(row, part.field)

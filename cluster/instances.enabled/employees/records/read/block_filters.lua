@@ -60,6 +60,10 @@ COMPILE_CLAUSE['not'] = function(clause, scope)
     return verdicts.negate(compile(clause.filters[1], {meter = scope.meter, is_negated = true}))
 end
 
+function COMPILE_CLAUSE.derived(clause, scope)
+    return compile_field(clause.space, clause.field_filter, scope.meter)
+end
+
 -- Returns the test that gives the verdict NO to a row if none of the fields has a word.
 local function compile_word(fields, word, meter)
     local tests = {}
@@ -177,7 +181,7 @@ function block_filters.is_surely_fast(compiled)
         end
     end
     for _, clause in ipairs(residuals.get_clauses(compiled)) do
-        if clause.kind == 'words' then
+        if clause.kind == 'words' or clause.kind == 'derived' or clause.is_recursive then
             return false
         end
         for _, branch in ipairs(clause.filters) do
@@ -189,16 +193,22 @@ function block_filters.is_surely_fast(compiled)
     return true
 end
 
---- Keeps only the rows in the selection of a block that match a filter.
+--- Keeps only the rows in a selection that match a filter.
 ---@param block Block
+---@param selection Selection
 ---@param meter Meter
-function block_filters.keep_matches(block, compiled, meter)
+function block_filters.narrow(block, selection, compiled, meter)
     if residuals.matches_all(compiled) then
         return
     end
     local test_of = meter:cache(block_filters)
     test_of[compiled] = test_of[compiled] or compile(compiled, {meter = meter, is_negated = false})
-    verdicts.narrow(block, block.selection, test_of[compiled])
+    verdicts.narrow(block, selection, test_of[compiled])
+end
+
+--- Like narrow(), for the block's own selection.
+function block_filters.keep_matches(block, compiled, meter)
+    block_filters.narrow(block, block.selection, compiled, meter)
 end
 
 --- Keeps only the rows in the selection of a block whose buckets the read covers.

@@ -15,6 +15,7 @@
 -- A 'bounded' read must be complete in one call.
 local cursors = require('records.read.cursors')
 local hot_loops = require('records.values.hot_loops')
+local orders = require('records.read.orders')
 local rules = require('records.read.rules')
 local selections = require('records.read.selections')
 
@@ -31,6 +32,7 @@ local count = {}
 
 -- Converting this many rows takes about a millisecond.
 local ROWS_PER_REPLY = 500
+local NOTHING_COMPUTED = {}
 
 function page.new(query, meter)
     local max_rows = meter.kind == 'bounded' and query.limit or math.min(query.limit, ROWS_PER_REPLY)
@@ -55,12 +57,12 @@ function page.add_block(collection, block, _, meter)
 end
 
 -- Converts the first rows, until they have `query.max_bytes`.
-local function encode_rows(rows, query, meter)
+local function encode_rows(rows, query, meter, computed)
     local encoded = table.new(#rows, 0)
     local bytes = 0
     for i = 1, #rows do
         local row_bytes
-        encoded[i], row_bytes = selections.encode(query, rows[i], meter)
+        encoded[i], row_bytes = selections.encode(query, rows[i], meter, computed[rows[i]])
         bytes = bytes + row_bytes
         if bytes >= query.max_bytes then
             break
@@ -71,18 +73,30 @@ local function encode_rows(rows, query, meter)
     return encoded, bytes
 end
 
+-- Maps each row of a page to its result of selections.compute().
+local function compute_rows(collection, query)
+    local computed = {}
+    for i, row in ipairs(collection.rows) do
+        local key = collection.keys and collection.keys[i] or orders.read_key(query.order, row)
+        computed[row] = selections.compute(query, row, key)
+    end
+    return computed
+end
+
 function page.finish(collection, query, meter, last_row)
     local rows = collection.rows
+    -- This can yield, so it comes before the last look at the rule and the buckets.
+    local computed = query.derived and compute_rows(collection, query) or NOTHING_COMPUTED
     rules.confirm(query.filter, rows, meter)
     if query.coverage then
         rows = query.coverage:finish_rows(rows)
     end
 
-    local encoded, bytes = encode_rows(rows, query, meter)
+    local encoded, bytes = encode_rows(rows, query, meter, computed)
     if #encoded < #rows then
         last_row = rows[#encoded]
     end
-    return {result = encoded, bytes = bytes, last_row = last_row}
+    return {result = encoded, bytes = bytes, last_row = computed[last_row] or last_row}
 end
 
 -- With sharding, each bucket has its own count, so that finish() can leave out the buckets that have moved during a yield.

@@ -16,6 +16,8 @@ hot_loops.add_module()
 
 local coverage = {}
 
+local BUCKET_MOVED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'A bucket has moved during the read'}
+
 local Coverage = {}
 Coverage.__index = Coverage
 
@@ -78,7 +80,7 @@ end
 -- Raises a reply if a bucket has come or left since the read began. For counts from an index, which cannot tell buckets apart.
 function Coverage:check_unchanged()
     if buckets.readable() ~= self.readable then
-        error({status = 'not_applied', code = 'TRY_AGAIN', message = 'A bucket has moved during the read'}, 0)
+        error(BUCKET_MOVED, 0)
     end
 end
 
@@ -90,6 +92,15 @@ function Coverage:update()
         self.restricted_to = readable
     end
     return self.covered.has
+end
+
+-- Raises a reply if a bucket has left since the last update().
+function Coverage:check_still_covered()
+    local covered = self.covered.text
+    self:update()
+    if self.covered.text ~= covered then
+        error(BUCKET_MOVED, 0)
+    end
 end
 
 -- Rows that are older than the sharding get their bucket in the background.

@@ -64,6 +64,7 @@ end
 local function finish(run, last_row)
     if run.best ~= nil then
         run.collection.rows = run.best.rows
+        run.collection.keys = run.best.keys
         last_row = run.best.rows[run.query.limit]
     end
     return run.collector.finish(run.collection, run.query, run.meter, last_row)
@@ -78,6 +79,12 @@ end
 -- True if a row sorts after the end of the page, given the rows that were kept so far.
 local function is_too_late(run, row)
     return run.best ~= nil and best_rows.is_too_late(run.best, run.query, row)
+end
+
+-- True if a row must be dropped before it is compared with others. A derived value is dear, and can fail. So it is computed only for
+-- matches, and no error tells of a hidden row.
+local function is_ruled_out_first(run, compiled, row)
+    return run.best ~= nil and run.order.has_derived and not filter.matches(compiled, row, run.meter)
 end
 
 -- Tests a row that arrives in any order, and keeps it if it matches. Returns whether it matches.
@@ -182,7 +189,7 @@ function UNSORTED.take_row(run, plan)
     end
 
     local is_rejected = false
-    if is_too_late(run, row) then
+    if is_ruled_out_first(run, plan.filter, row) or is_too_late(run, row) then
         if ends_page(run, plan.path, row) then
             return (finish(run))
         end
@@ -222,9 +229,16 @@ function UNSORTED.take_block(run, plan)
     run.keep_before = run.keep_before or block_filters.new_bound(run.query, 'before', run.meter)
     run.keep_after = run.keep_after or block_filters.new_bound(run.query, 'after', run.meter)
 
+    -- See is_ruled_out_first().
+    local filters_first = run.best ~= nil and run.order.has_derived
+    if filters_first then
+        block_filters.keep_matches(block, plan.filter, run.meter)
+    end
     run.keep_before(block, run.best and run.best.end_key)
     run.keep_after(block, run.after)
-    block_filters.keep_matches(block, plan.filter, run.meter)
+    if not filters_first then
+        block_filters.keep_matches(block, plan.filter, run.meter)
+    end
     if run.best ~= nil then
         add_best_rows(run, block)
     else
@@ -296,7 +310,7 @@ function METHODS.candidates(run, plan)
     function run.is_id_too_late(id)
         local end_key = run.best and run.best.end_key
         local row = end_key and indexes.peek(run.query.space.indexes[1].handle, id)
-        if not row then
+        if not row or run.order.has_derived then
             return false
         end
         -- The key is copied first, because the row can be borrowed, and a comparison can yield.
@@ -305,7 +319,9 @@ function METHODS.candidates(run, plan)
     end
 
     local is_complete = sources.visit(plan.candidates, run, function(row)
-        if is_too_late(run, row) then
+        if is_ruled_out_first(run, plan.filter, row) then
+            return false
+        elseif is_too_late(run, row) then
             return true
         elseif orders.has_begun(run, row) then
             keep_if_matching(run, plan.filter, row)

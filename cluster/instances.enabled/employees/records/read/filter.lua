@@ -7,8 +7,8 @@
 --   $search    {fields, text}: these fields together have the words of the text (values/words.lua)
 --
 -- A compiled filter is {space, fields, by_number, clauses, size}. `fields` has the conditions of each field. A clause is
--- {kind, filters}, of the kind 'or', 'not', 'related' (it is also the relation) or 'words' (it has `searched` fields and `terms`).
--- `clauses` is nil if there are none.
+-- {kind, filters}, of the kind 'or', 'not', 'related' (it is also the relation), 'words' (it has `searched` fields and `terms`) or
+-- 'derived' (its `field_filter` has the conditions on a derived field). `clauses` is nil if there are none.
 -- `size` counts the conditions that a row can be tested for. With a `coverage` (read/coverage.lua), only its rows match.
 --
 -- The rule of a caller (read/rules.lua) is added to its filter, so that indexes serve both. Its parts have `is_rule`, and `access`
@@ -40,6 +40,7 @@ end
 
 local MATCHES = {
     words = has_words,
+    derived = function(clause, row) return conditions.matches(clause.field_filter, clause.field_filter.field.derivation.compute(row)) end,
     ['or'] = function(clause, row, meter)
         for _, branch in ipairs(clause.filters) do
             if filter.matches(branch, row, meter) then
@@ -89,7 +90,7 @@ function filter.examine(compiled, row, meter)
     return is_match
 end
 
-local new
+local add, new
 
 local function add_clause(compiled, clause, branches, access)
     clause.filters, clause.is_rule = {}, compiled.is_rule
@@ -100,6 +101,7 @@ local function add_clause(compiled, clause, branches, access)
             or clause.kind == 'related' and filter.compile(space, branch, access) or new(space, branch)
         clause.filters[i], compiled.has_relations = inner, compiled.has_relations or inner.has_relations
         compiled.tests_strings = compiled.tests_strings or inner.tests_strings
+        compiled.has_derived = compiled.has_derived or inner.has_derived
         compiled.size = compiled.size + (clause.kind == 'related' and 1 or inner.size)
     end
     compiled.clauses = compiled.clauses or {}
@@ -130,6 +132,27 @@ local function add_field(compiled, field, operands)
     compiled.size = compiled.size + 1
 end
 
+-- Where it can, restates the conditions on a derived field as conditions on stored fields, which indexes serve.
+local function add_derived_field(compiled, field, operands)
+    local derivation = field.derivation
+    local field_filter = conditions.compile(compiled.space, field, operands)
+    local is_restated = derivation.restate ~= nil and not field_filter.matches_null
+    if is_restated and derivation.rule ~= nil then
+        local clause = {kind = 'or'}
+        add_clause(compiled, clause, {})
+        clause.filters = {derivation.rule}
+    end
+    if is_restated then
+        add(compiled, derivation.restate(operands))
+    end
+    -- A stored value of another type is null in a derived field.
+    if not is_restated or field_filter.matches_other then
+        add_clause(compiled, {kind = 'derived', space = compiled.space, field_filter = field_filter}, {})
+        compiled.has_derived = true
+        compiled.size = compiled.size + 1
+    end
+end
+
 local function add_words(compiled, given)
     validation.check_keys(given, SEARCH, 'a search')
     local clause = {kind = 'words', searched_space = compiled.space, searched = {}, terms = words.terms_of(given.text)}
@@ -141,11 +164,14 @@ local function add_words(compiled, given)
 end
 
 -- The branches of $and become part of the filter itself, where the choice of an index sees them.
-local function add(compiled, given)
+function add(compiled, given)
     local space = compiled.space
     for key, value in pairs(given) do
-        if space.by_name[key] ~= nil then
-            add_field(compiled, space.by_name[key], value)
+        local field = space.by_name[key]
+        if field ~= nil and field.derivation ~= nil then
+            add_derived_field(compiled, field, value)
+        elseif field ~= nil then
+            add_field(compiled, field, value)
         elseif key == '$and' or (key == '$or' and #value == 1) then
             for _, branch in ipairs(value) do
                 add(compiled, branch)
@@ -187,6 +213,15 @@ function filter.compile_rule(space, given)
     return new(space, given, true)
 end
 
+-- A derived value can fail, and no error may tell of a hidden row.
+local function test_rule_first(compiled)
+    local clauses = {}
+    for _, clause in ipairs(compiled.clauses) do
+        table.insert(clauses, clause.is_rule and 1 or #clauses + 1, clause)
+    end
+    compiled.clauses = clauses
+end
+
 function filter.compile(space, given, access)
     filter.require_access(space, access)
     local compiled = new(space, given)
@@ -195,6 +230,9 @@ function filter.compile(space, given, access)
         compiled.is_rule = true
         add(compiled, access)
         compiled.is_rule, compiled.size, compiled.access = nil, size, {given = access}
+        if compiled.has_derived then
+            test_rule_first(compiled)
+        end
     end
     return compiled
 end

@@ -2,8 +2,10 @@
 -- numbered from 1 on. Nothing here yields.
 local blocks = require('records.blocks.blocks')
 local columns = require('records.blocks.columns')
+local derived_columns = require('records.blocks.derived_columns')
 local hot_loops = require('records.values.hot_loops')
 local periods = require('records.values.periods')
+local row_values = require('records.values.row_values')
 local tuple_fields = require('records.values.tuple_fields')
 local wire = require('records.values.wire')
 
@@ -61,9 +63,7 @@ local function read_value(space, field, row)
     end
 
     local is_nan = value ~= value
-    -- Other types occur in a space that another program has created, and in a field whose type has changed.
-    local can_have_other_types = space.is_existing or field.type.convert ~= nil
-    if is_nan or (can_have_other_types and not field.type.has(value)) then
+    if is_nan or (row_values.can_have_other_types(space, field) and not field.type.has(value)) then
         return INVALID
     end
     return value
@@ -183,7 +183,7 @@ local function read_keys(grouping, level, block)
     for i = 1, rows_to_decode.count do
         local position = rows_to_decode.positions[i]
         local value_key = block.keys[position]
-        block.keys[position] = read_key(grouping, level, blocks.get_row(block, position))
+        block.keys[position] = read_key(grouping, level, derived_columns.get_row(block, position, field))
         -- Times that are stored as strings rarely repeat.
         if value_key and field.type_name == 'date' then
             period_by_key[value_key] = block.keys[position]
@@ -266,9 +266,9 @@ end
 function group_keys.add(grouping, block)
     find_groups(grouping, block)
     count_rows(block, grouping.counts)
-    for level = 1, #grouping.keys do
+    for level, field in ipairs(grouping.query.groups.by) do
         for i = 1, rows_to_decode.count do
-            append_key(grouping, level, blocks.get_row(block, rows_to_decode.positions[i]))
+            append_key(grouping, level, derived_columns.get_row(block, rows_to_decode.positions[i], field))
         end
     end
 end

@@ -9,6 +9,7 @@
 -- yields, and is deferred instead: abandoned, to be repeated as a long read. A 'bounded' read cannot be continued by another call.
 local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
+local derived_columns = require('records.blocks.derived_columns')
 local group_keys = require('records.read.group_keys')
 local hot_loops = require('records.values.hot_loops')
 local msgpack = require('msgpack')
@@ -194,10 +195,14 @@ local function pause(collection)
 end
 
 local function add_to_totals(collection, block)
+    for _, field in ipairs(collection.grouping.query.groups.by) do
+        derived_columns.prepare(block, block.selection, field)
+    end
     group_keys.add(collection.grouping, block)
     pause(collection)
     collection.total_bytes = 0
     for _, total in ipairs(collection.totals) do
+        derived_columns.prepare(block, block.selection, total.field)
         totals.add(total, block, collection.grouping)
         collection.total_bytes = collection.total_bytes + #collection.grouping.counts * totals.measure_number(total)
         pause(collection)
@@ -295,6 +300,10 @@ function groups.finish(collection, query, _, last_row)
         query.coverage:update()
     end
     add_waiting_rows(collection, query)
+    if query.coverage ~= nil and query.derived ~= nil then
+        -- The related rows of a derived field leave with their bucket.
+        query.coverage:check_still_covered()
+    end
     return {result = encode_reply(collection), bytes = collection.grouping.bytes, last_row = last_row}
 end
 

@@ -48,7 +48,8 @@ local STEPS_PER_CHECK = 16
 ---@field blocks table<Block, true>? The blocks that the read has taken.
 ---@field listed_count integer? The values that scans have listed in place of lookups (read/sources.lua).
 ---@field budget Budget?
----@field list_if_cheaper (fun(relation: table, rows_read: integer, meter: Meter): boolean)? See read/rules.lua.
+---@field list_if_cheaper (fun(relation: table, rows_read: integer, meter: Meter): boolean)|false See read/rules.lua.
+---@field has_no_planner boolean? True if single rows are tested, so that no plan has considered listing a relation.
 ---@field query Query? The last single list that the read has begun, for the report of slow requests.
 ---@field plan Plan? The last plan of that list.
 local Meter = {}
@@ -68,6 +69,7 @@ local function new_meter(kind, seconds)
         caches = {},
         cached_at_step = 0,
         reserved_bytes = 0,
+        list_if_cheaper = false,
     }, Meter)
 end
 
@@ -124,6 +126,7 @@ end
 ---@field lookup_steps integer The steps that blocks have spent on lookups for lack of the list.
 ---@field rows_read integer The rows of a one-to-many relation that were read for single values.
 ---@field next_listing_at integer? The `lookup_steps` at which a scan tries to make the list.
+---@field tree_test function? See read/relations.lua.
 ---@field path Path|false|nil The path to the matching rows of one value, once it is chosen.
 
 ---@return RelationState

@@ -1,13 +1,14 @@
 -- The order of a list, and comparisons in it. An order ends in the primary key, so it has no ties. A key is a position in an
 -- order: a list with a value for each of its fields.
 local indexes = require('records.catalog.indexes')
-local tuple_fields = require('records.values.tuple_fields')
+local row_values = require('records.values.row_values')
 local validation = require('records.values.validation')
 
 local orders = {}
 
 ---@class Order A list of the requested fields, followed by the fields of the primary key.
 ---@field fields table[] The requested fields. Empty in the order by id.
+---@field has_derived boolean True if any of these fields is derived.
 ---@field slots table<integer, integer> Maps the number of a field to the first position of that field in a key.
 
 ---@class SortPart A field that decides the order.
@@ -24,6 +25,7 @@ local function new_order(space, fields)
         for _, field in ipairs(list) do
             table.insert(order, field)
             order.slots[field.number] = order.slots[field.number] or #order
+            order.has_derived = order.has_derived or field.derivation ~= nil
         end
     end
     return order
@@ -97,8 +99,7 @@ end
 -- Returns a comparison of values as clients see them: a null counts as the field's default, and a value of a wrong type as null.
 local function build_comparison(space, field)
     local compare = indexes.comparison(field, {type = indexes.stored_type(field), collation = field.collation})
-    -- Other types occur in a space that another program has created, and in a field whose type has changed.
-    local can_have_other_types = space.is_existing or field.type.convert ~= nil
+    local can_have_other_types = row_values.can_have_other_types(space, field)
     local function as_shown(value)
         if value == nil then
             return field.default
@@ -133,7 +134,7 @@ end
 function orders.read_key(fields, row)
     local key = {}
     for i = 1, #fields do
-        local value = tuple_fields.read(row, fields[i].number)
+        local value = row_values.read(row, fields[i])
         key[i] = rawequal(value, nil) and box.NULL or value
     end
     return key
@@ -169,13 +170,13 @@ end
 --- Like compare_keys(), for a row and a key. Decodes only the fields that it needs.
 ---@param parts SortPart[]
 function orders.compare_row(parts, row, key, depth)
-    local difference = compare_values(parts[1], tuple_fields.read(row, parts[1].field.number), key[1])
+    local difference = compare_values(parts[1], row_values.read(row, parts[1].field), key[1])
     if difference ~= 0 then
         return difference
     end
     for i = 2, depth or #parts do
         local part = parts[i]
-        difference = compare_values(part, tuple_fields.read(row, part.field.number), key[part.slot])
+        difference = compare_values(part, row_values.read(row, part.field), key[part.slot])
         if difference ~= 0 then
             break
         end

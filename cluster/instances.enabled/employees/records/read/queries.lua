@@ -2,6 +2,7 @@
 -- its reply. A list is a page, a count or groups. A path (read/paths.lua) is the parts of one index to read.
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
+local derived_fields = require('records.read.derived_fields')
 local filter = require('records.read.filter')
 local groups = require('records.read.groups')
 local indexes = require('records.catalog.indexes')
@@ -22,6 +23,7 @@ local queries = {}
 ---@field kind 'rows'|'page'|'count'|'groups'
 ---@field request table
 ---@field space table A served space (catalog/served_space.lua).
+---@field derived DerivedScope? Set if the request has derived fields (read/derived_fields.lua).
 ---@field filter table The compiled filter, including the rule of the caller (read/filter.lua).
 ---@field coverage table? The buckets to read (read/coverage.lua).
 ---@field selection table[]? The fields to send (read/selections.lua).
@@ -175,7 +177,8 @@ end
 
 local function parse(kind, request, known_keys, catalog)
     validation.check_keys(request, known_keys, 'a read')
-    local space = catalog:find(request.space) or validation.refuse('the space %s', request.space)
+    local derived = request.derived and derived_fields.parse(catalog, request.derived)
+    local space = (derived or catalog):find(request.space) or validation.refuse('the space %s', request.space)
     consistency.check_space(space)
 
     -- For rows by id, `true` says that the gateway tests the rule itself.
@@ -184,6 +187,7 @@ local function parse(kind, request, known_keys, catalog)
         kind = kind,
         request = request,
         space = space,
+        derived = derived,
         filter = filter.compile(space, request.filter, is_tested_by_gateway and NONE or request.access),
         coverage = coverage.parse(space, request.buckets),
         selection = selections.parse(space, request.select),
@@ -234,6 +238,13 @@ end
 ---@param engine 'memtx'|'vinyl'
 function queries.reads_only(query, engine)
     local is_vinyl = engine == 'vinyl'
+    if query.derived ~= nil then
+        for space in pairs(query.derived.spaces) do
+            if space.is_vinyl ~= is_vinyl then
+                return false
+            end
+        end
+    end
     return query.space.is_vinyl == is_vinyl and not rules.reads_engine(query.filter, not is_vinyl)
 end
 

@@ -1,8 +1,10 @@
 -- Collects the distinct values that the field `far` of a relation (read/relations.lua) has in some related rows.
 local blocks = require('records.blocks.blocks')
 local columns = require('records.blocks.columns')
+local cursors = require('records.read.cursors')
 local hot_loops = require('records.values.hot_loops')
 local relations = require('records.read.relations')
+local tree_depth = require('records.values.tree_depth')
 
 hot_loops.add_module()
 
@@ -63,6 +65,42 @@ function related_values.add_block(list, relation, block)
             related_values.add(list, relations.key_of(relation, value), value)
         end
     end
+end
+
+-- Adds the values of the rows that match a recursive relation because their field `near` has a listed value.
+local function add_next_level(list, walk, value)
+    local relation = walk.relation
+    walk.meter:step()
+    local cursor = cursors.open(relation.near_index, {value}, relation.near_index.equal, walk.meter)
+    for row in cursor.next, cursor do
+        tree_depth.check(relation.space, walk.depth)
+        walk.meter:step()
+        local next_value = relations.value_of(relation.far, row)
+        if next_value ~= nil then
+            related_values.add(list, relations.key_of(relation, next_value), next_value)
+        end
+        if list.count > walk.max then
+            break
+        end
+    end
+end
+
+--- Completes the list of a recursive relation, level by level. Returns false if it would have more than `max` values.
+---@param list RelatedValues
+---@param meter Meter
+function related_values.add_all_levels(list, relation, max, meter)
+    local walk = {relation = relation, max = max, meter = meter, depth = 1}
+    local last_of_level = list.count
+    local position = 1
+    while position <= list.count and list.count <= max do
+        if position > last_of_level then
+            walk.depth = walk.depth + 1
+            last_of_level = list.count
+        end
+        add_next_level(list, walk, list.values[position])
+        position = position + 1
+    end
+    return list.count <= max
 end
 
 return related_values

@@ -1,6 +1,9 @@
 -- Relations in filters. The gateway sends {space, by, is_list, filter, access}: `by` is the reference, a field of the other space if
 -- `is_list`. A parsed relation is {space, near, far, index, collation, is_exact}: a row is related to those rows of `space` whose
 -- field `far` equals its field `near`, as `index` compares them. With `is_exact`, a condition on `near` compares them alike.
+--
+-- With `is_recursive`, the related rows of a related row are related too, whether or not that row matches: these are the descendants
+-- in a tree if `is_list`, and else the ancestors. `near_index` then leads the opposite way.
 local buckets = require('records.catalog.buckets')
 local columns = require('records.blocks.columns')
 local consistency = require('records.read.consistency')
@@ -12,6 +15,7 @@ local needs = require('records.catalog.needs')
 local paths = require('records.read.paths')
 local residuals = require('records.read.residuals')
 local scans = require('records.read.scans')
+local tree_depth = require('records.values.tree_depth')
 local tuple_fields = require('records.values.tuple_fields')
 local validation = require('records.values.validation')
 
@@ -19,7 +23,7 @@ hot_loops.add_module()
 
 local relations = {}
 
-local KEYS = validation.set({'space', 'by', 'is_list', 'filter', 'access'})
+local KEYS = validation.set({'space', 'by', 'is_list', 'is_recursive', 'filter', 'access'})
 
 -- An index that begins with a field, or nil. Unlike those of `space.indexes`, it may omit nulls.
 local function find_join_index(space, field)
@@ -28,6 +32,16 @@ local function find_join_index(space, field)
         space.join_indexes[field] = handle and {handle = handle, is_tree = handle.type == 'TREE', equal = indexes.equal_of(handle)}
     end
     return space.join_indexes[field]
+end
+
+local function require_join_index(space, field)
+    local index = find_join_index(space, field)
+    if index == nil and space.is_existing then
+        validation.lack('this filter ' .. needs.index(space, {field}))
+    elseif index == nil then
+        validation.explain(('The leader has not created the index of %s.%s yet'):format(space.name, field.name))
+    end
+    return index
 end
 
 function relations.parse(space, given)
@@ -39,24 +53,19 @@ function relations.parse(space, given)
         referrer, target = other, space
     end
     local reference, id = referrer.by_name[given.by], target.key[1]
-    if reference == nil or reference.references ~= target.name then
+    if reference == nil or reference.references ~= target.name or (given.is_recursive and other.name ~= space.name) then
         validation.refuse('a relation from %s.%s to %s', referrer.name, given.by, target.name)
     end
     local near, far = given.is_list and id or reference, given.is_list and reference or id
     if not buckets.are_shared(space, near, other, far) then
         coverage.check_whole(other)
     end
-    local index = find_join_index(other, far)
-    if index == nil and other.is_existing then
-        validation.lack('this filter ' .. needs.index(other, {far}))
-    elseif index == nil then
-        validation.explain(('The leader has not created the index of %s.%s yet'):format(other.name, far.name))
-    end
+    local index = require_join_index(other, far)
     local collation = index.handle.parts[1].collation
     local has_plain_values = near.type == far.type and near.type.has_one_encoding and not near.type.forms
     return {
         kind = 'related', space = other, is_list = given.is_list, near = near, far = far, index = index, collation = collation,
-        near_space = space,
+        near_space = space, is_recursive = given.is_recursive, near_index = given.is_recursive and require_join_index(space, near),
         is_exact = has_plain_values and collation == nil and near.collation == nil and far.default == nil,
     }
 end
@@ -108,11 +117,11 @@ local function is_listed(relation, key, meter)
 end
 
 -- Opens a cursor over the related rows with a value. A list can be long, so an index of the filter on its rows is used as well.
-local function open_related(relation, value, meter)
+function relations.open_related(relation, value, meter)
     local related_filter = relation.filters[1]
     local known = meter:state_of(relation)
     if known.path == nil then
-        local can_narrow = relation.is_list and relation.is_exact and #related_filter.fields > 0
+        local can_narrow = relation.is_list and relation.is_exact and not relation.is_recursive and #related_filter.fields > 0
         known.path = can_narrow and paths.find_unsorted(residuals.with_parameter(related_filter, relation.far)) or false
     end
     if known.path then
@@ -124,7 +133,9 @@ end
 -- Counts a row that a one-to-many relation is about to read. Returns true if that is needless, because all matches of
 -- the relation are listed.
 local function is_settled_by_listing(relation, meter)
-    if meter.list_if_cheaper == nil or not relation.is_list then
+    -- A walk down a tree can read most of its space for a single value.
+    local can_pay_off = meter.has_no_planner or (relation.is_recursive and relations.can_list(relation))
+    if not meter.list_if_cheaper or not relation.is_list or not can_pay_off then
         return false
     end
     local known = meter:state_of(relation)
@@ -149,7 +160,7 @@ local function find_match(relation, value, meter, examine)
         return examine(relation.filters[1], target, meter)
     end
 
-    local cursor = open_related(relation, value, meter)
+    local cursor = relations.open_related(relation, value, meter)
     local other = cursor:next()
     while other do
         if is_settled_by_listing(relation, meter) then
@@ -164,11 +175,43 @@ local function find_match(relation, value, meter, examine)
     return false
 end
 
+-- Marks a value in the cache of a tree while its walk is in progress.
+local IN_PROGRESS = {}
+
+-- Returns the function for find_match() that also accepts a row of a tree if the walk from that row finds a match.
+local function new_tree_test(relation, examine)
+    local depth = 0
+    return function(compiled, row, meter)
+        depth = depth + 1
+        tree_depth.check(relation.space, depth)
+        local is_match = examine(compiled, row, meter) or relations.has_match(relation, row, meter, examine)
+        depth = depth - 1
+        return is_match
+    end
+end
+
+local function walk(relation, value, meter, examine)
+    local known = meter:cache(relation)
+    local key = relations.key_of(relation, value)
+    if known[key] == nil then
+        local state = meter:state_of(relation)
+        state.tree_test = state.tree_test or new_tree_test(relation, examine)
+        known[key] = IN_PROGRESS
+        known[key] = is_listed(relation, key, meter) or find_match(relation, value, meter, state.tree_test)
+    elseif known[key] == IN_PROGRESS and relation.is_list then
+        -- In a cycle, a walk up has seen all ancestors when it comes round. A walk down has not seen all branches yet.
+        tree_depth.refuse(relation.space)
+    end
+    return known[key] == true
+end
+
 -- True if examine() accepts a related row. Keeps the result for each value, so a relation reads each row at most once.
 function relations.has_match(relation, row, meter, examine)
     local value = relations.value_of(relation.near, row)
     if value == nil then
         return false
+    elseif relation.is_recursive then
+        return walk(relation, value, meter, examine)
     end
     local known, key = meter:cache(relation), relations.key_of(relation, value)
     if known[key] == nil then

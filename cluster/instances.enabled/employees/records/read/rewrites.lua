@@ -24,7 +24,7 @@ local function clause_depends_only_on(clause, is_known)
             return false
         end
     end
-    return clause.kind ~= 'words'
+    return clause.kind ~= 'words' and clause.kind ~= 'derived'
 end
 
 -- True if a filter reads only fields whose numbers are keys of `is_known`.

@@ -32,7 +32,7 @@ local COMPLETE_CACHE = {__index = function() return false end}
 ---@param rows_read integer
 ---@param meter Meter
 ---@return boolean is_listed
-local function list_if_cheaper(relation, rows_read, meter)
+function rules.list_if_cheaper(relation, rows_read, meter)
     local is_power_of_two = bit.band(rows_read, rows_read - 1) == 0
     if not is_power_of_two or rows_read <= FEW_ROWS then
         return false
@@ -43,7 +43,8 @@ end
 -- Returns a meter that raises {exceeded} after MAX_ROWS rows.
 function rules.new_meter()
     local meter = meters.bounded({rows = rules.MAX_ROWS, seconds = math.huge})
-    meter.list_if_cheaper = list_if_cheaper
+    meter.list_if_cheaper = rules.list_if_cheaper
+    meter.has_no_planner = true
     return meter
 end
 

@@ -1,5 +1,6 @@
 -- Converts rows for a reply. With a selection, only the fields that the gateway has named are decoded and sent.
 local cursors = require('records.read.cursors')
+local row_values = require('records.values.row_values')
 local tuple_fields = require('records.values.tuple_fields')
 local wire = require('records.values.wire')
 
@@ -57,18 +58,35 @@ local function encode_selected(space, selection, row)
     return values, bytes
 end
 
+--- Returns a table with the values that a reply needs of a row, derived ones included, by field number. Can yield.
+---@param query Query
+---@param key any[]? The key by which the row was sorted. Its values are not computed again, so that a cursor fits the order.
+function selections.compute(query, row, key)
+    local values = {}
+    for slot, value in ipairs(key or {}) do
+        values[query.order[slot].number] = value
+    end
+    for _, field in ipairs(query.selection or {}) do
+        if field ~= NOT_STORED and rawequal(values[field.number], nil) then
+            values[field.number] = row_values.read(row, field)
+        end
+    end
+    return values
+end
+
 --- Returns a row as the gateway gets it, and its size in bytes. `row` can be borrowed: it then has no reference, and is valid only
 --- during the read. The result stays valid after the read, unless the query `is_packed`: the result can then be the borrowed row
 --- itself, whose bytes read/packing.lua copies before the read ends.
 ---@param query Query
 ---@param meter Meter
-function selections.encode(query, row, meter)
+---@param computed table? The result of compute(), if the query has derived fields.
+function selections.encode(query, row, meter, computed)
     local space = query.space
     local bytes = tuple_fields.measure(row)
     if query.is_packed and (query.selection == nil or bytes < SMALL_ROW_BYTES) then
         return row, bytes
     elseif query.selection ~= nil then
-        return encode_selected(space, query.selection, row)
+        return encode_selected(space, query.selection, computed or row)
     elseif not space.is_sent_as_stored then
         return wire.tuple(space, row), bytes
     elseif meter.can_borrow then

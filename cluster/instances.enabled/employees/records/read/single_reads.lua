@@ -34,10 +34,10 @@ local MIN_REPORTED_BYTES = 2 ^ 14
 -- Older gateways send `is_continued`, which is ignored.
 local KEYS_BY_KIND = {
     rows = validation.set({'space', 'ids', 'buckets', 'access'}),
-    count = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access', 'groups'}),
+    count = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access', 'groups', 'derived'}),
     page = validation.set({
         'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget', 'is_continued',
-        'buckets', 'merge', 'access', 'logs', 'offset',
+        'buckets', 'merge', 'access', 'logs', 'offset', 'derived', 'select',
     }),
 }
 

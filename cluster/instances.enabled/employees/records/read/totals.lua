@@ -2,6 +2,7 @@
 -- loop handles the values that blocks/columns.lua knows, and leaves the others to Tarantool's decoder. Nothing here yields.
 local blocks = require('records.blocks.blocks')
 local columns = require('records.blocks.columns')
+local derived_columns = require('records.blocks.derived_columns')
 local ffi = require('ffi')
 local group_keys = require('records.read.group_keys')
 local hot_loops = require('records.values.hot_loops')
@@ -106,7 +107,7 @@ local function update_sums(total, block, grouping)
     local convert = field.type.convert
     for i = 1, rows_to_decode.count do
         local position = rows_to_decode.positions[i]
-        local value = group_keys.read_value(grouping.query.space, field, blocks.get_row(block, position))
+        local value = group_keys.read_value(grouping.query.space, field, derived_columns.get_row(block, position, field))
         if can_aggregate(value) then
             add(sum_by_group, block.groups[position], convert and convert(value) or value)
         end
@@ -216,7 +217,7 @@ local function update_extremes(total, block, grouping)
     for i = 1, contenders.count do
         local position = contenders.positions[i]
         local group = block.groups[position]
-        local value = group_keys.read_value(grouping.query.space, field, blocks.get_row(block, position))
+        local value = group_keys.read_value(grouping.query.space, field, derived_columns.get_row(block, position, field))
         if can_aggregate(value) and is_new_extreme(total.kind, field, value, total.values[group]) then
             grouping.bytes = grouping.bytes + measure(value) - measure(total.values[group])
             total.values[group] = value

@@ -1,0 +1,191 @@
+-- The kinds of derived fields (read/derived_fields.lua). Each function here gives a new field its type and its `derivation`, from
+-- a definition in the request: docs/protocol.md#derived-fields.
+local arithmetic = require('records.values.arithmetic')
+local block_filters = require('records.read.block_filters')
+local blocks = require('records.blocks.blocks')
+local columns = require('records.blocks.columns')
+local derived_columns = require('records.blocks.derived_columns')
+local ffi = require('ffi')
+local filter = require('records.read.filter')
+local hot_loops = require('records.values.hot_loops')
+local related_totals = require('records.read.related_totals')
+local relations = require('records.read.relations')
+local row_values = require('records.values.row_values')
+local types = require('records.values.types')
+local validation = require('records.values.validation')
+
+hot_loops.add_module()
+
+---@class Derivation
+---@field compute fun(row: cdata): any Returns nil for null. Can yield.
+---@field compute_block fun(block: Block, selection: Selection, field: table)? A faster way for blocks/derived_columns.lua.
+---@field restate (fun(operands: table): table)? Returns a filter that indexes can serve, for conditions that null does not match.
+---@field rule table? A compiled filter that rows must match in addition to the result of restate().
+
+---@type table<string, fun(field: table, definition: table, space: table)>
+local derivations = {}
+
+local function find_operand(space, name)
+    return space.by_name[name] or space.pending_by_name[name] or validation.refuse('%s in a derived field', tostring(name))
+end
+
+local function set_type(field, name)
+    field.type_name = name
+    field.type = types[name] or validation.refuse('the type %s', tostring(name))
+end
+
+local function copy_type(field, operand)
+    field.type_name = operand.type_name
+    field.type = operand.type
+    field.collation = operand.collation
+end
+
+-- A value of a related row, or the count, sum, minimum or maximum of a list.
+function derivations.related(field, definition, space)
+    local scope = space.catalog
+    local given = definition.relation
+    local relation = relations.parse(space, given)
+    relation.filters = {filter.compile(relation.space, given.filter, given.access)}
+    table.insert(scope.filters, relation.filters[1])
+
+    local take = definition.take
+    local total = {field = field, relation = relation}
+    total.reducer = related_totals.REDUCERS[take] or validation.refuse('%s in a derived field', tostring(take))
+    if take ~= 'count' then
+        total.operand = find_operand(relation.space, definition.field)
+    end
+
+    local without_rows = nil
+    if take == 'count' or take == 'sum' then
+        set_type(field, definition.type)
+        without_rows = arithmetic.apply(field, 'add', 0, 0)
+    else
+        copy_type(field, total.operand)
+    end
+
+    local state
+    function field.derivation.compute(row)
+        if state == nil or state.meter ~= scope.meter then
+            state = related_totals.begin(total, scope.meter)
+        end
+        local result = related_totals.compute(total, state, row)
+        if rawequal(result, nil) then
+            return without_rows
+        end
+        return result
+    end
+
+    if take == 'value' then
+        function field.derivation.restate(operands)
+            local restated = table.copy(given)
+            restated.filter = {[definition.field] = operands}
+            return {['$related'] = {restated}}
+        end
+    end
+end
+
+-- The value of another field in the rows that match a rule, and null in all others.
+function derivations.visible(field, definition, space)
+    local scope = space.catalog
+    local operand = find_operand(space, definition.field)
+    local rule = filter.compile(space, nil, definition.rule)
+    table.insert(scope.filters, rule)
+    copy_type(field, operand)
+
+    field.derivation.rule = rule
+    function field.derivation.restate(operands)
+        return {[definition.field] = operands}
+    end
+
+    function field.derivation.compute(row)
+        if not filter.matches(rule, row, scope.meter) then
+            return nil
+        end
+        return (row_values.read_valid(space, operand, row))
+    end
+
+    local is_shown_as_stored = operand.derivation == nil and not row_values.can_have_other_types(space, operand)
+    -- columns.locate() fills in the default of a number.
+    if is_shown_as_stored and (operand.default == nil or columns.has_numbers(operand)) then
+        local visible = blocks.new_selection()
+        function field.derivation.compute_block(block, selection)
+            ffi.copy(visible, selection, ffi.sizeof(selection))
+            block_filters.narrow(block, visible, rule, scope.meter)
+            local column = derived_columns.open(block, selection, field)
+            columns.locate(block, visible, operand)
+            derived_columns.copy(visible, columns.encoded, column.pointers)
+        end
+    end
+end
+
+-- Returns a part of a JSON value as a value of a type, or nil if it has another type.
+local function parse_json_part(field_type, value)
+    if value == nil or type(value) == 'table' then
+        return nil
+    elseif field_type.has(value) then
+        return value
+    elseif field_type.number_kind == 'integer' or field_type.number_kind == 'float' then
+        return nil
+    end
+    -- JSON has no decimals, times and UUIDs, so they are stored as strings or numbers.
+    return field_type.parse(value)
+end
+
+-- The value under some keys of a JSON field.
+function derivations.json(field, definition, space)
+    local scope = space.catalog
+    local operand = find_operand(space, definition.field)
+    set_type(field, definition.type)
+    field.type = field.type.verbatim or field.type
+
+    function field.derivation.compute(row)
+        scope.meter:pause()
+        local value = row_values.read_valid(space, operand, row)
+        for _, key in ipairs(definition.keys) do
+            if type(value) ~= 'table' then
+                return nil
+            end
+            value = value[key]
+        end
+        return parse_json_part(field.type, value)
+    end
+end
+
+-- Returns the function that reads an operand of an arithmetic operation from a row.
+local function compile_term(term, field, space)
+    if term.field ~= nil then
+        local operand = find_operand(space, term.field)
+        return function(row) return row_values.read_number(space, operand, row) end
+    end
+    local constant = field.type.parse(term.constant) or validation.refuse('a constant of another type in %s', field.name)
+    return function() return constant end
+end
+
+-- The result is null if any operand is null.
+local function define_arithmetic(field, definition, space)
+    local scope = space.catalog
+    set_type(field, definition.type)
+    local terms = {}
+    for i, term in ipairs(definition.terms) do
+        terms[i] = compile_term(term, field, space)
+    end
+
+    function field.derivation.compute(row)
+        scope.meter:pause()
+        local result = terms[1](row)
+        for i = 2, #terms do
+            local value = terms[i](row)
+            if rawequal(result, nil) or rawequal(value, nil) then
+                return nil
+            end
+            result = arithmetic.apply(field, definition.kind, result, value)
+        end
+        return result
+    end
+end
+
+derivations.add = define_arithmetic
+derivations.subtract = define_arithmetic
+derivations.multiply = define_arithmetic
+
+return derivations

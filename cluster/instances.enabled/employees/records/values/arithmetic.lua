@@ -1,0 +1,76 @@
+-- The arithmetic of derived fields. A result of integers or decimals is exact, or else nil.
+local decimal = require('decimal')
+local types = require('records.values.types')
+
+local arithmetic = {
+    -- Tarantool rounds a decimal to 38 digits without telling, so a result of that length cannot be trusted.
+    MAX_DIGITS = 37,
+}
+
+local MAX_EXACT_DOUBLE = 2 ^ 53
+local MIN_INT64 = decimal.new('-9223372036854775808')
+local MAX_INT64 = decimal.new('9223372036854775807')
+
+local OPERATORS = {
+    add = function(a, b) return a + b end,
+    subtract = function(a, b) return a - b end,
+    multiply = function(a, b) return a * b end,
+}
+
+local function to_decimal(value)
+    if decimal.is_decimal(value) then
+        return value
+    end
+    -- decimal.new() would round a Lua number to 15 digits.
+    return decimal.new(types.integer.key(value))
+end
+
+local function to_double(value)
+    return tonumber(value) or tonumber(tostring(value))
+end
+
+local APPLY = {}
+
+function APPLY.decimal(operator, a, b)
+    local is_done, result = pcall(operator, to_decimal(a), to_decimal(b))
+    if not is_done or decimal.precision(result) > arithmetic.MAX_DIGITS then
+        return nil
+    end
+    return result
+end
+
+function APPLY.integer(operator, a, b)
+    if type(a) == 'number' and type(b) == 'number' then
+        local result = operator(a, b)
+        if result == 0 then
+            -- A product can be -0.
+            return 0
+        elseif math.abs(result) < MAX_EXACT_DOUBLE then
+            return result
+        end
+    end
+    local exact = APPLY.decimal(operator, a, b)
+    if exact == nil or exact < MIN_INT64 or exact > MAX_INT64 then
+        return nil
+    end
+    return types.integer.parse(tostring(exact))
+end
+
+function APPLY.float(operator, a, b)
+    local result = operator(to_double(a), to_double(b))
+    return math.abs(result) < math.huge and result or nil
+end
+
+--- Returns the result of an operation as a value of the type of `field`. Raises the reply if that type cannot have the result.
+---@param operation 'add'|'subtract'|'multiply'
+function arithmetic.apply(field, operation, a, b)
+    local result = APPLY[field.type.number_kind](OPERATORS[operation], a, b)
+    if result == nil then
+        local message = ('The derived field %s of a row exceeds the type %s: correct the values from which it is computed')
+            :format(field.name, field.type_name)
+        error({status = 'rejected', code = 'LIMIT_EXCEEDED', limit = 'derivedValue', max = arithmetic.MAX_DIGITS, message = message}, 0)
+    end
+    return result
+end
+
+return arithmetic

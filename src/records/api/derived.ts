@@ -1,0 +1,51 @@
+import type { RecordContext } from '../context.js';
+import { listOperands } from '../model/derived.js';
+import { listPermissionsToSelect } from '../model/permissions.js';
+import { readOutputValue, readRowId, Row } from '../model/row.js';
+import type { Space, SpaceField } from '../model/space.js';
+import { chooseProjection } from '../query/projection.js';
+import { createRowRead } from '../query/read.js';
+import { getFieldType } from '../values/field-types.js';
+import { buildSchemaMembers, callCost, type SchemaMember, type SpaceFeature } from './feature.js';
+import { getRootReadMode } from './read-options.js';
+import { printDescription, printLines, printNameAndType } from './sdl.js';
+
+/** Adds the derived fields of a space to its row type. Filters, orders and groups take them like stored fields. */
+export const derivedFeature: SpaceFeature = (space) => {
+  const { derived, names } = space;
+  return {
+    types: derived.map((field) => getFieldType(field).scalar),
+    typeDefs: derived.length === 0 ? '' : `extend type ${names.type} { ${printLines(derived, printField)} }`,
+    members: buildSchemaMembers(derived, (field) => [
+      `${names.type}.${field.graphqlName}`,
+      buildMember(space, field),
+    ]),
+  };
+};
+
+const note = 'Computed from the rows that the client can see. Null in a past version of a row.';
+
+const printField = (field: SpaceField): string =>
+  `${printDescription(field.description, note)} ${printNameAndType(field)}`;
+
+/** A total over a list costs as much as that list. */
+function estimateCost({ derivation }: SpaceField): number {
+  if (derivation === undefined) return 0;
+  const ownCost = derivation.kind === 'related' && derivation.take !== 'value' ? callCost : 0;
+  return listOperands(derivation).reduce((sum, operand) => sum + estimateCost(operand), ownCost);
+}
+
+function buildMember(space: Space, field: SpaceField): SchemaMember {
+  const projection = chooseProjection(space, [field]);
+  return {
+    requires: listPermissionsToSelect(field),
+    usesFields: [field],
+    cost: { work: estimateCost(field) },
+    resolve(row: Row, _args: unknown, context: RecordContext, info) {
+      if (Row.hasDerived(row, field)) return readOutputValue(row, field);
+      // The row comes from a write, a subscription or custom code.
+      const read = createRowRead(space, readRowId(space, row), getRootReadMode(context, info), projection);
+      return context.store.read(read).then((current) => current && readOutputValue(current, field));
+    },
+  };
+}

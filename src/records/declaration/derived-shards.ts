@@ -1,0 +1,73 @@
+import { findShardCrossing } from '../model/colocation.js';
+import { listOperands } from '../model/derived.js';
+import type { Rule } from '../model/rule.js';
+import {
+  findRulePath,
+  findSpace,
+  listDeclaredSpaces,
+  listReadableFields,
+  toRelationRule,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
+import type { ReportProblem } from './declared-entries.js';
+
+/* A node computes a derived field from the rows of its own shard, and applies the rules of the caller to these rows. */
+
+/** Reports each derived field that would need rows of another shard. */
+export function checkDerivedShards(spaces: readonly Space[], report: ReportProblem): void {
+  for (const space of listDeclaredSpaces(spaces)) {
+    for (const field of space.derived) {
+      const reference = findDerivedCrossing(field, space, spaces);
+      if (reference === null) continue;
+      report(
+        `spaces.${space.name}.derived.${field.name}`,
+        `would cross shards at ${reference}, by itself or by a rule; give both sides of that reference the same sharding_key, or none`,
+      );
+    }
+  }
+}
+
+/** Returns the first reference by which the reading of a field leaves the shard of its row, or null. */
+export const findDerivedCrossing = (
+  field: SpaceField,
+  space: Space,
+  spaces: readonly Space[],
+): string | null => findShardCrossing(collectRelations(field, space, spaces), space, spaces);
+
+const getRule = ({ rules }: Space, path: string | null): Rule =>
+  path === null ? true : (rules.get(path) ?? true);
+
+/** Returns a rule that has all relations which a node follows to read a field. */
+function collectRelations(
+  { derivation, readRule }: SpaceField,
+  space: Space,
+  spaces: readonly Space[],
+): Rule {
+  if (derivation === undefined) return getRule(space, readRule);
+  const owner = derivation.kind === 'related' ? findSpace(derivation.relation.space, spaces) : space;
+  const rules = listOperands(derivation).map((operand) => collectRelations(operand, owner, spaces));
+  if (derivation.kind !== 'related') return { kind: 'and', rules };
+
+  const { relation, filter } = derivation;
+  const ofOperands = toRelationRule(relation, { kind: 'and', rules });
+  const ofFilter = addReadRules(toRelationRule(relation, filter), space, spaces);
+  const ofReference = relation.isList || getRule(space, relation.field.readRule);
+  return { kind: 'and', rules: [ofOperands, ofFilter, ofReference] };
+}
+
+/** Adds to a filter the rules of the fields and spaces that it tests. */
+function addReadRules(filter: Rule, space: Space, spaces: readonly Space[]): Rule {
+  if (typeof filter === 'boolean' || filter.kind === 'permission') return true;
+  if ('rules' in filter)
+    return { ...filter, rules: filter.rules.map((part) => addReadRules(part, space, spaces)) };
+  if (filter.kind === 'not') return addReadRules(filter.rule, space, spaces);
+  if ('field' in filter) {
+    const field = listReadableFields(space).find(({ name }) => name === filter.field);
+    return field === undefined || collectRelations(field, space, spaces);
+  }
+
+  const related = findSpace(filter.space, spaces);
+  const rules = [addReadRules(filter.rule, related, spaces), getRule(related, findRulePath(related, 'read'))];
+  return { ...filter, rule: { kind: 'and', rules } };
+}

@@ -1,0 +1,236 @@
+import {
+  copyValueType,
+  createDerivedField,
+  createLookup,
+  notInRows,
+  widenNumberTypes,
+  type Formula,
+} from '../model/derived.js';
+import { camelCase, snakeCase } from '../model/names.js';
+import { listPermissionsToSelect, listRelationPermissions } from '../model/permissions.js';
+import type { Rule } from '../model/rule.js';
+import { isId, isNumeric, lookUpSpace, type Space, type SpaceField } from '../model/space.js';
+import { listRelationKeys, type RelationKey } from '../query/filter-keys.js';
+import { filterLimits } from '../query/parse-filter.js';
+import { isExactNumber } from '../values/exact-number.js';
+import { fieldTypes, getFieldType, type TypeName } from '../values/field-types.js';
+import type { CheckedMap } from './declared-entries.js';
+import { parseDerivedFilter } from './declared-rules.js';
+import { type derivedKeys, jsonPartTypes } from './derived-keys.js';
+
+/* Parses what one derived field computes. Each function throws a FormulaError for the first mistake. */
+
+/** The message has the form "<path in config.yaml>: <problem>". */
+export class FormulaError extends Error {}
+
+export interface FormulaContext {
+  readonly space: Space;
+  readonly spaces: readonly Space[];
+  readonly path: string;
+  /** Finds a stored or derived field. @throws FormulaError if that field is invalid, or depends on the field that is being parsed */
+  readonly findField: (space: Space, name: string) => SpaceField | undefined;
+}
+
+type Keys = CheckedMap<typeof derivedKeys>;
+
+const operations = ['from', 'count', 'sum', 'min', 'max', 'add', 'subtract', 'multiply'] as const;
+const maxTerms = 20;
+const intLimits = fieldTypes.integer.limits?.defaults;
+
+const createError = ({ path }: FormulaContext, problem: string) => new FormulaError(`${path}: ${problem}`);
+
+export function parseFormula(keys: Keys, context: FormulaContext): Formula {
+  const [operation, ...others] = operations.filter((name) => name in keys);
+  if (operation === undefined || others.length > 0)
+    throw createError(context, `must have exactly one of ${operations.join(', ')}`);
+  if ('type' in keys && operation !== 'from') throw createError(context, 'can have a type only with from');
+
+  if (operation === 'count' || operation === 'sum' || operation === 'min' || operation === 'max')
+    return parseTotal(operation, keys, context);
+  if ('filter' in keys) throw createError(context, 'can have a filter only with count, sum, min or max');
+  if (operation === 'from') return parseFrom(String(keys.from).split('.'), { ...keys, depth: 0 }, context);
+  return parseArithmetic(operation, keys[operation] ?? [], context);
+}
+
+const findRelation = (space: Space, name: string): RelationKey | undefined =>
+  listRelationKeys(space).find((key) => key.name === name || key.name === camelCase(name));
+
+function listRelationNames(space: Space, { hasMany }: Pick<RelationKey, 'hasMany'>): string {
+  const relations = listRelationKeys(space).filter((key) => key.hasMany === hasMany);
+  return relations.map(({ name }) => snakeCase(name)).join(', ') || 'none';
+}
+
+function enterSpace(name: string, context: FormulaContext): FormulaContext {
+  const space = lookUpSpace(name, context.spaces);
+  if (space === undefined)
+    throw createError(context, `leads to the space ${name}, which is missing or invalid`);
+  return { ...context, space };
+}
+
+function requireField(name: string, context: FormulaContext): SpaceField {
+  const { space } = context;
+  const field = context.findField(space, name);
+  if (field !== undefined) return field;
+  const names = space.fields.map((candidate) => candidate.name).join(', ');
+  throw createError(context, `${space.name} has no field "${name}"; use ${names}, or a derived field`);
+}
+
+interface PathOptions {
+  readonly type?: string;
+  /** The number of relations before the rest of the path. */
+  readonly depth: number;
+}
+
+function parseFrom(
+  [name = '', ...rest]: readonly string[],
+  options: PathOptions,
+  context: FormulaContext,
+): Formula {
+  const { space } = context;
+  const relation = findRelation(space, name);
+  if (relation?.hasMany) throw createError(context, `${name} is a list; use count, sum, min or max`);
+  if (rest.length === 0) throw createError(context, 'from must be a path, such as department.title');
+  if (relation === undefined) {
+    const operand = context.findField(space, name);
+    if (operand !== undefined && fieldTypes[operand.type].isUnordered)
+      return parseJsonPart({ operand, keys: rest }, options, context);
+    const names = listRelationNames(space, { hasMany: false });
+    throw createError(
+      context,
+      `"${name}" must be a JSON field of ${space.name}, or a relation to one row: ${names}`,
+    );
+  }
+  if (options.depth === filterLimits.relations)
+    throw createError(context, `can follow ${filterLimits.relations} relations at most`);
+
+  const related = enterSpace(relation.space, context);
+  if (rest.length > 1) {
+    const formula = parseFrom(rest, { ...options, depth: options.depth + 1 }, related);
+    // The same key of a JSON field can be read with several types.
+    const operandName = `${rest.join('.')} as ${formula.valueType.type}`;
+    return createLookup(relation, createDerivedField(formula, { name: operandName, index: notInRows }));
+  }
+  const operand = requireField(rest.join(), related);
+  if (options.type !== undefined && options.type !== operand.type)
+    throw createError(
+      context,
+      `has the type ${operand.type} of ${operand.name}; remove type, which is for JSON`,
+    );
+  return createLookup(relation, operand);
+}
+
+function parseJsonPart(
+  { operand, keys }: { readonly operand: SpaceField; readonly keys: readonly string[] },
+  options: PathOptions,
+  context: FormulaContext,
+): Formula {
+  if (operand.type === 'array') throw createError(context, `${operand.name} is an array, which has no keys`);
+  if (keys.includes('')) throw createError(context, 'from must not have an empty key');
+  const type = jsonPartTypes.find((name) => name === options.type);
+  if (type === undefined)
+    throw createError(context, `needs the type of its JSON value: ${jsonPartTypes.join(', ')}`);
+
+  const isInteger = fieldTypes[type].numberKind === 'integer';
+  return {
+    // Like the values of another program, those inside JSON were never checked or normalized.
+    valueType: { type, isExisting: true, ...(isInteger && intLimits) },
+    derivation: { kind: 'json', operand, keys, permissions: listPermissionsToSelect(operand) },
+  };
+}
+
+const isQuantity = (field: SpaceField): boolean =>
+  isNumeric(field) && !isId(field) && field.references === null;
+
+function parseTotal(take: 'count' | 'sum' | 'min' | 'max', keys: Keys, context: FormulaContext): Formula {
+  const [listName = '', ...rest] = String(keys[take]).split('.');
+  const relation = findRelation(context.space, listName);
+  if (relation?.hasMany !== true) {
+    const names = listRelationNames(context.space, { hasMany: true });
+    throw createError(context, `"${listName}" must be a list of ${context.space.name}: ${names}`);
+  }
+  const related = enterSpace(relation.space, context);
+  const filter = 'filter' in keys ? parseFilter(keys.filter, related) : true;
+  const permissions = [...listRelationPermissions(relation), ...listFilterPermissions(filter, related)];
+  const derivation = { kind: 'related', take, relation, filter } as const;
+
+  if (take === 'count') {
+    if (rest.length > 0) throw createError(context, `count must name only a list: ${listName}`);
+    const valueType = { type: 'integer', isNullable: false, ...intLimits } as const;
+    return { valueType, derivation: { ...derivation, operand: null, permissions } };
+  }
+
+  if (rest.length !== 1)
+    throw createError(context, `${take} must name a list and a field, such as ${listName}.amount`);
+  const operand = requireField(rest.join(), related);
+  permissions.push(...listPermissionsToSelect(operand));
+  if (take === 'sum' && !isQuantity(operand)) throw createError(context, `${operand.name} must be a number`);
+  if (!getFieldType(operand).operators.includes('range'))
+    throw createError(context, `${operand.name} must be a number, a string, a date or a time`);
+
+  const sumType = { type: widenNumberTypes([operand.type]), isNullable: false };
+  const valueType = take === 'sum' ? sumType : copyValueType(operand, relation.space);
+  return { valueType, derivation: { ...derivation, operand, permissions } };
+}
+
+function parseFilter(given: unknown, context: FormulaContext): Rule {
+  const { rule, mistakes } = parseDerivedFilter(given, { ...context, path: `${context.path}.filter` });
+  const [mistake] = mistakes;
+  if (mistake !== undefined) throw new FormulaError(mistake);
+  return rule;
+}
+
+function listFilterPermissions(filter: Rule, context: FormulaContext): readonly string[] {
+  if (typeof filter === 'boolean') return [];
+  if ('rules' in filter) return filter.rules.flatMap((part) => listFilterPermissions(part, context));
+  if (filter.kind === 'not') return listFilterPermissions(filter.rule, context);
+  if (filter.kind === 'condition') return listPermissionsToSelect(requireField(filter.field, context));
+  if (filter.kind !== 'relation')
+    throw createError(
+      context,
+      `its filter cannot test a ${filter.kind}; the rules of the caller apply by themselves`,
+    );
+
+  const related = enterSpace(filter.space, context);
+  const field = requireField(filter.by, filter.isList ? related : context);
+  return [
+    ...listRelationPermissions({ space: filter.space, field }),
+    ...listFilterPermissions(filter.rule, related),
+  ];
+}
+
+function parseArithmetic(
+  kind: 'add' | 'subtract' | 'multiply',
+  given: readonly unknown[],
+  context: FormulaContext,
+): Formula {
+  if (given.length < 2 || given.length > maxTerms)
+    throw createError(context, `${kind} must be a list of 2 to ${maxTerms} fields and numbers`);
+  const terms = given.map((term) => parseTerm(term, context));
+  const permissions = terms.filter((term) => typeof term === 'object').flatMap(listPermissionsToSelect);
+  return {
+    valueType: { type: widenNumberTypes(terms.map(getTermType)) },
+    derivation: { kind, terms, permissions },
+  };
+}
+
+/** Returns a field, or a constant as a string. */
+function parseTerm(term: unknown, context: FormulaContext): SpaceField | string {
+  if (typeof term === 'number' && isExactNumber(term)) return String(term);
+  if (typeof term !== 'string')
+    throw createError(
+      context,
+      'takes names of fields, and numbers of up to 15 digits; declare a step as a derived field',
+    );
+  if (/^-?\d{1,18}(\.\d{1,18})?$/.test(term)) return term;
+  if (term.includes('.'))
+    throw createError(context, `declare ${term} as a derived field with from, and use its name`);
+
+  const field = requireField(term, context);
+  if (!isQuantity(field)) throw createError(context, `${term} must be a number`);
+  return field;
+}
+
+function getTermType(term: SpaceField | string): TypeName {
+  if (typeof term === 'object') return term.type;
+  return /^-?\d+$/.test(term) ? 'integer' : 'decimal';
+}

@@ -1,0 +1,44 @@
+import type { Rule } from './rule.js';
+import { findField, isShardedById, lookUpSpace, type Space, type SpaceField } from './space.js';
+
+/* Tells whether related rows are always on one shard, so that a node can follow their relation. */
+
+interface JoinSide {
+  readonly space: Space;
+  readonly field: SpaceField;
+}
+
+const isShardedByField = ({ space: { shardingKey }, field }: JoinSide): boolean =>
+  shardingKey?.length === 1 && shardingKey[0].name === field.name;
+
+/** True if rows of two spaces have the same bucket whenever the two fields are equal. */
+export function sharesBuckets(a: JoinSide, b: JoinSide): boolean {
+  if (!isShardedByField(a) || !isShardedByField(b)) return false;
+  // A generated id and a hashed key map the same value to different buckets.
+  return isShardedById(a.space.shardingKey) === isShardedById(b.space.shardingKey);
+}
+
+/** True if rows of two spaces are on the same shard whenever the two fields are equal. */
+export function areColocated(a: JoinSide, b: JoinSide): boolean {
+  // All spaces without a sharding key are on the same shard.
+  if (a.space.shardingKey === null) return b.space.shardingKey === null;
+  return sharesBuckets(a, b);
+}
+
+/** Returns the first reference by which a rule of `space` leaves the shard of its row, such as `orders.customer_id`, or null. */
+export function findShardCrossing(rule: Rule, space: Space, spaces: readonly Space[]): string | null {
+  if (typeof rule === 'boolean') return null;
+  if ('rules' in rule)
+    return rule.rules.flatMap((part) => findShardCrossing(part, space, spaces) ?? [])[0] ?? null;
+  if (rule.kind === 'not') return findShardCrossing(rule.rule, space, spaces);
+  if (rule.kind !== 'relation') return null;
+
+  const other = lookUpSpace(rule.space, spaces);
+  if (other === undefined) return null;
+  const referring = rule.isList ? other : space;
+  const target = rule.isList ? space : other;
+  const reference = { space: referring, field: findField(rule.by, referring) };
+  if (!areColocated(reference, { space: target, field: target.key[0] }))
+    return `${referring.name}.${rule.by}`;
+  return findShardCrossing(rule.rule, other, spaces);
+}

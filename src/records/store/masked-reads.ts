@@ -1,0 +1,77 @@
+import type { SpaceField } from '../model/space.js';
+import { intersectFilters, uniteFilters } from '../query/filter.js';
+import { listGroupingFields } from '../query/grouping.js';
+import { getPrimaryKeyOrder } from '../query/order.js';
+import type { Read, ReadResults, RowReadable } from '../query/read.js';
+
+/*
+ * A masked field (model/derived.ts) is null in each row whose value a rule hides. Sorting or summing such a field would test that rule
+ * on all rows. So the rows with a value get a read of their own, for which a node can start from the rule, or use the index of the
+ * stored field. The sum of a team's salaries then takes the same time in a firm of any size.
+ */
+
+const findStoredField = ({ derivation }: SpaceField): SpaceField | undefined =>
+  derivation?.kind === 'masked' ? derivation.operand : undefined;
+
+/** Serves a read as two reads. Returns null if it must stay one read, or would gain nothing. */
+export function splitMaskedRead(
+  read: Read,
+  source: RowReadable,
+): Promise<ReadResults['page' | 'groups']> | null {
+  const isOneSnapshot = read.mode.assurance === 'linearizable' || read.mode.hasDigests;
+  // The indexes of another program can have another order than the declaration.
+  if (isOneSnapshot || read.parent !== undefined || read.space.isExisting) return null;
+
+  if (read.kind === 'groups') {
+    const fields = listGroupingFields(read.grouping);
+    const hasOnlyMaskedTotals =
+      read.grouping.by.length === 0 && fields.length > 0 && fields.every(findStoredField);
+    return hasOnlyMaskedTotals ? readTotals(read, source) : null;
+  }
+  if (read.kind !== 'page' || read.offset !== undefined || read.before !== null) return null;
+  const stored = findStoredField(read.order.field);
+  return stored === undefined || read.order.thenBy !== undefined ? null : readSections(read, stored, source);
+}
+
+async function readTotals(read: Read<'groups'>, source: RowReadable): Promise<ReadResults['groups']> {
+  const { grouping, ...selection } = read;
+  const fields = [...new Set(listGroupingFields(grouping))];
+  const hasValue = uniteFilters(fields.map(({ name }) => ({ [name]: { is_null: false } })));
+  const [groups, count] = await Promise.all([
+    source.read({ ...read, filter: intersectFilters([read.filter, hasValue]) }),
+    source.read({ ...selection, kind: 'count' }),
+  ]);
+  return groups.map((group) => ({ ...group, count }));
+}
+
+/** In ascending order, a list has the section of the nulls, sorted by id, and then the section of the values. */
+async function readSections(
+  read: Read<'page'>,
+  stored: SpaceField,
+  source: RowReadable,
+): Promise<ReadResults['page']> {
+  const { space, filter, order, after, limit } = read;
+  const isAfterNull = after?.[0] === null;
+  const nulls: Read<'page'> = {
+    ...read,
+    filter: intersectFilters([filter, { [order.field.name]: { is_null: true } }]),
+    order: getPrimaryKeyOrder(space),
+    after: isAfterNull ? after.slice(1) : null,
+  };
+  const values: Read<'page'> = {
+    ...read,
+    filter: intersectFilters([filter, { [order.field.name]: { is_null: false } }]),
+    order: { ...order, field: stored, parts: [stored, ...space.key] },
+    after: isAfterNull ? null : after,
+  };
+
+  const [first, second] = read.descending ? [values, nulls] : [nulls, values];
+  if (second.after !== null) return source.read(second);
+  const page = await source.read(first);
+  if (page.rows.length === limit) return page;
+
+  // A row can have changed its section between the two reads.
+  const ids = new Set(page.rows.map(({ id }) => id));
+  const { rows } = await source.read(second);
+  return { ...page, rows: [...page.rows, ...rows.filter(({ id }) => !ids.has(id))].slice(0, limit) };
+}
