@@ -137,13 +137,16 @@ cases:
       request: '{ receipts { groups { count sum { weight } } } }'
       data: { receipts: { groups: [{ count: 3, sum: { weight: null } }] } }
       errors: *weights
-  nor is a field that a rule hides in some rows:
-    - {
-        permissions: *some,
-        request: '{ receipts { groups(by: [TIP]) { count } } }',
-        errors: &tips [{ code: FORBIDDEN, rule: 'spaces.receipts.fields[8].read' }],
-      }
-    - { permissions: *some, request: '{ receipts { groups { max { tip } } } }', errors: *tips }
+  a value that a rule hides is aggregated as null:
+    permissions: *some
+    claims: { country: Norway }
+    request: '{ receipts { groups(by: [TIP]) { by { tip } } all: groups { count max { tip } } } }'
+    data:
+      receipts:
+        groups: [{ by: { tip: null } }, { by: { tip: 1 } }, { by: { tip: 2 } }]
+        all: [{ count: 3, max: { tip: 2 } }]
+    except:
+      plain: { errors: [{ code: FORBIDDEN, rule: 'spaces.receipts.fields[8].read' }] }
   mistakes name their argument:
     - {
         request: '{ receipts { groups(by: [CITY, CITY]) { count } } }',

@@ -121,15 +121,20 @@ cases:
     claims: *ann
     request: '{ own: ledger(id: 1) { note } other: ledger(id: 2) { note } }'
     data: { own: { note: mine }, other: { note: null } }
-  only a token that sees a field in all rows can filter, order or compare by it:
+  only a token that sees a field in all rows can filter or compare by it:
     - claims: *ann
       request: '{ ledgers(filter: { note: { eq: "his" } }) { totalCount } }'
       errors: &ofNote [{ code: FORBIDDEN, rule: 'spaces.ledgers.fields[5].read' }]
-    - { claims: *ann, request: '{ ledgers(orderBy: { field: NOTE }) { totalCount } }', errors: *ofNote }
     - { permissions: [all, 'ledgers:all'], list: 'ledgers(filter: { note: { eq: "his" } })', ids: [2] }
     - claims: *ann
       request: 'mutation { updateLedger(input: { id: 2, year: 1, expected: { note: null } }) { bookmark } }'
       errors: *ofNote
+  a hidden value is sorted as null, also where an index has it:
+    claims: *ann
+    request: '{ ledgers(orderBy: { field: NOTE }) { nodes { id } } }'
+    data: { ledgers: { nodes: [{ id: '2' }, { id: '4' }, { id: '6' }, { id: '1' }] } }
+    except:
+      plain: { errors: *ofNote }
   update and remove answer alike for hidden and missing rows, also with referrers and expected:
     claims: *ann
     request: |

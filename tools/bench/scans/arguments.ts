@@ -1,7 +1,7 @@
 import { ConfigError } from '../../../src/base/errors.js';
 import { readInteger, readNames, readOptions } from '../../command-options.js';
 
-const partNames = ['peer', 'growth', 'rule', 'lasting', 'wide'] as const;
+const partNames = ['peer', 'growth', 'rule', 'lasting', 'wide', 'firm'] as const;
 export type PartName = (typeof partNames)[number];
 
 export interface ScansPlan {
@@ -25,7 +25,8 @@ It needs PostgreSQL, whose answers must be equal.
       growth      the questions beside a cluster with a tenth of the rows
       rule        the questions with and without a rule by membership
       lasting     the questions after 1,000 other queries on 20 spaces, beside a fresh node
-      wide        other questions about a table of 40 fields and a fifth of the rows, beside PostgreSQL`;
+      wide        other questions about a table of 40 fields and a fifth of the rows, beside PostgreSQL
+      firm        derived fields and a tree of a fifth of the rows, beside joins and recursive queries`;
 
 /** @throws ConfigError with every problem in it */
 export function parseScansArguments(args: readonly string[]): ScansPlan {

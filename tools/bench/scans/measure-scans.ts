@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { writeTable } from '../../testkit/generated-table.js';
 import { releaseSpaces, runToEnd } from '../../testkit/project-commands.js';
-import { Tokens } from '../../testkit/tokens.js';
 import type { ClusterOptions } from '../harness/bench-cluster.js';
-import { gatewayName, startGateway } from '../harness/bench-targets.js';
+import { gatewayName } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
 import { format } from '../harness/format-results.js';
 import type { Question } from './answers.js';
 import type { PartName, ScansPlan } from './arguments.js';
+import { measureFirm } from './measure-firm.js';
 import {
   createOrderTables,
   generateOrderTables,
@@ -18,18 +18,11 @@ import {
   spacesWithRules,
 } from './orders.js';
 import { renderImport, renderSlowdowns, renderSpeeds } from './report.js';
-import { type Ask, compareSides, createReader } from './rounds.js';
-import { type Site, gatewaySettings, importOrders, startSite } from './site.js';
-import { type SqlSession, startSqlSession } from './sql-session.js';
+import { compareSides, createReader } from './rounds.js';
+import { type Run, importOrders, startGatewayWithTokens, startSite } from './site.js';
+import { startSqlSession } from './sql-session.js';
 import { generateVariedQueries, generateVariedSpaces } from './varied-queries.js';
 import { loadWideTable, wideQuestions } from './wide-table.js';
-
-interface Run extends ScansPlan {
-  readonly site: Site;
-  readonly sql: SqlSession;
-  readonly askPostgres: Ask;
-  readonly output: Output;
-}
 
 /** Resolves to its report. `releases` stops what only this part needs. */
 type Part = (run: Run, releases: DisposeStack) => Promise<string>;
@@ -40,6 +33,7 @@ const parts: Readonly<Record<PartName, Part>> = {
   rule: measureRule,
   lasting: measureLasting,
   wide: measureWide,
+  firm: measureFirm,
 };
 
 /** The targets for the relative time of each question. */
@@ -56,7 +50,7 @@ export async function measureScans(
   const run: Run = { ...plan, site, sql, output, askPostgres: (question) => sql.query(question.sql) };
   const version = await sql.query('show server_version');
   const reports = [`PostgreSQL ${version.join()}, ${format(plan.rows)} orders, ${plan.rounds} rounds`];
-  if (plan.parts.some((name) => name !== 'wide'))
+  if (plan.parts.some((name) => name !== 'wide' && name !== 'firm'))
     reports.push(await output.terminal.showProgress('Importing the orders', measureImport(run)));
   for (const name of plan.parts) {
     const releases = new DisposeStack();
@@ -103,7 +97,6 @@ async function measureGrowth(
   return renderSlowdowns(timings, maxSlowdowns.growth);
 }
 
-/** A second gateway asks for tokens, and so applies the rules to the same rows. */
 async function measureRule(
   { site, sql, askPostgres, rows, rounds, output }: Run,
   releases: DisposeStack,
@@ -111,19 +104,12 @@ async function measureRule(
   await output.terminal.showProgress('Releasing the rules', releaseSpaces(site, spacesWithRules));
   const { memberships } = generateOrderTables(rows);
   await runToEnd(site, ['import', memberships.name, await writeTable(site.directory, memberships)]);
-  const tokens = new Tokens();
-  const settings = {
-    ...gatewaySettings,
-    ...(await tokens.writeKey(site.directory)),
-    JWT_ROLE_PERMISSIONS: 'user=orders:read,customers:read',
-    // For the request that tells when the gateway is ready.
-    ANONYMOUS_PERMISSIONS: 'employees:read,salaries:read',
-  };
-  const { url } = await startGateway({ ...site, releases }, settings);
+  const signIn = await startGatewayWithTokens({ ...site, releases }, 'orders:read,customers:read');
+  const { url, headers } = signIn(member);
 
   const subject = {
     name: 'with the rule',
-    ask: createReader({ ...site, url }, { headers: { authorization: `Bearer ${tokens.sign(member)}` } }),
+    ask: createReader({ ...site, url }, { headers }),
     reference: (question: Question) => sql.query(restrictToMember(question.sql)),
   };
   const baseline = { name: 'without a rule', ask: createReader(site), reference: askPostgres };

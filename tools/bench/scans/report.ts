@@ -5,15 +5,18 @@ import type { Timings } from './rounds.js';
 import type { ImportCost } from './site.js';
 
 /** Relative to PostgreSQL. */
-const targets = { meanSpeed: 1.5, lowestSpeed: 0.7, importTime: 3 };
+const targets = { speed: { mean: 1.5, lowest: 0.7 }, importTime: 3 };
 
 /** How many times as fast as the baseline the subject is. */
-export function renderSpeeds(timings: Timings): string {
+export function renderSpeeds(
+  timings: Timings,
+  { mean, lowest }: { readonly mean: number; readonly lowest?: number } = targets.speed,
+): string {
   const speeds = timings.medians.map(({ ratio }) => 1 / ratio);
   return [
     ...renderTable(timings, { heading: 'relative speed', ratios: speeds }),
-    `Geometric mean: ${judgeMinimum(geometricMean(speeds), targets.meanSpeed)}`,
-    `Lowest: ${judgeMinimum(Math.min(...speeds), targets.lowestSpeed)}`,
+    `Geometric mean: ${judgeMinimum(geometricMean(speeds), mean)}`,
+    ...(lowest === undefined ? [] : [`Lowest: ${judgeMinimum(Math.min(...speeds), lowest)}`]),
   ].join('\n');
 }
 

@@ -1,15 +1,27 @@
 import { writeTable } from '../../testkit/generated-table.js';
 import { type Project, runToEnd, startCommand, waitForSuccess } from '../../testkit/project-commands.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
+import { Tokens } from '../../testkit/tokens.js';
 import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
 import { type TargetOptions, startGateway } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
 import { readUsage } from '../harness/process-usage.js';
+import type { ScansPlan } from './arguments.js';
 import { generateOrderTables, orderSpaces } from './orders.js';
+import type { Ask } from './rounds.js';
+import type { SqlSession } from './sql-session.js';
 
 /** Three nodes, and a gateway without authentication, to whose requests no rule applies. */
 export interface Site extends Project, TargetOptions {
   readonly url: string;
+}
+
+/** What all parts of a run share. */
+export interface Run extends ScansPlan {
+  readonly site: Site;
+  readonly sql: SqlSession;
+  readonly askPostgres: Ask;
+  readonly output: Output;
 }
 
 /** What the import of the orders took. */
@@ -22,7 +34,7 @@ export interface ImportCost {
 }
 
 /** A slow scan is a result, and must not end the run. */
-export const gatewaySettings = { REQUEST_TIMEOUT_MS: '120000', RATE_LIMIT: '0' };
+const gatewaySettings = { REQUEST_TIMEOUT_MS: '120000', RATE_LIMIT: '0' };
 /** Enough for all parts with a million orders. A node takes only what it needs. */
 const memoryBytes = 2 ** 31;
 const samplePauseMs = 50;
@@ -40,6 +52,20 @@ export async function startSite(
   releases.push(() => cluster.stop());
   const { url } = await startGateway({ cluster, directory, releases }, gatewaySettings);
   return { cluster, directory, releases, url, signal, configPath: cluster.configPath };
+}
+
+/** Starts a second gateway, which applies the rules to the same rows. Resolves to the function that signs a user in. */
+export async function startGatewayWithTokens(site: Site, permissions: string) {
+  const tokens = new Tokens();
+  const settings = {
+    ...gatewaySettings,
+    ...(await tokens.writeKey(site.directory)),
+    JWT_ROLE_PERMISSIONS: `user=${permissions}`,
+    // For the request that tells when the gateway is ready.
+    ANONYMOUS_PERMISSIONS: 'employees:read,salaries:read',
+  };
+  const { url } = await startGateway(site, settings);
+  return (user: number) => ({ url, headers: { authorization: `Bearer ${tokens.sign(user)}` } });
 }
 
 /** Leaves customers.csv and orders.csv in the directory of the site. */

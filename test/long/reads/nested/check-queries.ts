@@ -110,7 +110,7 @@ function signIn(
 const isContainer = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 /** Describes the first difference only: a response can have thousands of values. */
-function findDifference(actual: unknown, expected: unknown, path: string): string | null {
+export function findDifference(actual: unknown, expected: unknown, path: string): string | null {
   if (expected instanceof CursorPlaceholder)
     return typeof actual === 'string' ? null : `${path} is no cursor`;
   if (actual === expected) return null;

@@ -1,4 +1,4 @@
-import { type Field, type Filter, type Space, type World, isId } from './model.js';
+import { type Field, type Filter, type Space, type World, isId, type Formula } from './model.js';
 
 /** Without limits, the integers of an existing space would be BigInt. */
 const maxInteger = 100_000;
@@ -13,8 +13,20 @@ function declareSpace(space: Space, { storage, policies }: World): object {
     const rule = rules.get(space);
     return { permission, ...(rule !== undefined && declareRule(rule)) };
   });
+  const secretAlternatives = policies.flatMap(({ permission, secretRules }) => {
+    const rule = secretRules.get(space);
+    return rule === undefined ? [] : { permission, ...declareRule(rule) };
+  });
+  const derived = space.derived.map(({ name, formula }) => [name, formula && declareFormula(formula)]);
   return {
-    fields: fields.map(declareField),
+    fields: [
+      ...fields.map((field) => ({
+        ...declareField(field),
+        ...(field.references === space && { tree: true }),
+      })),
+      ...space.secrets.map((field) => ({ ...declareField(field), read: { or: secretAlternatives } })),
+    ],
+    ...(derived.length > 0 && { derived: Object.fromEntries(derived) }),
     indexes,
     unique,
     ...(key.length > 1 && { key }),
@@ -36,7 +48,15 @@ function declareField({ name, type, isNullable, isIndexed, references }: Field):
   };
 }
 
+function declareFormula(formula: Formula): object {
+  if (formula.kind === 'subtract') return { subtract: formula.terms };
+  const { kind, relation, operand, filter } = formula;
+  const path = operand === undefined ? relation.name : `${relation.name}.${operand.name}`;
+  return { [kind]: path, ...(filter !== null && { filter: declareRule(filter) }) };
+}
+
 function declareRule(rule: Filter): object {
+  if (rule.kind === 'and' && rule.parts.length === 0) return {};
   if (rule.kind === 'claim') return { [rule.field]: { claim: rule.claim } };
   if (rule.kind === 'not') return { not: declareRule(rule.part) };
   if (rule.kind === 'relation') return { [rule.relation.name]: declareRule(rule.part) };

@@ -17,7 +17,8 @@ export function generateFilter(dice: Dice, space: Space, depth: number): Filter 
   if (kind === 'and' || kind === 'or') return { kind, parts: dice.repeat(2, 3, () => generatePart()) };
   if (kind === 'not') return { kind, part: generatePart() };
   if (kind === 'index') return generateIndexRange(dice, space);
-  if (kind === 'condition') return generateCondition(dice, space, dice.oneOf(space.fields));
+  if (kind === 'condition')
+    return generateCondition(dice, space, dice.oneOf([...space.fields, ...space.derived]));
   const relation = dice.oneOf(space.relations);
   const part: Filter = dice.chance(0.15) ? { kind: 'and', parts: [] } : generatePart(relation.target);
   return { kind, relation, part };
@@ -72,9 +73,13 @@ function listOperators({ name, type, isNullable, references }: Field): readonly 
   return operators;
 }
 
-/** Never null. */
-const pickStoredValue = (dice: Dice, space: Space, field: Field): Value =>
-  dice.oneOf(space.rows)[field.name] ?? pickStoredValue(dice, space, field);
+/** Never null. For a derived field, a value that it is likely to have. */
+function pickStoredValue(dice: Dice, space: Space, field: Field): Value {
+  const { formula } = field;
+  if (formula === undefined) return dice.oneOf(space.rows)[field.name] ?? pickStoredValue(dice, space, field);
+  if (formula.kind === 'subtract' || formula.operand === undefined) return dice.between(0, 5);
+  return pickStoredValue(dice, formula.relation.target, formula.operand);
+}
 
 /** A comparison with a claim at the end of up to three relations, in combination with other conditions at any level. */
 export function generateRule(dice: Dice, space: Space, relationCount = dice.between(0, 3)): Filter {

@@ -1,5 +1,5 @@
 import type { Dice } from './dice.js';
-import type { Filter, List, Order, Space } from './model.js';
+import { type Filter, type List, type Order, type Space, listReadableFields } from './model.js';
 
 interface OrderContext extends Pick<List, 'space' | 'relation' | 'filter'> {
   readonly rule: Filter | null;
@@ -7,8 +7,8 @@ interface OrderContext extends Pick<List, 'space' | 'relation' | 'filter'> {
   readonly ordersNeedIndex: boolean;
 }
 
-export const listSortableFields = ({ fields }: Space): readonly string[] => [
-  ...new Set(['id', ...fields.map(({ name }) => name)]),
+export const listSortableFields = (space: Space): readonly string[] => [
+  ...new Set(['id', ...listReadableFields(space).map(({ name }) => name)]),
 ];
 
 export function generateOrder(dice: Dice, context: OrderContext): Order {

@@ -43,11 +43,11 @@ export function generateQuery(context: QueryContext, spaces: readonly Space[]): 
 
 function generateSelections(level: Level, space: Space): readonly Selection[] {
   const { dice, depth, parentCount } = level;
-  const relations = space.relations.filter(({ isList }) => !isList || parentCount <= maxLists);
+  const relations = space.relations.filter(({ hasMany }) => !hasMany || parentCount <= maxLists);
   const isLeaf = depth === maxDepth || relations.length === 0 || (depth > 1 && dice.chance(0.5));
   const chosen = isLeaf ? [] : dice.repeat(1, 2, () => dice.oneOf(relations));
   const nested = chosen.map((relation): Selection => {
-    if (relation.isList) return generateList(level, relation.target, relation);
+    if (relation.hasMany) return generateList(level, relation.target, relation);
     return {
       kind: 'reference',
       relation,
@@ -96,8 +96,10 @@ function generateSlice(dice: Dice, size: number): Slice {
 }
 
 function generateGrouping(dice: Dice, space: Space): Grouping {
-  const names = space.fields.map(({ name }) => name).filter((name) => name !== 'id');
+  const names = listSortableFields(space).filter((name) => name !== 'id');
+  const floats = [...space.secrets, ...space.derived].filter(({ type }) => type === 'number');
   return {
+    summed: dice.someOf(floats, 0, 1).map(({ name }) => name),
     by: dice.someOf(names, 0, 2),
     isLargestFirst: dice.chance(0.3),
     hasTotals: dice.chance(0.5),

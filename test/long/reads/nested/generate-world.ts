@@ -1,4 +1,5 @@
 import type { Dice } from './dice.js';
+import { addDerivedFields } from './generate-derived.js';
 import { generateRule } from './generate-filters.js';
 import type { Field, Row, Space, Storage, Value, World } from './model.js';
 
@@ -15,8 +16,13 @@ const largeRowCount = 3_300;
 const policyCount = 6;
 
 /** Teams with members, tasks and notes. Keys, indexes, rules and rows are random. */
-export function generateWorld(dice: Dice, storage: Storage, { maxClaimValues = 500 } = {}): World {
-  const generate = (outline: Outline) => generateSpace(dice, outline, storage);
+export function generateWorld(
+  dice: Dice,
+  storage: Storage,
+  { maxClaimValues = 500, maxRows = largeRowCount, hasDerived = false } = {},
+): World {
+  const generate = (outline: Outline) =>
+    generateSpace(dice, { ...outline, rowCount: Math.min(outline.rowCount, maxRows) }, storage);
   const teams = generate({ singular: 'team', rowCount: 260, parents: [] });
   const members = generate({ singular: 'member', rowCount: 700, parents: [teams] });
   const tasks = generate({ singular: 'task', rowCount: largeRowCount, parents: [teams, members] });
@@ -29,6 +35,10 @@ export function generateWorld(dice: Dice, storage: Storage, { maxClaimValues = 5
     hasCompositeKey,
   });
   const spaces = [teams, members, tasks, notes];
+  // Neither a walk nor the rule of a sorted field can cross shards.
+  const withSecrets = hasDerived && storage !== 'shards' ? [members, tasks] : [];
+  if (withSecrets.length > 0) addTree(dice, members);
+  for (const space of withSecrets) addSecret(dice, space);
 
   const restricted = dice.someOf(spaces, 3, 4);
   const policies = Array.from({ length: policyCount }, (_, index) => ({
@@ -36,7 +46,9 @@ export function generateWorld(dice: Dice, storage: Storage, { maxClaimValues = 5
     rules: new Map(
       restricted.filter(() => dice.chance(0.8)).map((space) => [space, generateRule(dice, space)]),
     ),
+    secretRules: new Map(withSecrets.map((space) => [space, generateRule(dice, space)])),
   }));
+  if (hasDerived) addDerivedFields(dice, spaces, storage);
   const teamIds = teams.rows.slice(0, maxClaimValues).map((row) => row['id'] ?? null);
   const claimsByUser = {
     stranger: {},
@@ -65,7 +77,9 @@ function generateSpace(dice: Dice, outline: Outline, storage: Storage): Space {
   const space: Space = {
     name: `${singular}s`,
     singular,
-    fields,
+    fields: [...fields],
+    secrets: [],
+    derived: [],
     key,
     indexes,
     unique,
@@ -75,10 +89,33 @@ function generateSpace(dice: Dice, outline: Outline, storage: Storage): Space {
   };
   for (const parent of parents) {
     const by = referenceTo(parent);
-    space.relations.push({ name: parent.singular, target: parent, by, isList: false });
-    parent.relations.push({ name: space.name, target: space, by, isList: true });
+    space.relations.push({ name: parent.singular, target: parent, by, isList: false, hasMany: false });
+    parent.relations.push({ name: space.name, target: space, by, isList: true, hasMany: true });
   }
   return space;
+}
+
+/** The boss of a row is an earlier row. */
+function addTree(dice: Dice, space: Space): void {
+  const by = 'bossId';
+  const type = space.fields[0]?.type ?? 'unsigned';
+  space.fields.push({ name: by, type, isNullable: true, isIndexed: true, references: space });
+  for (const [index, row] of space.rows.entries()) {
+    const isRoot = index === 0 || dice.chance(0.02);
+    Object.assign(row, { [by]: isRoot ? null : dice.oneOf(space.rows.slice(0, index))['id'] });
+  }
+  const walk = { target: space, by, hasMany: true, isRecursive: true } as const;
+  space.relations.unshift(
+    { ...walk, name: 'ancestors', isList: false },
+    { ...walk, name: 'descendants', isList: true },
+  );
+  space.relations.push({ name: 'boss', target: space, by, isList: false, hasMany: false });
+}
+
+function addSecret(dice: Dice, space: Space): void {
+  const field: Field = { name: 'pay', type: 'number', isNullable: true, isIndexed: dice.chance(0.5) };
+  space.secrets.push(field);
+  for (const row of space.rows) Object.assign(row, { [field.name]: generateValue(dice, field, 0) });
 }
 
 const referenceTo = (parent: Space): string => `${parent.singular}Id`;

@@ -26,7 +26,7 @@ describe.each(variants)('nested queries on $storage', ({ storage, worlds, querie
     'equal the oracle: seed %d',
     storage === 'shards' ? needs('Tarantool 3') : {},
     async (seed) => {
-      const world = generateWorld(new Dice(seed), storage);
+      const world = generateWorld(new Dice(seed), storage, { hasDerived: true });
       const gateway = await startWithTokens(await startWorld(world), {
         ...gatewaySettings,
         INTROSPECTION: 'on',

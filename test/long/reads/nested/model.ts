@@ -11,12 +11,25 @@ export interface Field {
   readonly isNullable: boolean;
   readonly isIndexed: boolean;
   readonly references?: Space;
+  readonly formula?: Formula;
 }
+
+export type Formula =
+  | { readonly kind: 'subtract'; readonly terms: readonly [string, string] }
+  | {
+      readonly kind: 'from' | 'count' | 'sum' | 'min' | 'max';
+      readonly relation: Relation;
+      readonly filter: Filter | null;
+      readonly operand?: Field;
+    };
 
 export interface Space {
   readonly name: string;
   readonly singular: string;
-  readonly fields: readonly Field[];
+  readonly fields: Field[];
+  /** Stored fields with a rule, by which no caller can filter. */
+  readonly secrets: Field[];
+  readonly derived: Field[];
   readonly key: readonly string[];
   readonly indexes: readonly (readonly string[])[];
   readonly unique: readonly (readonly string[])[];
@@ -32,7 +45,15 @@ export interface Relation {
   /** The reference field: of the target for a list, and otherwise of the row itself. */
   readonly by: string;
   readonly isList: boolean;
+  readonly hasMany: boolean;
+  readonly isRecursive?: true;
 }
+
+export const listReadableFields = ({ fields, secrets, derived }: Space): readonly Field[] => [
+  ...fields,
+  ...secrets,
+  ...derived,
+];
 
 export type Operator =
   'eq' | 'ne' | 'in' | 'gt' | 'gte' | 'lt' | 'lte' | 'startsWith' | 'contains' | 'isNull';
@@ -57,6 +78,7 @@ export type Filter =
 export interface Policy {
   readonly permission: string;
   readonly rules: ReadonlyMap<Space, Filter>;
+  readonly secretRules: ReadonlyMap<Space, Filter>;
 }
 
 export type Claims = Readonly<Record<string, readonly Value[]>>;
@@ -98,6 +120,8 @@ export interface Grouping {
   readonly by: readonly string[];
   readonly isLargestFirst: boolean;
   readonly hasTotals: boolean;
+  /** Secret and derived fields. */
+  readonly summed: readonly string[];
   readonly first: number;
 }
 

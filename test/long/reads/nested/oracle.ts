@@ -11,7 +11,7 @@ import {
   isId,
   responseKeyOf,
 } from './model.js';
-import { type VisibleRows, compareValues, groupRows } from './visible-rows.js';
+import { type VisibleRows, compareValues, groupRows, sumValues } from './visible-rows.js';
 
 /* The data of a query, by brute force. Imports nothing of the product. */
 
@@ -44,8 +44,9 @@ export function computeData(
 function computeSelection(visible: VisibleRows, selection: Selection, parent: Parent | null): unknown {
   if (selection.kind === 'list') return computeList(visible, selection, parent);
   if (selection.kind === 'row') {
-    const { space, row, selections } = selection;
-    return visible.of(space).includes(row) ? computeData(visible, selections, { space, row }) : null;
+    const { space, selections } = selection;
+    const row = visible.of(space).find(({ serial }) => serial === selection.row['serial']);
+    return row === undefined ? null : computeData(visible, selections, { space, row });
   }
   if (parent === null) throw new Error(`A ${selection.kind} cannot be at the root`);
   if (selection.kind === 'field')
@@ -110,7 +111,7 @@ function cutPage(rows: readonly Row[], { from, size, offset = 0, after, before }
 
 function computeGroups(
   rows: readonly Row[],
-  { by, first, isLargestFirst, hasTotals }: Grouping,
+  { by, first, isLargestFirst, hasTotals, summed }: Grouping,
 ): readonly object[] {
   const sorted = sortRows(
     rows,
@@ -125,6 +126,9 @@ function computeGroups(
       by: Object.fromEntries(by.map((name) => [name, formatValue(group[0] ?? {}, name)])),
     }),
     ...(hasTotals && computeTotals(group)),
+    ...(summed.length > 0 && {
+      summed: Object.fromEntries(summed.map((name) => [name, sumValues(group, name)])),
+    }),
   }));
 }
 

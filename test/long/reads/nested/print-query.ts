@@ -25,7 +25,17 @@ export function printSelections(selections: readonly Selection[]): string {
   return `{ ${texts.join(' ')} }`;
 }
 
-function printList({ space, filter, order, slice, nodes, hasCount, hasPageInfo, grouping }: List): string {
+function printList({
+  space,
+  relation,
+  filter,
+  order,
+  slice,
+  nodes,
+  hasCount,
+  hasPageInfo,
+  grouping,
+}: List): string {
   const args = [`${slice.from}: ${slice.size}`];
   if (slice.offset !== undefined) args.push(`offset: ${slice.offset}`);
   if (slice.after !== undefined) args.push(`after: "${slice.after.text}"`);
@@ -38,7 +48,7 @@ function printList({ space, filter, order, slice, nodes, hasCount, hasPageInfo, 
   if (hasPageInfo) fields.push('pageInfo { hasPreviousPage hasNextPage startCursor endCursor }');
   if (grouping !== null) fields.push(printGroups(grouping));
   if (nodes !== null) fields.push(`nodes ${printSelections(nodes)}`);
-  return `${space.name}(${args.join(', ')}) { ${fields.join(' ')} }`;
+  return `${relation?.name ?? space.name}(${args.join(', ')}) { ${fields.join(' ')} }`;
 }
 
 function printOrder([first, ...rest]: readonly SortField[]): string {
@@ -46,7 +56,7 @@ function printOrder([first, ...rest]: readonly SortField[]): string {
   return `{ field: ${toEnumValue(first.name)}, direction: ${first.isDescending ? 'DESC' : 'ASC'}, thenBy: ${printOrder(rest)} }`;
 }
 
-function printGroups({ by, first, isLargestFirst, hasTotals }: Grouping): string {
+function printGroups({ by, first, isLargestFirst, hasTotals, summed }: Grouping): string {
   const args = [`first: ${first}`];
   const fields = ['count'];
   if (by.length > 0) {
@@ -54,6 +64,7 @@ function printGroups({ by, first, isLargestFirst, hasTotals }: Grouping): string
     fields.push(`by { ${by.join(' ')} }`);
   }
   if (isLargestFirst) args.push('orderBy: { count: true, direction: DESC }');
+  if (summed.length > 0) fields.push(`summed: sum { ${summed.join(' ')} }`);
   if (hasTotals) fields.push('sum { level } average { score } min { label } max { due }');
   return `groups(${args.join(', ')}) { ${fields.join(' ')} }`;
 }

@@ -1,4 +1,15 @@
-import type { Claims, Condition, Filter, Operator, Policy, Relation, Row, Space, Value } from './model.js';
+import type {
+  Claims,
+  Condition,
+  Filter,
+  Formula,
+  Operator,
+  Policy,
+  Relation,
+  Row,
+  Space,
+  Value,
+} from './model.js';
 
 /* What docs/filters.md and docs/row-rules.md say that a caller sees, by brute force. Imports nothing of the product. */
 
@@ -46,6 +57,12 @@ export function groupRows<Key>(
   return groups;
 }
 
+/** Null if no row has a value. */
+export function sumValues(rows: readonly Row[], name: string): number | null {
+  const values = rows.flatMap((row) => row[name] ?? []).map(Number);
+  return values.length === 0 ? null : values.reduce((sum, value) => sum + value);
+}
+
 function remember<Key, Result>(cache: Map<Key, Result>, key: Key, compute: () => Result): Result {
   const result = cache.get(key) ?? compute();
   cache.set(key, result);
@@ -58,6 +75,7 @@ export class VisibleRows {
   readonly #claims: Claims;
   readonly #bySpace = new Map<Space, readonly Row[]>();
   readonly #byRelation = new Map<Relation, ReadonlyMap<unknown, readonly Row[]>>();
+  readonly #storedByRelation = new Map<Relation, ReadonlyMap<unknown, readonly Row[]>>();
   readonly #predicates = new Map<Filter, Predicate>();
 
   constructor(policy: Policy, claims: Claims) {
@@ -65,21 +83,62 @@ export class VisibleRows {
     this.#claims = claims;
   }
 
+  /** The rows have their derived fields, and null for hidden values. */
   of(space: Space): readonly Row[] {
-    const rule = this.#policy.rules.get(space);
-    if (rule === undefined) return space.rows;
-    // Inside a rule, no other rule applies.
-    return remember(this.#bySpace, space, () =>
-      space.rows.filter(this.#toPredicate(rule, ({ rows }) => rows)),
-    );
+    return remember(this.#bySpace, space, () => {
+      const showsSecrets = this.#toRulePredicate(this.#policy.secretRules.get(space));
+      const nulls = Object.fromEntries(space.secrets.map(({ name }) => [name, null]));
+      return space.rows
+        .filter(this.#toRulePredicate(this.#policy.rules.get(space)))
+        .map((row) => this.#addDerived(space, { ...row, ...(!showsSecrets(row) && nulls) }));
+    });
+  }
+
+  /** Inside a rule, no other rule applies. */
+  #toRulePredicate(rule: Filter | undefined): Predicate {
+    return rule === undefined ? () => true : this.#toPredicate(rule, ({ rows }) => rows);
+  }
+
+  #addDerived({ derived }: Space, row: Row): Row {
+    const values = new Map<Formula, { readonly value: Value }>();
+    for (const { name, formula } of derived) {
+      const get = () =>
+        formula && remember(values, formula, () => ({ value: this.#compute(formula, row) })).value;
+      Object.defineProperty(row, name, { get });
+    }
+    return row;
+  }
+
+  #compute(formula: Formula, row: Row): Value {
+    if (formula.kind === 'subtract') {
+      const [a, b] = formula.terms.map((name) => row[name]);
+      return a === null || b === null ? null : Number(a) - Number(b);
+    }
+    const { kind, relation, filter, operand } = formula;
+    const rows = this.matching(this.relatedTo(row, relation), filter);
+    if (operand === undefined) return rows.length;
+    if (kind === 'sum') return sumValues(rows, operand.name) ?? 0;
+    const values = rows.flatMap((each) => each[operand.name] ?? []).toSorted(compareValues);
+    return values.at(kind === 'max' ? -1 : 0) ?? null;
   }
 
   relatedTo(row: Row, relation: Relation): readonly Row[] {
-    const { own, related } = joinFieldsOf(relation);
+    const { related } = joinFieldsOf(relation);
     const groups = remember(this.#byRelation, relation, () =>
       groupRows(this.of(relation.target), (each) => each[related]),
     );
-    return groups.get(row[own]) ?? [];
+    return this.#listJoinValues(row, relation).flatMap((value) => groups.get(value) ?? []);
+  }
+
+  /** The values that the related rows have in their join field. A walk also passes through hidden rows. */
+  #listJoinValues(row: Row, relation: Relation): readonly Value[] {
+    const { own, related } = joinFieldsOf(relation);
+    const value = row[own] ?? null;
+    if (relation.isRecursive !== true) return [value];
+    const groups = remember(this.#storedByRelation, relation, () =>
+      groupRows(relation.target.rows, (each) => each[related]),
+    );
+    return [value, ...(groups.get(value) ?? []).flatMap((next) => this.#listJoinValues(next, relation))];
   }
 
   /** Applies a filter of the caller, whose relations lead to visible rows only. */
@@ -101,10 +160,10 @@ export class VisibleRows {
       return (row) => !matches(row);
     }
     if (filter.kind === 'relation') {
-      const { own, related } = joinFieldsOf(filter.relation);
+      const { related } = joinFieldsOf(filter.relation);
       const targets = rowsOf(filter.relation.target).filter(this.#toPredicate(filter.part, rowsOf));
       const keys = new Set(targets.map((target) => target[related]));
-      return (row) => keys.has(row[own]);
+      return (row) => this.#listJoinValues(row, filter.relation).some((value) => keys.has(value));
     }
     const parts = filter.parts.map((part) => this.#toPredicate(part, rowsOf));
     if (filter.kind === 'or') return (row) => parts.some((matches) => matches(row));

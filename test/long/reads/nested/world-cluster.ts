@@ -45,12 +45,13 @@ async function startShards(world: World): Promise<TestCluster> {
 }
 
 async function createVinylSpace(cluster: TestCluster, space: Space): Promise<void> {
-  const format = space.fields.map(({ name, type, isNullable }) => ({
+  const fields = [...space.fields, ...space.secrets];
+  const format = fields.map(({ name, type, isNullable }) => ({
     name,
     type: type === 'date' ? 'string' : type,
     is_nullable: isNullable,
   }));
-  const singles = space.fields.filter(({ isIndexed }) => isIndexed).map(({ name }) => [name]);
+  const singles = fields.filter(({ isIndexed }) => isIndexed).map(({ name }) => [name]);
   const indexes = [
     ...[space.key, ...space.unique].map((parts) => ({ parts, unique: true })),
     ...[...singles, ...space.indexes].map((parts) => ({ parts, unique: false })),
