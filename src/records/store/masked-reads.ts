@@ -41,7 +41,7 @@ async function readTotals(read: Read<'groups'>, source: RowReadable): Promise<Re
     source.read({ ...read, filter: intersectFilters([read.filter, hasValue]) }),
     source.read({ ...selection, kind: 'count' }),
   ]);
-  return groups.map((group) => ({ ...group, count }));
+  return groups.map(({ by, sum, average, min, max }) => ({ by, count, sum, average, min, max }));
 }
 
 /** In ascending order, a list has the section of the nulls, sorted by id, and then the section of the values. */

@@ -1,3 +1,4 @@
+import { findMaskedField } from '../model/derived.js';
 import { Row, getRowClass } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
@@ -124,7 +125,8 @@ export class FieldMask {
     const { isFinal = false, keptHidden = [] } = origins.get(row) ?? {};
     const visibilities = [...this.rules].map(([field, rule]) => {
       if (!wanted.includes(field) || keptHidden.includes(field)) return false;
-      return isFinal ? !Row.hides(row, field) : testRule(rule, stored);
+      if (isFinal) return !Row.hides(row, field);
+      return this.#wasShownByNode(stored, field) || testRule(rule, stored);
     });
 
     const applyMask = (isVisible: readonly boolean[]) => {
@@ -135,5 +137,11 @@ export class FieldMask {
 
     const promises = visibilities.map(async (visibility) => visibility);
     return Promise.all(promises).then(applyMask);
+  }
+
+  /** True if the row has a value in the masked field, so that the node has already found the rule to match. */
+  #wasShownByNode(stored: Row, field: SpaceField): boolean {
+    const masked = findMaskedField(this.#space, field);
+    return masked !== undefined && Row.hasDerived(stored, masked) && Row.raw(stored, masked) !== null;
   }
 }

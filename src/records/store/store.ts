@@ -9,6 +9,7 @@ import { everyRow, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
 import type { Order } from '../query/order.js';
 import { requireSinglePosition, type ChangeLogPosition, type ChangeLogPositions } from '../query/position.js';
+import { withOrderFields } from '../query/projection.js';
 import { leaderMode, type ReadMode } from '../query/read-mode.js';
 import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import type { WriteStep, Write, CommittedWrite } from '../query/write.js';
@@ -207,7 +208,9 @@ export class Store {
       return this.#readUnmasked(mask.withRuleFields(read), this.#operation).then(
         (row) => row && mask.withhold(row),
       );
-    return this.#readUnmasked(mask.withRuleFields(read), this.#operation).then((page) => ({
+    // A masked field of the order spares `reveal` its reads.
+    const pageRead = mask.withRuleFields(read.viewpoint ? withOrderFields(read) : read);
+    return this.#readUnmasked(pageRead, this.#operation).then((page) => ({
       ...page,
       rows: page.rows.map((row) => mask.withhold(row)),
     }));

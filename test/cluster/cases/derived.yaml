@@ -181,9 +181,9 @@ cases:
             - { by: { city: Oslo }, count: 2, sum: { pay: null } }
             - { by: { city: Rome }, count: 1, sum: { pay: '80' } }
     - claims: *bob
-      request: '{ staffers { groups { count max { pay } } } chits(filter: { division: { size: { eq: 2 } } }) { groups { sum { rest } } } }'
+      request: '{ staffers { groups { count sum { pay } max { pay } } } chits(filter: { division: { size: { eq: 2 } } }) { groups { sum { rest } } } }'
       data:
-        staffers: { groups: [{ count: 5, max: { pay: '80' } }] }
+        staffers: { groups: [{ count: 5, sum: { pay: '180.5' }, max: { pay: '80' } }] }
         chits: { groups: [{ sum: { rest: '1.1' } }] }
   a derived field needs the permissions of all that it reads:
     - permissions: ['staffers:read', 'divisions:read']

@@ -22,7 +22,7 @@ local blocks = {MAX_ROWS = MAX_ROWS, MAX_BYTES = MAX_BYTES}
 ---@field bytes integer At least the size of the rows.
 ---@field rows cdata Pointers to the tuples, by their positions from 1 on.
 ---@field verdicts cdata The result of the last test of each row (blocks/verdicts.lua).
----@field keys any[] The result of the last columns.read_keys().
+---@field keys any[] A Lua value for each row, such as the result of the last columns.read_keys().
 ---@field groups cdata The number of the group of each row (read/group_keys.lua).
 ---@field derived table<table, DerivedColumn> By field (blocks/derived_columns.lua).
 ---@field selection Selection The rows that have passed all tests so far.

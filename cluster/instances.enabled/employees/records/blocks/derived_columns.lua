@@ -46,16 +46,29 @@ local function add_value(column, field, value)
     return encoded
 end
 
-local function compute_rows(block, selection, field)
+--- Sets a field in the selected rows.
+---@param values any[] By position, with nil for null.
+function derived_columns.set(block, selection, field, values)
     local column = derived_columns.open(block, selection, field)
+    local by_value = column.by_value
+    local pointers = column.pointers
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        local value = values[position]
+        if not rawequal(value, nil) then
+            local encoded = by_value[value] or add_value(column, field, value)
+            pointers[position] = ffi.cast(BYTE_POINTER, encoded)
+        end
+    end
+end
+
+local function compute_rows(block, selection, field)
     local compute = field.derivation.compute
     for i = 1, selection.count do
         local position = selection.positions[i]
-        local value = compute(blocks.get_row(block, position))
-        if not rawequal(value, nil) then
-            column.pointers[position] = ffi.cast(BYTE_POINTER, column.by_value[value] or add_value(column, field, value))
-        end
+        block.keys[position] = compute(blocks.get_row(block, position))
     end
+    derived_columns.set(block, selection, field, block.keys)
 end
 
 --- Computes a field for the selected rows, if it is derived.

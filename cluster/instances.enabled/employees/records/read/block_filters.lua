@@ -181,7 +181,7 @@ function block_filters.is_surely_fast(compiled)
         end
     end
     for _, clause in ipairs(residuals.get_clauses(compiled)) do
-        if clause.kind == 'words' or clause.kind == 'derived' or clause.is_recursive then
+        if clause.kind == 'words' or clause.kind == 'derived' then
             return false
         end
         for _, branch in ipairs(clause.filters) do

@@ -55,24 +55,28 @@ function derivations.related(field, definition, space)
         total.operand = find_operand(relation.space, definition.field)
     end
 
-    local without_rows = nil
     if take == 'count' or take == 'sum' then
         set_type(field, definition.type)
-        without_rows = arithmetic.apply(field, 'add', 0, 0)
+        total.without_rows = arithmetic.apply(field, 'add', 0, 0)
     else
         copy_type(field, total.operand)
     end
 
+    -- A query runs again with another meter if its short read is deferred.
     local state
-    function field.derivation.compute(row)
+    local function open_state()
         if state == nil or state.meter ~= scope.meter then
             state = related_totals.begin(total, scope.meter)
         end
-        local result = related_totals.compute(total, state, row)
-        if rawequal(result, nil) then
-            return without_rows
-        end
-        return result
+        return state
+    end
+
+    function field.derivation.compute(row)
+        return (related_totals.compute(total, open_state(), row))
+    end
+
+    function field.derivation.compute_block(block, selection)
+        derived_columns.set(block, selection, field, related_totals.compute_block(total, open_state(), block, selection))
     end
 
     if take == 'value' then

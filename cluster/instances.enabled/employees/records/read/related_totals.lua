@@ -9,6 +9,7 @@ local cursors = require('records.read.cursors')
 local filter = require('records.read.filter')
 local hot_loops = require('records.values.hot_loops')
 local paths = require('records.read.paths')
+local related_values = require('records.read.related_values')
 local relations = require('records.read.relations')
 local residuals = require('records.read.residuals')
 local row_values = require('records.values.row_values')
@@ -17,6 +18,7 @@ local scans = require('records.read.scans')
 local sizes = require('records.read.sizes')
 local sources = require('records.read.sources')
 local tree_depth = require('records.values.tree_depth')
+local tree_lists = require('records.read.tree_lists')
 
 hot_loops.add_module()
 
@@ -25,6 +27,7 @@ hot_loops.add_module()
 ---@field relation table
 ---@field operand table? The field of the related rows. Nil for a count.
 ---@field reducer Reducer
+---@field without_rows any The total if no related row has a value: 0 or nil.
 
 ---@class TotalState What one read has computed.
 ---@field meter Meter
@@ -34,7 +37,7 @@ hot_loops.add_module()
 ---@field scan_at_step number The `lookup_steps` at which the scan begins.
 ---@field counting_path Path? Set if an index counts the related rows.
 ---@field scanned table<any, any>? After the scan: the totals of the directly related rows, by relations.key_of().
----@field onward table<any, any[]>? After the scan of a tree: the values of `near` in these rows, also in those that do not match.
+---@field edges Edges? After the scan of a tree.
 
 -- Stands for null in a cache.
 local NULL = {}
@@ -104,10 +107,13 @@ local function count_rows(space)
     return row_versions.estimate_length(space.indexes[1].handle)
 end
 
+-- Returns the most values that a relation joins by: the ids of the space that its reference leads to.
+local function count_keys(relation)
+    return count_rows(relation.is_list and relation.near_space or relation.space)
+end
+
 local function choose_scan_step(relation, meter)
-    local can_scan = meter.kind == 'long' and meter:can_read_ahead(relation.space) and relation.space.indexes[1].is_tree
-    local referenced_space = relation.is_list and relation.near_space or relation.space
-    if not can_scan or not relations.can_list(relation) or count_rows(referenced_space) > MAX_TOTALS then
+    if not relations.can_scan(relation, meter) or count_keys(relation) > MAX_TOTALS then
         return math.huge
     end
     return math.max(MIN_STEPS_BEFORE_SCAN, count_rows(relation.space) / SCANNED_ROWS_PER_STEP)
@@ -127,26 +133,26 @@ function related_totals.begin(total, meter)
     }
 end
 
-local function add_matches(total, block, scanned)
-    local relation = total.relation
-    for i = 1, block.selection.count do
-        local row = blocks.get_row(block, block.selection.positions[i])
-        local value = relations.value_of(relation.far, row)
+local function count_matches(total, block, scanned)
+    local selection = block.selection
+    local values = related_values.read(block, selection, total.relation.far)
+    for i = 1, selection.count do
+        local value = values[selection.positions[i]]
         if value ~= nil then
-            local key = relations.key_of(relation, value)
-            scanned[key] = add_row(total, scanned[key], row)
+            local key = relations.key_of(total.relation, value)
+            scanned[key] = (scanned[key] or 0) + 1
         end
     end
 end
 
-local function add_onward_values(relation, block, onward)
-    for position = 1, block.count do
-        local row = blocks.get_row(block, position)
-        local value = relations.value_of(relation.far, row)
-        if value ~= nil then
-            local key = relations.key_of(relation, value)
-            onward[key] = onward[key] or {}
-            table.insert(onward[key], relations.value_of(relation.near, row) or box.NULL)
+local function add_matches(total, block, scanned)
+    local selection = block.selection
+    local values = related_values.read(block, selection, total.relation.far)
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        if values[position] ~= nil then
+            local key = relations.key_of(total.relation, values[position])
+            scanned[key] = add_row(total, scanned[key], blocks.get_row(block, position))
         end
     end
 end
@@ -154,23 +160,36 @@ end
 local function scan(total, state)
     local relation = total.relation
     local meter = state.meter
-    local scanned = {}
-    local onward = {}
+    local scanned = table.new(0, math.floor(count_keys(relation) / 2))
+    local add = total.reducer == REDUCERS.count and count_matches or add_matches
     local cursor = scans.open({meter = meter}, paths.whole(relation.space.indexes[1]))
     local block = meter:take_block()
     repeat
         sources.list_busy_relations(relation.filters[1], meter)
         local has_more = cursors.read_block(cursor, block, blocks.MAX_ROWS, meter)
         block_filters.keep_matches(block, relation.filters[1], meter)
-        add_matches(total, block, scanned)
-        if relation.is_recursive then
-            add_onward_values(relation, block, onward)
-        end
+        add(total, block, scanned)
     until not has_more
     meter:give_back(block)
+    if relation.is_recursive then
+        state.edges = tree_lists.scan_edges(relation, {from = relation.far, to = relation.near}, meter)
+    end
     meter:allow_last_scan()
     state.scanned = scanned
-    state.onward = onward
+    state.cache = {}
+end
+
+local function list_onward_values(edges, key)
+    local row = edges and edges.first[key]
+    if row == nil then
+        return NO_VALUES
+    end
+    local values = {}
+    while row > 0 do
+        values[#values + 1] = edges.values[row] or box.NULL
+        row = edges.next[row]
+    end
+    return values
 end
 
 -- Returns the total of the rows whose field `far` has a value. In a tree, also returns the values with which the walk goes on.
@@ -204,7 +223,7 @@ local function read_directly_related(total, state, value, key)
     end
     if state.scanned ~= nil then
         state.meter:step(0)
-        return state.scanned[key], state.onward[key] or NO_VALUES
+        return state.scanned[key], list_onward_values(state.edges, key)
     end
     local steps_before = state.meter.steps
     local result, onward = look_up(total, state, value)
@@ -231,8 +250,6 @@ local function find_total(total, state, value, depth)
         return nil
     elseif not rawequal(cached, nil) then
         return cached
-    elseif state.scanned ~= nil and not total.relation.is_recursive then
-        return state.scanned[key]
     end
 
     local result, onward = read_directly_related(total, state, value, key)
@@ -244,11 +261,43 @@ local function find_total(total, state, value, depth)
     return result
 end
 
---- Returns the total for a row, or nil if no related row has a value.
+local function or_default(total, result)
+    if rawequal(result, nil) then
+        return total.without_rows
+    end
+    return result
+end
+
 ---@param total RelatedTotal
 ---@param state TotalState
 function related_totals.compute(total, state, row)
-    return (find_total(total, state, relations.value_of(total.relation.near, row), 1))
+    return (or_default(total, find_total(total, state, relations.value_of(total.relation.near, row), 1)))
+end
+
+-- These two functions replace each selected value by its total.
+
+local function take_scanned(total, state, selection, values)
+    local scanned = state.scanned
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        values[position] = or_default(total, scanned[relations.key_of(total.relation, values[position])])
+    end
+end
+
+local function find_totals(total, state, selection, values)
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        values[position] = or_default(total, find_total(total, state, values[position], 1))
+    end
+end
+
+--- Like compute(), for the selected rows of a block. Returns the totals by position.
+function related_totals.compute_block(total, state, block, selection)
+    local values = related_values.read(block, selection, total.relation.near)
+    local has_all_totals = state.scanned ~= nil and state.edges == nil
+    local replace = has_all_totals and take_scanned or find_totals
+    replace(total, state, selection, values)
+    return values
 end
 
 return related_totals

@@ -1,10 +1,8 @@
 -- Collects the distinct values that the field `far` of a relation (read/relations.lua) has in some related rows.
 local blocks = require('records.blocks.blocks')
 local columns = require('records.blocks.columns')
-local cursors = require('records.read.cursors')
 local hot_loops = require('records.values.hot_loops')
 local relations = require('records.read.relations')
-local tree_depth = require('records.values.tree_depth')
 
 hot_loops.add_module()
 
@@ -34,73 +32,52 @@ function related_values.add(list, key, value)
     end
 end
 
--- Lists the usual integers among the values of the selected rows, and keeps only the other rows in the selection.
-local function list_integers(list, field, block)
-    local selection = block.selection
-    local count = selection.count
+-- The rows whose values read_integers() leaves to the general decoder.
+local other_rows = blocks.new_selection()
+
+local function read_integers(block, selection, field)
+    local values = block.keys
     columns.locate(block, selection, field)
     columns.read_numbers(selection, field)
-    selection.count = 0
-    for i = 1, count do
+    other_rows.count = 0
+    for i = 1, selection.count do
         local position = selection.positions[i]
         local integer = columns.numbers[position]
-        if math.abs(integer) < columns.MAX_NUMERIC_KEY then
-            related_values.add(list, integer + hot_loops.KEY_OFFSET, integer)
-        else
-            blocks.select(selection, position)
+        values[position] = integer
+        if not (math.abs(integer) < columns.MAX_NUMERIC_KEY) then
+            blocks.select(other_rows, position)
         end
     end
+    return other_rows
 end
 
---- Adds the values of the selected rows of a block. Changes the selection.
+--- Returns relations.value_of() for the selected rows, by position. The result is `block.keys`.
+---@param block Block
+---@param selection Selection
+function related_values.read(block, selection, field)
+    local remaining = selection
+    if columns.kind_of(field) == 'integer' then
+        remaining = read_integers(block, selection, field)
+    end
+    for i = 1, remaining.count do
+        local position = remaining.positions[i]
+        block.keys[position] = relations.value_of(field, blocks.get_row(block, position))
+    end
+    return block.keys
+end
+
+--- Adds the values of the selected rows of a block.
 ---@param list RelatedValues
 ---@param block Block
 function related_values.add_block(list, relation, block)
-    if columns.kind_of(relation.far) == 'integer' and columns.kind_of(relation.near) == 'integer' then
-        list_integers(list, relation.far, block)
-    end
-    for i = 1, block.selection.count do
-        local value = relations.value_of(relation.far, blocks.get_row(block, block.selection.positions[i]))
+    local selection = block.selection
+    local values = related_values.read(block, selection, relation.far)
+    for i = 1, selection.count do
+        local value = values[selection.positions[i]]
         if value ~= nil then
             related_values.add(list, relations.key_of(relation, value), value)
         end
     end
-end
-
--- Adds the values of the rows that match a recursive relation because their field `near` has a listed value.
-local function add_next_level(list, walk, value)
-    local relation = walk.relation
-    walk.meter:step()
-    local cursor = cursors.open(relation.near_index, {value}, relation.near_index.equal, walk.meter)
-    for row in cursor.next, cursor do
-        tree_depth.check(relation.space, walk.depth)
-        walk.meter:step()
-        local next_value = relations.value_of(relation.far, row)
-        if next_value ~= nil then
-            related_values.add(list, relations.key_of(relation, next_value), next_value)
-        end
-        if list.count > walk.max then
-            break
-        end
-    end
-end
-
---- Completes the list of a recursive relation, level by level. Returns false if it would have more than `max` values.
----@param list RelatedValues
----@param meter Meter
-function related_values.add_all_levels(list, relation, max, meter)
-    local walk = {relation = relation, max = max, meter = meter, depth = 1}
-    local last_of_level = list.count
-    local position = 1
-    while position <= list.count and list.count <= max do
-        if position > last_of_level then
-            walk.depth = walk.depth + 1
-            last_of_level = list.count
-        end
-        add_next_level(list, walk, list.values[position])
-        position = position + 1
-    end
-    return list.count <= max
 end
 
 return related_values

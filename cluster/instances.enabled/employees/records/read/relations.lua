@@ -110,6 +110,12 @@ function relations.can_list(relation)
     return relation.collation == nil and relation.near.type.has_one_encoding and not is_converted and relation.far.default == nil
 end
 
+-- True if a read may scan all rows of the related space in place of lookups.
+function relations.can_scan(relation, meter)
+    local has_blocks = meter.kind == 'long' and meter:can_read_ahead(relation.space)
+    return has_blocks and relation.space.indexes[1].is_tree and relations.can_list(relation)
+end
+
 -- True if sources.find_related_values() has found a value.
 local function is_listed(relation, key, meter)
     local list = meter:state_of(relation).list

@@ -37,7 +37,11 @@ function rules.list_if_cheaper(relation, rows_read, meter)
     if not is_power_of_two or rows_read <= FEW_ROWS then
         return false
     end
-    return sources.find_related_values(relation, math.min(rows_read, MAX_LISTED_ROWS), meter) ~= nil
+    local max = math.min(rows_read, MAX_LISTED_ROWS)
+    if relations.can_scan(relation, meter) then
+        max = sources.count_affordable_rows(rows_read, meter)
+    end
+    return sources.find_related_values(relation, max, meter) ~= nil
 end
 
 -- Returns a meter that raises {exceeded} after MAX_ROWS rows.

@@ -22,6 +22,7 @@ local residuals = require('records.read.residuals')
 local row_versions = require('records.storage.row_versions')
 local scans = require('records.read.scans')
 local sizes = require('records.read.sizes')
+local tree_lists = require('records.read.tree_lists')
 local tuple_fields = require('records.values.tuple_fields')
 local word_walks = require('records.storage.word_walks')
 
@@ -38,8 +39,6 @@ local CHEAP_LIST_ROWS = 32000
 local LISTED_ROWS_PER_STEP = 40
 -- The most values that one read lists in place of lookups: about 20 MB.
 local MAX_LISTED_ROWS = 500000
--- Listing a row of a subtree and reading it as a candidate takes as long as testing this many rows by walks up their tree.
-local ROWS_PER_SUBTREE_ROW = 20
 
 ---@class Candidates A list of sources.
 ---@field size integer An estimate of their rows and lookups.
@@ -332,23 +331,6 @@ local function list_by_blocks(list, relation, found, meter)
     meter:give_back(block)
 end
 
--- Extends the list of a relation from the matching rows to all levels of its tree. Returns false if that is not worth it.
-local function list_tree(list, relation, max, meter)
-    if relation.is_list then
-        -- The walk goes up, and a row has few ancestors.
-        return related_values.add_all_levels(list, relation, math.huge, meter)
-    end
-    local largest_subtree = math.huge
-    if meter:can_read_ahead(relation.space) then
-        largest_subtree = math.max(MANY_CANDIDATES, row_versions.estimate_length(relation.index.handle) / ROWS_PER_SUBTREE_ROW)
-    end
-    local is_listed = related_values.add_all_levels(list, relation, math.min(max, largest_subtree), meter)
-    if not is_listed then
-        meter:state_of(relation).exceeded_max = max < largest_subtree and max or math.huge
-    end
-    return is_listed
-end
-
 --- Returns the distinct values that the field `near` of a row can have to match a relation, such as the ids of the caller's
 --- organizations. Returns nil if that needs more than `max` related rows. The meter caches the result for the rest of the read.
 ---@param meter Meter
@@ -376,12 +358,20 @@ function sources.find_related_values(relation, max, meter)
     else
         list_by_rows(list, relation, found, meter)
     end
-    if relation.is_recursive and not list_tree(list, relation, max, meter) then
+    list.is_complete = meter.can_borrow or has_stable_order(relation, found)
+    local exceeded_max = relation.is_recursive and tree_lists.complete(list, relation, max, meter)
+    if exceeded_max then
+        state.exceeded_max = exceeded_max
         return nil
     end
-    list.is_complete = meter.can_borrow or (has_stable_order(relation, found) and not relation.is_recursive)
     state.list = list
     return list.values
+end
+
+--- Returns how many related rows a long read may scan to list a relation, after it has spent these steps on lookups.
+function sources.count_affordable_rows(lookup_steps, meter)
+    local rows = math.max(CHEAP_LIST_ROWS, LISTED_ROWS_PER_STEP * lookup_steps)
+    return math.min(rows, MAX_LISTED_ROWS - (meter.listed_count or 0))
 end
 
 local function list_if_busy(relation, meter)
@@ -391,8 +381,7 @@ local function list_if_busy(relation, meter)
         return
     end
     state.next_listing_at = 2 * state.lookup_steps
-    local affordable_rows = math.max(CHEAP_LIST_ROWS, LISTED_ROWS_PER_STEP * state.lookup_steps)
-    local values = sources.find_related_values(relation, math.min(affordable_rows, MAX_LISTED_ROWS - (meter.listed_count or 0)), meter)
+    local values = sources.find_related_values(relation, sources.count_affordable_rows(state.lookup_steps, meter), meter)
     if values ~= nil then
         meter.listed_count = (meter.listed_count or 0) + #values
         meter:allow_last_scan()
