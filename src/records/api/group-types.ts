@@ -45,8 +45,6 @@ import { createRowByIdReader } from './row-by-id.js';
 /*
  * The GraphQL types for aggregating the rows of a space, as in `groups(by: [CITY]) { by { city } count sum { salary } }`. A key is a
  * value to group by: a field, or the day, month or year of a time. A total is a sum, average, minimum or maximum.
- *
- * A group reveals values from all its rows, so each use of a field needs the same permissions as a filter on the field.
  */
 
 /** The source object for the resolvers of one group. */

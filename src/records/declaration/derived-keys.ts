@@ -46,6 +46,7 @@ export const derivedKeys = {
   type: {
     type: 'string',
     shape: oneOf(jsonPartTypes),
-    description: 'For a key in a JSON field: its type. A value of another type is null.',
+    description:
+      'For a key in a JSON field: its type. A value of another type is null, and so is an integer beyond 32 bits.',
   },
 } satisfies KeyDefinitions;

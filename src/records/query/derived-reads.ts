@@ -79,7 +79,7 @@ interface Scope {
   readonly isNegated?: boolean;
 }
 
-/** Returns a filter that matches all rows, and yet contains these filters. */
+/** Returns a filter that matches all rows, and yet contains these filters. `uniteFilters` would drop them. */
 const mention = (...filters: readonly RowFilter[]): RowFilter =>
   createCompoundFilter({ $or: [everyRow, ...filters] });
 

@@ -106,7 +106,8 @@ export class Reader {
       if (rule === everyRow) return this.#findRow(read, plainRowStep, operation);
       // A rule that needs only the row itself is evaluated in the gateway, so that callers with different rules share one read.
       const needsRelatedRows = compileFilter(space, rule).relations.length > 0;
-      if (!needsRelatedRows) return this.#findAndTestRow(read, rule, operation);
+      if (!needsRelatedRows && read.viewpoint === undefined)
+        return this.#findAndTestRow(read, rule, operation);
     }
 
     // A tally counts the examined rows, for metrics. A read that already has a tally is a part of another read, such as a
@@ -145,7 +146,7 @@ export class Reader {
   }
 
   /**
-   * Reads a row whose rule has relations. As many relations as possible are left to the node, because the node sees the row
+   * Reads a row whose rule has relations, or a row with derived fields. As many relations as possible are left to the node, because the node sees the row
    * and its related rows at the same moment. Where the node cannot apply the whole rule to a read by id, a page of one row is read.
    */
   #findRowUnderRelations(
@@ -168,6 +169,11 @@ export class Reader {
     }
 
     const { space, rule = everyRow } = read;
+    if (read.viewpoint !== undefined) {
+      // A derived value can fail, and no error may tell of a hidden row.
+      const finding = this.read({ ...read, fields: space.key, viewpoint: undefined }, operation);
+      return finding.then((row) => row && readAsPage());
+    }
     const isPartlyOnNode = compileFilter(space, rule).relations.some((related) =>
       reach.coversRelation(space, related),
     );

@@ -46,13 +46,22 @@ spaces:
       keycard_code: { from: keycard.code }
       shirt: { from: custom.shirt, type: string }
       shoe: { from: custom.sizes.shoe, type: integer }
+      seen_at: { from: custom.seen, type: datetime }
       report_count: { count: reports }
       team_size: { count: descendants }
       level: { count: ancestors }
       yearly: { multiply: [pay, 12] }
     rows:
-      - [1, ann, 1, null, false, '100', '{"shirt":"M","sizes":{"shoe":41}}']
-      - [2, bob, 2, 1, false, '80', '{"shirt":5,"sizes":{"shoe":"42"}}']
+      - [
+          1,
+          ann,
+          1,
+          null,
+          false,
+          '100',
+          '{"shirt":"M","seen":"2026-01-31T12:00:00+01:00","sizes":{"shoe":41}}',
+        ]
+      - [2, bob, 2, 1, false, '80', '{"shirt":5,"seen":true,"sizes":{"shoe":"42"}}']
       - [3, cid, 3, 2, true, '70']
       - [4, dan, 3, 3, false, '60.5']
       - [5, eve, 1, 1, false, '50']
@@ -148,8 +157,12 @@ cases:
           - { size: 0, payroll: '0', topPay: null, wellPaid: 0 }
   a JSON value of another type is null:
     claims: *bob
-    request: '{ a: staffer(id: 1) { shirt shoe } b: staffer(id: 2, read: { consistency: LINEARIZABLE }) { shirt shoe } }'
-    data: { a: { shirt: M, shoe: 41 }, b: { shirt: null, shoe: null } }
+    request: '{ a: staffer(id: 1) { shirt shoe seenAt } b: staffer(id: 2, read: { consistency: LINEARIZABLE }) { shirt shoe seenAt } }'
+    data:
+      {
+        a: { shirt: M, shoe: 41, seenAt: '2026-01-31T11:00:00.000Z' },
+        b: { shirt: null, shoe: null, seenAt: null },
+      }
   a list is sorted by derived fields, and by a field with hidden values:
     claims: *bob
     list: staffers
@@ -214,8 +227,8 @@ cases:
     - { claims: *bob, list: 'staffers(filter: { keycard: {} })', ids: [2, 5] }
   an integer is exact or an error, and a hidden row causes no error:
     - claims: &ann { sub: ann }
-      request: '{ cube(id: 1) { volume } }'
-      data: { cube: { volume: '8000012000006000001' } }
+      request: '{ cube(id: 1) { volume } hidden: cube(id: 2) { volume } }'
+      data: { cube: { volume: '8000012000006000001' }, hidden: null }
     - {
         claims: *ann,
         list: 'cubes(filter: { volume: { gte: 0 } })',

@@ -124,12 +124,12 @@ export class BatchSender {
 }
 
 /**
- * True if a failed read should be retried as two reads with half of the keys each. That helps if the reply was too large. After an
+ * True if a failed read should be retried as two reads with half of the keys each. That helps if it has met a limit. After any other
  * error of the node, a read is halved only while it serves several callers, so that the key of one caller does not fail the others.
  */
 function shouldHalve({ keys, recipients }: SharedRead, error: unknown): boolean {
   if (keys.length === 1) return false;
-  if (error instanceof BytesExceededError) return true;
+  if (error instanceof BytesExceededError || error instanceof NodeLimitError) return true;
   const subjects = new Set(recipients.map(({ job }) => job.subject));
   return error instanceof NodeError && subjects.size > 1;
 }

@@ -255,8 +255,10 @@ local function fold_learned(selection, map, first, used)
     for i = first, selection.count do
         local position = selection.positions[i]
         local size = sizes[position]
-        if size > 0 then
-            assert(used + size <= FOLDED_BYTES)
+        if used + size > FOLDED_BYTES then
+            -- Derived strings can be larger than their block.
+            sizes[position] = -1
+        elseif size > 0 then
             character_maps.prepare(map, starts[position], folded + used)
             sizes[position] = character_maps.convert(size)
             starts[position] = folded + used

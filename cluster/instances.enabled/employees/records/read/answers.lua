@@ -171,24 +171,12 @@ local function fill(answer, query, meter, options)
     end
 end
 
--- Maps each filter whose rule must be confirmed after a long read to the last change of its space. Rows and pages confirm the rule
--- of the query themselves.
-local function find_rules_to_confirm(query)
-    local filters = table.copy(query.derived and query.derived.filters or {})
-    if query.kind == 'count' or query.kind == 'groups' then
-        table.insert(filters, query.filter)
-    end
-    local last_changes = {}
-    for _, compiled in ipairs(filters) do
-        if rules.can_be_outdated(compiled) then
-            last_changes[compiled] = recorder.last_number(compiled.space.name)
-        end
-    end
-    return last_changes
-end
-
+-- Like fill(), and then confirms the rules whose cached results a write can have outdated.
 local function fill_and_confirm(answer, query, meter, options)
-    local last_changes = find_rules_to_confirm(query)
+    local last_changes = {}
+    for _, compiled in ipairs(rules.list_filters_to_confirm(query)) do
+        last_changes[compiled] = recorder.last_number(compiled.space.name)
+    end
     if next(last_changes) == nil then
         fill(answer, query, meter, options)
         return

@@ -73,20 +73,47 @@ local function encode_rows(rows, query, meter, computed)
     return encoded, bytes
 end
 
--- Maps each row of a page to its result of selections.compute().
-local function compute_rows(collection, query)
+-- Maps the first rows of a page to their results of selections.compute(), until they fill a reply. Also returns these rows.
+local function compute_rows(collection, query, meter)
     local computed = {}
+    local rows = {}
+    local bytes = 0
     for i, row in ipairs(collection.rows) do
         local key = collection.keys and collection.keys[i] or orders.read_key(query.order, row)
         computed[row] = selections.compute(query, row, key)
+        rows[i] = row
+        bytes = bytes + select(2, selections.encode(query, row, meter, computed[row]))
+        if bytes >= query.max_bytes then
+            break
+        end
     end
-    return computed
+    return computed, rows
+end
+
+-- Confirms the rule of each selected field that has one, for the rows in which that field has a value.
+local function confirm_values(query, computed, meter)
+    for _, field in ipairs(query.selection or {}) do
+        if field.derivation ~= nil and field.derivation.rule ~= nil then
+            local rows = {}
+            for row, values in pairs(computed) do
+                rows[#rows + 1] = values[field.number] ~= nil and row or nil
+            end
+            rules.confirm(field.derivation.rule, rows, meter)
+        end
+    end
 end
 
 function page.finish(collection, query, meter, last_row)
     local rows = collection.rows
-    -- This can yield, so it comes before the last look at the rule and the buckets.
-    local computed = query.derived and compute_rows(collection, query) or NOTHING_COMPUTED
+    local computed = NOTHING_COMPUTED
+    -- Computing can yield, so it comes before the last look at the rules and the buckets.
+    if query.derived ~= nil then
+        computed, rows = compute_rows(collection, query, meter)
+        confirm_values(query, computed, meter)
+        if #rows < #collection.rows then
+            last_row = rows[#rows]
+        end
+    end
     rules.confirm(query.filter, rows, meter)
     if query.coverage then
         rows = query.coverage:finish_rows(rows)

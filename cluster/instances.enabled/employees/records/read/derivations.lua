@@ -1,6 +1,7 @@
 -- The kinds of derived fields (read/derived_fields.lua). Each function here gives a new field its type and its `derivation`, from
 -- a definition in the request: docs/protocol.md#derived-fields.
 local arithmetic = require('records.values.arithmetic')
+local bit = require('bit')
 local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
 local columns = require('records.blocks.columns')
@@ -38,6 +39,7 @@ local function copy_type(field, operand)
     field.type_name = operand.type_name
     field.type = operand.type
     field.collation = operand.collation
+    field.max = operand.max
 end
 
 -- A value of a related row, or the count, sum, minimum or maximum of a list.
@@ -126,13 +128,16 @@ end
 local function parse_json_part(field_type, value)
     if value == nil or type(value) == 'table' then
         return nil
-    elseif field_type.has(value) then
+    elseif field_type.number_kind == 'integer' then
+        local fits_int = type(value) == 'number' and value == bit.tobit(value)
+        return fits_int and field_type.has(value) and value or nil
+    elseif field_type.number_kind == 'float' then
+        return field_type.has(value) and tonumber(value) or nil
+    elseif type(value) == 'cdata' and field_type.has(value) then
         return value
-    elseif field_type.number_kind == 'integer' or field_type.number_kind == 'float' then
-        return nil
     end
-    -- JSON has no decimals, times and UUIDs, so they are stored as strings or numbers.
-    return field_type.parse(value)
+    -- JSON has no decimals, times and UUIDs, so clients store them as strings or numbers.
+    return (field_type.parse(value))
 end
 
 -- The value under some keys of a JSON field.
@@ -140,6 +145,9 @@ function derivations.json(field, definition, space)
     local scope = space.catalog
     local operand = find_operand(space, definition.field)
     set_type(field, definition.type)
+    if field.type.unavailable then
+        field.type = field.type.as_text
+    end
     field.type = field.type.verbatim or field.type
 
     function field.derivation.compute(row)

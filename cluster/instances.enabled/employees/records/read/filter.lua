@@ -138,9 +138,10 @@ local function add_derived_field(compiled, field, operands)
     local field_filter = conditions.compile(compiled.space, field, operands)
     local is_restated = derivation.restate ~= nil and not field_filter.matches_null
     if is_restated and derivation.rule ~= nil then
-        local clause = {kind = 'or'}
-        add_clause(compiled, clause, {})
-        clause.filters = {derivation.rule}
+        -- The rule is not compiled again, so that its relations share their caches with the field.
+        compiled.clauses = compiled.clauses or {}
+        table.insert(compiled.clauses, {kind = 'or', filters = {derivation.rule}})
+        compiled.has_relations = compiled.has_relations or derivation.rule.has_relations
     end
     if is_restated then
         add(compiled, derivation.restate(operands))

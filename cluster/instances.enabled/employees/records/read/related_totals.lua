@@ -32,7 +32,7 @@ hot_loops.add_module()
 ---@class TotalState What one read has computed.
 ---@field meter Meter
 ---@field cache table<any, any> Totals by relations.key_of().
----@field cached_count integer
+---@field cached_bytes integer
 ---@field lookup_steps integer
 ---@field scan_at_step number The `lookup_steps` at which the scan begins.
 ---@field counting_path Path? Set if an index counts the related rows.
@@ -42,8 +42,10 @@ hot_loops.add_module()
 -- Stands for null in a cache.
 local NULL = {}
 local NO_VALUES = {}
--- The most totals that a read keeps for one field: about 20 MB.
-local MAX_TOTALS = 500000
+-- The memory for the totals of one field, and the estimates for a total without its string, and for a JSON value.
+local MAX_BYTES = 32 * 2 ^ 20
+local ENTRY_BYTES = 64
+local JSON_BYTES = 2 ^ 16
 local SCANNED_ROWS_PER_STEP = 100
 local MIN_STEPS_BEFORE_SCAN = 200
 
@@ -112,8 +114,27 @@ local function count_keys(relation)
     return count_rows(relation.is_list and relation.near_space or relation.space)
 end
 
-local function choose_scan_step(relation, meter)
-    if not relations.can_scan(relation, meter) or count_keys(relation) > MAX_TOTALS then
+local function measure(result)
+    if type(result) == 'string' then
+        return ENTRY_BYTES + #result
+    end
+    return type(result) == 'table' and JSON_BYTES or ENTRY_BYTES
+end
+
+-- Returns the most memory that one total of a field can take.
+local function measure_largest(field)
+    if field.type_name == 'string' or field.type_name == 'varbinary' then
+        return ENTRY_BYTES + (field.max or math.huge)
+    end
+    return field.type.less == nil and math.huge or ENTRY_BYTES
+end
+
+local function choose_scan_step(total, meter)
+    local relation = total.relation
+    local fits_memory = count_keys(relation) * measure_largest(total.field) <= MAX_BYTES
+    -- A scan would also compute derived values that no result needs. That takes long, and can fail.
+    local reads_derived = relation.filters[1].has_derived or (total.operand ~= nil and total.operand.derivation ~= nil)
+    if not relations.can_scan(relation, meter) or not fits_memory or reads_derived then
         return math.huge
     end
     return math.max(MIN_STEPS_BEFORE_SCAN, count_rows(relation.space) / SCANNED_ROWS_PER_STEP)
@@ -126,9 +147,9 @@ function related_totals.begin(total, meter)
     return {
         meter = meter,
         cache = {},
-        cached_count = 0,
+        cached_bytes = 0,
         lookup_steps = 0,
-        scan_at_step = choose_scan_step(total.relation, meter),
+        scan_at_step = choose_scan_step(total, meter),
         counting_path = find_counting_path(total),
     }
 end
@@ -232,11 +253,11 @@ local function read_directly_related(total, state, value, key)
 end
 
 local function remember(state, key, result)
-    if state.cached_count == MAX_TOTALS then
+    if state.cached_bytes > MAX_BYTES then
         state.cache = {}
-        state.cached_count = 0
+        state.cached_bytes = 0
     end
-    state.cached_count = state.cached_count + 1
+    state.cached_bytes = state.cached_bytes + measure(result)
     state.cache[key] = rawequal(result, nil) and NULL or result
 end
 

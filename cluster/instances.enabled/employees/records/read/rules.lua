@@ -117,16 +117,36 @@ function rules.confirm(compiled_filter, rows, meter)
     end
 end
 
---- True if a read with this filter caches results of the caller's rule, which a write during a yield can outdate.
-function rules.can_be_outdated(compiled_filter)
+-- True if a read with this filter caches results of the caller's rule, which a write during a yield can outdate.
+local function can_be_outdated(compiled_filter)
     local rule = filter.get_rule(compiled_filter)
     return rule ~= nil and rule.has_relations == true
 end
 
---- True if a long read could count a row that was written after the caller has lost access, and confirm_written() cannot tell.
+--- Lists the filters of a query for which a long read needs confirm_written(). Rows and pages confirm the query's own rule themselves.
+---@param query Query
+function rules.list_filters_to_confirm(query)
+    local filters = {}
+    for _, compiled in ipairs(query.derived and query.derived.filters or {}) do
+        if can_be_outdated(compiled) then
+            table.insert(filters, compiled)
+        end
+    end
+    if (query.kind == 'count' or query.kind == 'groups') and can_be_outdated(query.filter) then
+        table.insert(filters, query.filter)
+    end
+    return filters
+end
+
+--- True if a long read could use a row that was written after the caller has lost access, and confirm_written() cannot tell.
 ---@param query Query
 function rules.cannot_confirm(query)
-    return query.kind ~= 'page' and rules.can_be_outdated(query.filter) and recorder.last_number(query.space.name) == nil
+    for _, compiled in ipairs(rules.list_filters_to_confirm(query)) do
+        if recorder.last_number(compiled.space.name) == nil then
+            return true
+        end
+    end
+    return false
 end
 
 --- Like confirm(), for a count or groups, which do not keep their rows. Only the rows that were written during the read can be new to

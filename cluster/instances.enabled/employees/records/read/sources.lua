@@ -359,9 +359,7 @@ function sources.find_related_values(relation, max, meter)
         list_by_rows(list, relation, found, meter)
     end
     list.is_complete = meter.can_borrow or has_stable_order(relation, found)
-    local exceeded_max = relation.is_recursive and tree_lists.complete(list, relation, max, meter)
-    if exceeded_max then
-        state.exceeded_max = exceeded_max
+    if relation.is_recursive and not tree_lists.complete(list, relation, max, meter) then
         return nil
     end
     state.list = list

@@ -113,21 +113,20 @@ local function add_levels(list, walk)
     return list.count <= walk.max
 end
 
---- Completes a list by reading up to `max` rows. If that fails, returns the highest `max` with which it would fail too.
+--- Completes a list by reading up to `max` rows. Returns false if that is not enough.
 ---@param list RelatedValues
 ---@param meter Meter
----@return number? exceeded_max
 function tree_lists.complete(list, relation, max, meter)
     local walk = {relation = relation, meter = meter, max = max}
     local length = row_versions.estimate_length(relation.index.handle)
     local small_size = math.max(SMALL_SUBTREE, SMALL_SHARE * length)
-    local is_known_large = (meter:state_of(relation).exceeded_max or 0) >= small_size
+    local state = meter:state_of(relation)
     local can_scan = relations.can_scan(relation, meter)
 
     if relation.is_list then
         -- The walk goes up, and a row has few ancestors.
         walk.max = math.huge
-    elseif can_scan and is_known_large then
+    elseif state.is_large_subtree then
         walk.edges = tree_lists.scan_edges(relation, {from = relation.near, to = relation.far}, meter)
     elseif can_scan then
         walk.max = math.min(max, small_size)
@@ -136,9 +135,12 @@ function tree_lists.complete(list, relation, max, meter)
     list.is_complete = list.is_complete and (meter.can_borrow or walk.edges ~= nil)
 
     if add_levels(list, walk) then
-        return nil
+        return true
     end
-    return can_scan and max >= small_size and length - 1 or max
+    state.is_large_subtree = can_scan and max >= small_size
+    -- A large subtree waits until the read can afford the scan.
+    state.exceeded_max = state.is_large_subtree and length - 1 or max
+    return false
 end
 
 return tree_lists
