@@ -69,10 +69,11 @@ function describeKind({ traits, start }: Kind): void {
     running.unshift(each);
     return each;
   };
+  const ownSubjects = subjects.filter(({ without }) => !traits.some((trait) => trait === without));
   let url: string;
 
   beforeAll(async () => {
-    const cluster = await start(spacesOf(subjects.filter((each) => canHave(traits, each))), keep);
+    const cluster = await start(spacesOf(ownSubjects.filter((each) => canHave(traits, each))), keep);
     // Not the URL of the issuer: a fetch can time out while this process builds the schema.
     const keyFile = join(cluster.directory, 'key.json');
     await writeFile(keyFile, JSON.stringify(tokens.newest.publicJwk));
@@ -98,8 +99,7 @@ function describeKind({ traits, start }: Kind): void {
       return response.parse(await post(url, token, { query, variables }));
     };
 
-  for (const subject of subjects) {
-    if (traits.some((trait) => trait === subject.without)) continue;
+  for (const subject of ownSubjects) {
     describe(subject.file, canHave(traits, subject) ? {} : needs('Tarantool 3'), () => {
       for (const [name, steps] of Object.entries(subject.cases))
         test(name, () => runCase(steps, traits, sendAs));
