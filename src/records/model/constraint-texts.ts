@@ -2,6 +2,7 @@ import { toEnumMemberName } from '../values/enum-type.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { listFieldConstraints } from './constraints.js';
 import { getRelationName, type Check, type Constraint, type Space, type SpaceField } from './space.js';
+import { treeViolation } from './tree.js';
 
 /* Describes constraints to clients, with the names of GraphQL. The texts have only what config.yaml says, and no stored value. */
 
@@ -58,6 +59,8 @@ export function explainViolation(constraint: Constraint, field: SpaceField, row:
       if (field === reference) return `must refer to a row with the same ${listNames(sharedFields)}`;
       return `must be the same as that of the ${getRelationName(reference) || reference.graphqlName}`;
     }
+    case 'tree':
+      return treeViolation;
     case 'check':
       return `must meet the condition ${printCheck(constraint.check)}`;
     default:
@@ -87,6 +90,8 @@ function describeConstraint(constraint: Constraint, field: SpaceField): string {
       return `${describeTransitions(constraint)}.`;
     case 'same':
       return `It ${explainViolation(constraint, field, 'stored')}.`;
+    case 'tree':
+      return 'The rows form a tree: the parent cannot be the row itself, or one of its descendants.';
     case 'check':
       return `The check \`${constraint.name}\` requires ${printCheck(constraint.check)}.`;
     default:

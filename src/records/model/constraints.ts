@@ -25,7 +25,7 @@ export function findOwnConstraint<Kind extends Exclude<Constraint['kind'], 'chec
 /** Returns the fields whose stored values decide whether constraints allow an update of `field`. Trying updates would reveal them. */
 export function listFieldsRevealedByUpdate(space: Space, field: SpaceField): readonly SpaceField[] {
   return listFieldConstraints(space, field).flatMap(({ kind, fields }) => {
-    const comparesWithStoredValue = kind === 'immutable' || kind === 'transitions';
+    const comparesWithStoredValue = kind === 'immutable' || kind === 'transitions' || kind === 'tree';
     return comparesWithStoredValue ? fields : fields.filter((other) => other !== field);
   });
 }

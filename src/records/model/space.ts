@@ -227,6 +227,7 @@ export type Constraint = NamedConstraint &
     | { readonly kind: 'transitions'; readonly allowed: ReadonlyMap<string, readonly string[]> }
     /** The first field is a reference. The row that it leads to has the same values in the other fields. */
     | { readonly kind: 'same' }
+    | { readonly kind: 'tree' }
     | { readonly kind: 'check'; readonly check: Check }
   );
 
