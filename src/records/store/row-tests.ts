@@ -93,16 +93,26 @@ export const readJoinValue = (row: Row, field: SpaceField): StoredValue =>
   fitsDeclaredType(Row.readOrDefault(row, field), field) ? Row.idPart(row, field) : null;
 
 /** Resolves to true if a related row matches now. */
-export async function hasMatchingRelatedRow(
+export function hasMatchingRelatedRow(
   space: Space,
   related: RelationFilter,
   row: Row,
+  scope: RowTestScope,
+): Promise<boolean> {
+  const [near] = getJoinFields(space, related, findSpace(related.space, scope.spaces));
+  return hasMatchForJoinValue(space, related, readJoinValue(row, near), scope);
+}
+
+/** Like `hasMatchingRelatedRow`, for any row that has this value in its join field. */
+export async function hasMatchForJoinValue(
+  space: Space,
+  related: RelationFilter,
+  value: StoredValue,
   { spaces, source, mode }: RowTestScope,
-) {
-  const other = findSpace(related.space, spaces);
-  const [near, far] = getJoinFields(space, related, other);
-  const value = readJoinValue(row, near);
+): Promise<boolean> {
   if (value === null) return false;
+  const other = findSpace(related.space, spaces);
+  const [, far] = getJoinFields(space, related, other);
 
   // The filter of the relation takes the place of the rule of the related space: inside a rule, no other rule applies.
   const rule = unrollRelation(related).filter;
