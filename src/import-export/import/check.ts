@@ -1,4 +1,5 @@
 import type { SpaceField } from '../../records/model/space.js';
+import { findTreeViolations, treeViolation } from '../../records/model/tree.js';
 import type { FileJob } from '../file-job.js';
 import { UnreadableFileError, type FileRow, type FileProblem, type RowSequence } from '../read/row-file.js';
 import { readBatches, batchTimeoutMs } from './batches.js';
@@ -14,7 +15,7 @@ import { maxFileRows, type ImportOptions } from './options.js';
 import type { ForbiddenFields } from './permissions.js';
 import type { ImportPlan } from './plan.js';
 import { askAboutReformattedKeys, askAboutReformattedValues } from './reformatted.js';
-import { createSameCheck, assertSafePlaceholders } from './related-rows.js';
+import { createPendingParentLookup, createSameCheck, assertSafePlaceholders } from './related-rows.js';
 import { askAboutTwins } from './repeats/stored-twins.js';
 import type { ImportPreview, ImportProgress } from './report.js';
 import { isWrittenInPass, writePasses, type WritePass } from './run.js';
@@ -88,6 +89,8 @@ export class ImportCheck {
   /** For the index of each field, the number of stored rows in which the import changes that field. */
   readonly #changeCounts: number[] = [];
   #unchangedCount = 0;
+  /** The lines that violate `tree: true` together with other lines. */
+  #treeViolations: ReadonlySet<number> = new Set();
   readonly #expired = { count: 0, firstLine: 0 };
   /** Null unless `indexIds` has read the file. */
   #indexedRowCount: number | null = null;
@@ -155,6 +158,7 @@ export class ImportCheck {
       for (const row of rows) assertPermitted(plan, row, forbidden);
 
       const fileProblems = rows.flatMap((row) => checkAndIndexRow(plan, row));
+      fileProblems.push(...this.#listTreeProblems(rows));
       const comparison = usesDatabase
         ? await this.#compareWithDatabase(rows, { isEmpty, selection })
         : noComparison;
@@ -241,8 +245,14 @@ export class ImportCheck {
     const parentLines = new Map<SpaceField, (number | undefined)[]>(
       plan.selfReferences.map((field) => [field, []]),
     );
-    // Rows without an id are written after all rows that an id can refer to.
-    for await (const rows of readBatches(this.file, { isSelected: (row) => plan.hasId(row) })) {
+    // Rows without an id are written after all rows that an id can refer to. But in a tree, their pending references need the
+    // order too: a row can move below its former descendant only after that descendant has moved away.
+    const hasPendingParent = (row: FileRow) => row.pendingReferences?.some(({ isTree }) => isTree) === true;
+    const isSelected = (row: FileRow) => plan.hasId(row) || hasPendingParent(row);
+    const findPendingParent = createPendingParentLookup(plan);
+    const [, treeParents = []] = [...parentLines].find(([field]) => field.isTree) ?? [];
+    for await (const rows of readBatches(this.file, { isSelected })) {
+      for (const row of rows.filter(hasPendingParent)) treeParents[row.line] = await findPendingParent(row);
       this.#assertCanContinue(lines.length);
       for (const { line, values, pendingReferences } of rows) {
         lines.push(line);
@@ -254,6 +264,14 @@ export class ImportCheck {
       }
     }
     plan.order.putParentsFirst(lines, [...parentLines.values()]);
+    this.#treeViolations = findTreeViolations(treeParents);
+  }
+
+  #listTreeProblems(rows: readonly FileRow[]): readonly FileProblem[] {
+    const fields = this.plan.selfReferences.filter(({ isTree }) => isTree);
+    return rows
+      .filter(({ line }) => this.#treeViolations.has(line))
+      .map((row) => this.plan.createProblem(row, fields, treeViolation));
   }
 
   #assertCanContinue(rowCount: number): void {

@@ -1,6 +1,7 @@
 import { BadInputError, type InputError } from '../../base/errors.js';
 import {
   BytesExceededError,
+  NodeLimitError,
   RecordError,
   RuleTooExpensiveError,
   SeveralShardsError,
@@ -73,7 +74,11 @@ function decideRecovery(error: unknown, rowSteps: readonly RowStep[]): Recovery 
     const parts = error.groups.map((indexes) => indexes.flatMap((index) => rowSteps[index] ?? []));
     return { refusals: [], parts };
   }
-  if (error instanceof BytesExceededError || error instanceof RuleTooExpensiveError)
+  if (
+    error instanceof BytesExceededError ||
+    error instanceof RuleTooExpensiveError ||
+    error instanceof NodeLimitError
+  )
     return recoverFromLimit(error, rowSteps);
   if (error instanceof RecordError || error instanceof BadInputError)
     return recoverFromInvalidRows(error, rowSteps);

@@ -53,6 +53,23 @@ export function createSameCheck(plan: ImportPlan, constraint: Constraint) {
   };
 }
 
+/**
+ * Returns a function that resolves to the line of a row's parent in a tree, for a row whose reference is pending: it names that parent
+ * by a label, and the file has no id for the parent.
+ */
+export function createPendingParentLookup(plan: ImportPlan) {
+  const lookups = new Map<SpaceField, FileLookup<number>>();
+  return async ({ labels }: FileRow): Promise<number | undefined> => {
+    const label = labels?.find(({ target }) => target.reference.isTree);
+    if (label === undefined) return undefined;
+
+    const { field } = label.target;
+    const lookUp = lookups.get(field) ?? (await indexFileBy(field, plan.file.rows(), ({ line }) => line));
+    lookups.set(field, lookUp);
+    return lookUp(label.value);
+  };
+}
+
 /** True if a rule can allow more for the placeholder of a reference than for its value. A null that is only followed allows less. */
 function canPlaceholderGrant(reference: SpaceField, { space, context }: FileJob): boolean {
   function canGrant(rule: Rule, spaceName: string, isNegated: boolean): boolean {

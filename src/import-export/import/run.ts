@@ -47,7 +47,11 @@ export function createProgressTest({ order }: ImportPlan, checkpoints: readonly 
   const lastRanks: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
   for (const { pass, round = 0, to } of checkpoints)
     lastRanks[pass] = Math.max(lastRanks[pass], toRank(round, to));
-  return (pass: WritePass, { line }: FileRow): boolean => order.getRank(line) <= lastRanks[pass];
+  return (pass: WritePass, { line }: FileRow): boolean => {
+    // Rows without an id are written in the order of the file.
+    const rank = pass === 'withoutIds' ? toRank(0, line) : order.getRank(line);
+    return rank <= lastRanks[pass];
+  };
 }
 
 /**

@@ -50,7 +50,9 @@ export class TrialSelection {
   constructor(plan: ImportPlan, { isEmpty }: { readonly isEmpty: boolean }) {
     const { space } = plan;
     this.#plan = plan;
-    this.#triesAllRows = !isEmpty || space.isExisting || space.hasRules || space.constraints.length > 0;
+    // In an empty space, the file alone decides whether its rows form a tree.
+    const hasConstraints = space.constraints.some(({ kind }) => kind !== 'tree');
+    this.#triesAllRows = !isEmpty || space.isExisting || space.hasRules || hasConstraints;
     this.#columns = space.fields
       .filter(({ type, references }) => references !== null || !portableTypes.has(type))
       .map((field) => ({ field, hasPassed: false, knownIds: new Set() }));

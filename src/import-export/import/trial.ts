@@ -95,6 +95,10 @@ function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext):
   if (refusal.code === 'NOT_FOUND')
     return !refusal.fields.some((field) => plan.writesReferencedRow(row, field));
 
+  // The import writes a parent first, and can thereby move it out of the subtree of this row.
+  const constraint = plan.space.constraints.find(({ name }) => name === refusal.constraint);
+  if (constraint?.kind === 'tree') return !plan.writesReferencedRow(row, constraint.fields[0]);
+
   const isIncomplete =
     row.problems.length > 0 || plan.requiredFields.some(({ index }) => row.values[index] === null);
   if (refusal.code === 'VIOLATED') return !isIncomplete;

@@ -73,7 +73,8 @@ export class FileWriter {
 
     for await (const rows of batches) {
       const to = rows.at(-1)?.line ?? 0;
-      const batch = { pass, from: rows[0]?.line ?? 0, to, round: order.getRound(to) };
+      const round = pass === 'withoutIds' ? 0 : order.getRound(to);
+      const batch = { pass, from: rows[0]?.line ?? 0, to, round };
       const writer = new BatchWriter(batch, { job: this.#job, plan, run, hasComparedIds: isFullCheck });
       const { added, updated, problems } = await writer.write(rows);
 
