@@ -5,6 +5,7 @@ import {
   getJoinFields,
   everyRow,
   negateFilter,
+  unrollRelation,
   type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
@@ -102,7 +103,8 @@ export class PastRules {
 
     // Inside `not`, a missing referenced row would grant access. But that row can have matched before it was removed, and the log
     // cannot tell, because an operator can erase rows from it. So the referenced row must exist, and fail the filter.
-    return hasMatchingRow({ ...related, filter: negateFilter(related.filter) });
+    const firstStep = unrollRelation(related);
+    return hasMatchingRow({ ...firstStep, filter: negateFilter(firstStep.filter) });
   }
 
   /** Reads the log of each referenced space back to the oldest version that depends on one of its ids. */

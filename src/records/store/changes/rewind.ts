@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { toCanonicalIdKey, type Id } from '../../model/ids.js';
 import { readRowId, Row } from '../../model/row.js';
-import { findSpace, type Space, type SpaceField } from '../../model/space.js';
+import { findField, findSpace, type Space, type SpaceField } from '../../model/space.js';
 import type { ChangeLogEntry } from '../../protocol/changes.js';
 import {
   intersectFilters,
@@ -18,6 +18,7 @@ import {
   type RowFilter,
 } from '../../query/filter.js';
 import { readJoinValue, testRow, type RowTestScope } from '../row-tests.js';
+import { rewindTree } from './rewind-tree.js';
 import { createLenientMatcher } from './row-matcher.js';
 import { listRowVersions } from './row-versions.js';
 
@@ -49,7 +50,8 @@ function resolveJoin(space: Space, related: RelationFilter, spaces: readonly Spa
 
 /**
  * True if a change of a related row can alter which rows match the filter. False if the change leaves all tested fields as they were,
- * or if the related row fails the relation's field conditions both before and after the change.
+ * or if the related row fails the relation's field conditions both before and after the change. The walk of a tree
+ * also passes through rows that fail these conditions.
  */
 export function canAffectFilter(
   space: Space,
@@ -62,6 +64,8 @@ export function canAffectFilter(
     const affectsNestedRelation = canAffectFilter(relatedSpace, related.filter, change, spaces);
     if (affectsNestedRelation) return true;
     if (relatedSpace.name !== change.space.name) return false;
+    if (related.is_recursive === true && canAlterPaths(change, findField(related.by, relatedSpace)))
+      return true;
 
     const testedFields = [relatedField, ...listDecidingFields(relatedSpace, related.filter, spaces)];
     const readTestedValues = (row: Row | null) =>
@@ -72,6 +76,13 @@ export function canAffectFilter(
     const canMatch = createLenientMatcher(relatedSpace, fieldConditions);
     return listRowVersions(change).some(canMatch);
   });
+}
+
+/** True if a change can connect or separate other rows of a tree. */
+function canAlterPaths({ space, previous, row }: RelatedChange, reference: SpaceField): boolean {
+  // A new row is a leaf, unless another program has stored its children first.
+  if (previous === null) return space.isExisting;
+  return row === null || readJoinValue(previous, reference) !== readJoinValue(row, reference);
 }
 
 /**
@@ -116,50 +127,72 @@ export function listDecidingFields(
   ];
 }
 
-/**
- * Builds a filter that matches now what `filter` matched before the changes. Each relation becomes: "an unchanged related row
- * matches, or the row joins a changed row whose original version matched".
- */
-export async function rewindFilter(space: Space, filter: RowFilter, scope: RewindScope): Promise<RowFilter> {
-  const replacements = new Map<RelationFilter, RowFilter>();
-  for (const related of listRelationFilters(filter)) {
-    const join = resolveJoin(space, related, scope.spaces);
-    const { relatedSpace } = join;
-    const relatedFilter = await rewindFilter(relatedSpace, related.filter, scope);
-    const changedRows = listChangedRows(relatedSpace, scope.changes);
-
-    const hasChangedId = uniteFilters(changedRows.map(({ id }) => createIdFilter(relatedSpace, id)));
-    const matchesUnchanged = intersectFilters([relatedFilter, negateFilter(hasChangedId)]);
-    const viaUnchangedRow = createCompoundFilter({ $related: [{ ...related, filter: matchesUnchanged }] });
-
-    const originals = changedRows.map(({ original }) => original).filter((row) => row !== null);
-    const results = await Promise.all(
-      originals.map(async (row) => await testRow(relatedSpace, relatedFilter, row, scope)),
-    );
-    const matchingOriginals = originals.filter((_, index) => results[index]);
-    const viaChangedRow = buildJoinFilter(join, matchingOriginals);
-
-    replacements.set(related, uniteFilters([viaUnchangedRow, viaChangedRow]));
-  }
-  return replaceRelations(filter, (related) => replacements.get(related) ?? noRow);
+interface RewoundFilter {
+  /** Matches now what the filter matched before the changes. */
+  readonly before: RowFilter;
+  /** Matches at least the rows for which the changes have altered the result. Indexes can serve it. */
+  readonly linkedRows: RowFilter;
 }
 
-/** Builds a filter for the rows that the relations of `filter` connect with a changed row, at any depth. Indexes can serve it. */
-export function buildLinkedRowsFilter(space: Space, filter: RowFilter, scope: RewindScope): RowFilter {
-  const alternatives = listRelationFilters(filter).flatMap((related) => {
-    const join = resolveJoin(space, related, scope.spaces);
-    const changes = scope.changes.filter((change) => change.space.name === join.relatedSpace.name);
-    const rowsBefore = changes.flatMap(({ previous }) => previous ?? []);
-    const rowsAfter = changes.flatMap(({ row }) => row ?? []);
+/** Takes the changes back in all relations of a filter. Rejects like a read, and like `rewindTree`. */
+export async function rewindFilter(
+  space: Space,
+  filter: RowFilter,
+  scope: RewindScope,
+): Promise<RewoundFilter> {
+  const rewound = new Map<RelationFilter, RewoundFilter>();
+  for (const related of listRelationFilters(filter))
+    rewound.set(related, await rewindRelation(space, related, scope));
+  return {
+    before: replaceRelations(filter, (related) => rewound.get(related)?.before ?? noRow),
+    linkedRows: uniteFilters([...rewound.values()].map(({ linkedRows }) => linkedRows)),
+  };
+}
 
-    const nestedFilter = buildLinkedRowsFilter(join.relatedSpace, related.filter, scope);
-    const viaNestedRelation =
-      nestedFilter === noRow
-        ? noRow
-        : createCompoundFilter({ $related: [{ ...related, filter: nestedFilter }] });
-    return [buildJoinFilter(join, rowsBefore), buildJoinFilter(join, rowsAfter), viaNestedRelation];
-  });
-  return uniteFilters(alternatives);
+/** A plain relation becomes: "an unchanged related row matches, or the row joins a changed row whose original version matched". */
+async function rewindRelation(
+  space: Space,
+  related: RelationFilter,
+  scope: RewindScope,
+): Promise<RewoundFilter> {
+  const join = resolveJoin(space, related, scope.spaces);
+  const { relatedSpace } = join;
+  const follow = (filter: RowFilter) =>
+    filter === noRow ? noRow : createCompoundFilter({ $related: [{ ...related, filter }] });
+  const nested = await rewindFilter(relatedSpace, related.filter, scope);
+
+  const changes = scope.changes.filter((change) => change.space.name === relatedSpace.name);
+  const changedRows = listChangedRows(relatedSpace, changes);
+  const isUnchanged = negateFilter(
+    uniteFilters(changedRows.map(({ id }) => createIdFilter(relatedSpace, id))),
+  );
+  const originals = changedRows.map(({ original }) => original).filter((row) => row !== null);
+  const rowsAfter = changes.flatMap(({ row }) => row ?? []);
+
+  if (related.is_recursive === true) {
+    const treeChanges = { space: relatedSpace, isUnchanged, originals, rowsAfter };
+    const { before, alteredRows } = await rewindTree(
+      { ...related, filter: nested.before },
+      treeChanges,
+      scope,
+    );
+    return { before, linkedRows: uniteFilters([alteredRows, follow(nested.linkedRows)]) };
+  }
+
+  const results = await Promise.all(
+    originals.map(async (row) => await testRow(relatedSpace, nested.before, row, scope)),
+  );
+  const matchingOriginals = originals.filter((_, index) => results[index]);
+  const viaUnchangedRow = follow(intersectFilters([nested.before, isUnchanged]));
+  const rowsBefore = changes.flatMap(({ previous }) => previous ?? []);
+  return {
+    before: uniteFilters([viaUnchangedRow, buildJoinFilter(join, matchingOriginals)]),
+    linkedRows: uniteFilters([
+      buildJoinFilter(join, rowsBefore),
+      buildJoinFilter(join, rowsAfter),
+      follow(nested.linkedRows),
+    ]),
+  };
 }
 
 /** Builds a filter for the rows that join one of `relatedRows`. */
@@ -175,13 +208,13 @@ interface ChangedRow {
   readonly original: Row | null;
 }
 
-/** Returns each changed row of a space once. */
+/** Returns each changed row once. All changes must belong to `space`. */
 function listChangedRows(space: Space, changes: readonly RelatedChange[]): readonly ChangedRow[] {
   const rowsById = new Map<string | number, ChangedRow>();
   // Goes backwards, so that the first change of a row overwrites its later changes.
   for (const change of changes.toReversed()) {
     const row = change.previous ?? change.row;
-    if (change.space.name !== space.name || row === null) continue;
+    if (row === null) continue;
     const id = readRowId(space, row);
     rowsById.set(toCanonicalIdKey(space, id), { id, original: change.previous });
   }

@@ -5,6 +5,7 @@ import {
   uniteFilters,
   everyRow,
   negateFilter,
+  noRow,
   type RowFilter,
 } from '../../query/filter.js';
 import { CursorExpiredError } from '../../query/position.js';
@@ -13,13 +14,7 @@ import { maxListLength } from '../../values/filter-operators.js';
 import { testRow, type RowTestScope } from '../row-tests.js';
 import type { BufferedLog } from './buffered-log.js';
 import type { ChangeFeed } from './feed.js';
-import {
-  buildLinkedRowsFilter,
-  canAffectFilter,
-  findParentSpaces,
-  rewindFilter,
-  type RelatedChange,
-} from './rewind.js';
+import { canAffectFilter, findParentSpaces, rewindFilter, type RelatedChange } from './rewind.js';
 import { listRowVersions } from './row-versions.js';
 
 /*
@@ -193,7 +188,8 @@ export class VisibilityCheck {
     if (changes.length === 0) return;
 
     const scope = { ...this.#sources.scope, changes };
-    const rulesBeforeRemovals = await Promise.all(rules.map((rule) => rewindFilter(space, rule, scope)));
+    const rewoundRules = await Promise.all(rules.map((rule) => rewindFilter(space, rule, scope)));
+    const rulesBeforeRemovals = rewoundRules.map(({ before }) => before);
     await Promise.all(this.#listUnsentRows().map((row) => applyRules(row, rulesBeforeRemovals)));
   }
 
@@ -211,6 +207,7 @@ export class VisibilityCheck {
         return this.#buildDifferenceFilter(rule, { changes, within: isFieldRule ? rowRule : everyRow });
       }),
     );
+    if (differenceFilters.every((difference) => difference === noRow)) return;
     const affectedFilter = intersectFilters([filter, uniteFilters(differenceFilters)]);
 
     // Passed as `rule`, because the budget of examined rows applies only to what is in `filter`.
@@ -237,12 +234,12 @@ export class VisibilityCheck {
   ): Promise<RowFilter> {
     const { space } = this.#subscription;
     const scope = { ...this.#sources.scope, changes };
-    const ruleBefore = await rewindFilter(space, rule, scope);
+    const { before: ruleBefore, linkedRows } = await rewindFilter(space, rule, scope);
+    if (linkedRows === noRow) return noRow;
     const becameHidden = intersectFilters([ruleBefore, negateFilter(rule)]);
     const becameVisible = intersectFilters([rule, negateFilter(ruleBefore)]);
 
     // Only rows that are linked to a changed row can differ. This condition is redundant, but lets the node use an index.
-    const linkedRows = buildLinkedRowsFilter(space, rule, scope);
     return intersectFilters([linkedRows, uniteFilters([becameHidden, becameVisible]), within]);
   }
 

@@ -150,6 +150,11 @@ class RuleRewriter {
   }
 
   #approximateRelation(space: Space, related: RelationFilter, loadRows: LoadRows): Promise<Bounds> {
+    if (this.#scope.reach.coversRelation(space, related)) {
+      const exact = createCompoundFilter({ $related: [related] });
+      return Promise.resolve({ certain: exact, possible: exact });
+    }
+
     const matches = this.#scope.join.getMatches(space, related, 'rule');
     if (this.#scope.reach.canFollow(matches.link))
       return this.#approximateLocalRelation(related, matches.link, loadRows);
