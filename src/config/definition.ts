@@ -177,11 +177,8 @@ function interpretRoleSettings(
   // so if the nodes use elections and a declared space is not marked `existing`: only the role can create such a space.
   const impliesRole = usesElections && parsed.spaces.some(({ isExisting }) => !isExisting);
   const isSelectOnly = !namesRole && !impliesRole;
-  const expiringSpaces = listDeclaredSpaces(parsed.spaces).filter(({ expires }) => expires !== null);
-  for (const { name } of isSelectOnly ? expiringSpaces : [])
-    report(
-      `roles_cfg["roles.records"].spaces.${name}.expires: is not for select-only mode: only nodes with roles.records remove rows`,
-    );
+  const modeProblems = isSelectOnly ? listDeclaredSpaces(parsed.spaces).flatMap(checkSelectOnlySpace) : [];
+  for (const problem of modeProblems) report(`roles_cfg["roles.records"].${problem}`);
   // In select-only mode no node reads the declaration, so `{{ }}` in its strings does no harm.
   const templateWarnings = isSelectOnly ? [] : warnOfTemplates(declaration, 'spaces');
   const wildcardWarnings = new AccessPolicy({ spaces: parsed.spaces, access }).warnOfWithheldPermissions();
@@ -200,6 +197,18 @@ function interpretRoleSettings(
     readOwnWrites: ownWrites.every((value) => value === undefined) ? undefined : ownWrites.includes(true),
     isChangeLogOff: instances.some((instance) => getSetting(instance, 'changes') === false),
   };
+}
+
+/** Returns a problem for each key of a space that needs the role. */
+function checkSelectOnlySpace({ name, expires, derived, fields }: Space): readonly string[] {
+  const explain = (key: string, work: string) =>
+    `spaces.${name}.${key}: is not for select-only mode: only nodes with roles.records ${work}`;
+  const problems = fields
+    .filter(({ isTree }) => isTree)
+    .map(({ index }) => explain(`fields[${index}].tree`, 'walk a tree'));
+  if (derived.length > 0) problems.push(explain('derived', 'compute such fields'));
+  if (expires !== null) problems.push(explain('expires', 'remove rows'));
+  return problems;
 }
 
 function explainMissingElections(spaces: readonly Space[]): string {

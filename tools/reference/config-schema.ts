@@ -1,6 +1,7 @@
 /* The JSON Schema of config.yaml. It describes the settings of `roles.records`, and allows any option of Tarantool. */
 import { accessKeys } from '../../src/auth/declared-access.js';
 import { changeLogKeys, roleKeys } from '../../src/config/role-keys.js';
+import { derivedKeys } from '../../src/records/declaration/derived-keys.js';
 import { fieldKeys } from '../../src/records/declaration/field-key-definitions.js';
 import type {
   JsonSchema,
@@ -56,7 +57,10 @@ function describeScope([childKey, ...deeperKeys]: readonly string[]): JsonSchema
 
 export function buildConfigSchema(): JsonSchema {
   const field = describeMap(fieldKeys);
-  const space = describeMap(spaceKeys, { fields: { items: referTo('field') } });
+  const space = describeMap(spaceKeys, {
+    fields: { items: referTo('field') },
+    derived: { additionalProperties: referTo('derived') },
+  });
   const role = describeMap(roleKeys, {
     access: describeMap(accessKeys),
     changes: describeMap(changeLogKeys),
@@ -71,6 +75,7 @@ export function buildConfigSchema(): JsonSchema {
       // Scopes are merged by key, so the `fields` of a space can be in another scope.
       space: { type: 'object', ...space, required: [] },
       field: { type: 'object', ...field },
+      derived: { type: 'object', ...describeMap(derivedKeys) },
     },
   };
 }

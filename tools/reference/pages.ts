@@ -11,6 +11,7 @@ import { parseCommandLine } from '../../src/cli/command-line.js';
 import { commandGroups } from '../../src/cli/commands.js';
 import { changeLogKeys, roleKeys } from '../../src/config/role-keys.js';
 import { type ErrorCodeDefinition, errorCodeGroups } from '../../src/graphql/errors/error-codes.js';
+import { derivedKeys } from '../../src/records/declaration/derived-keys.js';
 import { fieldKeys } from '../../src/records/declaration/field-key-definitions.js';
 import { generatedIdKeys, primaryKeyKeys } from '../../src/records/declaration/field-keys.js';
 import type { KeyDefinitions } from '../../src/records/declaration/key-definition.js';
@@ -75,6 +76,7 @@ function renderDeclaration(): Parts {
     changes: renderKeyTable(changeLogKeys),
     space: renderKeyTable(spaceKeys),
     field: renderKeyTable(fieldKeys),
+    derived: renderKeyTable(derivedKeys),
     'primary key': [
       `- A generated id: ${listAsCode(Object.keys(generatedIdKeys))}.`,
       `- Any other field of a primary key: ${listAsCode(usefulPrimaryKeyKeys)}.`,

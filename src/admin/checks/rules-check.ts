@@ -1,7 +1,8 @@
 import { joinItemNames } from '../../config/instances.js';
 import { decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
-import type { Rule } from '../../records/model/rule.js';
+import { findOwnConstraint } from '../../records/model/constraints.js';
+import { flattenRule, type Rule } from '../../records/model/rule.js';
 import {
   listDeclaredSpaces,
   findField,
@@ -31,6 +32,7 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
     const warnings = [
       ...spaces.flatMap(warnOfUnguardedFields),
       ...warnOfCollatedClaims(spaces),
+      ...warnOfUnguardedTrees(spaces),
       ...warnOfReadersThatWrite(configuration),
     ];
     const protectedSpaceNames = joinItemNames(spaces.filter(({ hasRules }) => hasRules));
@@ -64,6 +66,27 @@ function warnOfUnguardedFields(space: Space): readonly CheckVerdict[] {
     if (preset !== null && !fieldsGuardedByClaims.includes(name))
       return [warning(`a client can give ${field} another value than its claim`, fix)];
     return [];
+  });
+}
+
+/** Warns of each tree that decides access, but in which no rule limits the moves. */
+function warnOfUnguardedTrees(spaces: readonly Space[]): readonly CheckVerdict[] {
+  const walks = spaces
+    .flatMap(({ rules }) => [...rules.values()].flatMap(flattenRule))
+    .filter((part) => part.kind === 'relation')
+    .filter(({ isRecursive }) => isRecursive === true);
+
+  return listDeclaredSpaces(spaces).flatMap((space) => {
+    const walk = walks.find((relation) => relation.space === space.name);
+    if (walk === undefined || !space.hasMutations) return [];
+
+    const reference = findField(walk.by, space);
+    const rulePath = reference.writeRule ?? findRulePath(space, 'write') ?? findRulePath(space, 'update');
+    if (rulePath !== null || findOwnConstraint(space, reference, 'immutable') !== undefined) return [];
+    return warning(
+      `a rule follows the tree of ${space.name}, so a client that sets ${space.name}.${reference.name} changes who has access`,
+      'give the field or the space a write rule; write: true keeps the current behavior',
+    );
   });
 }
 

@@ -54,7 +54,11 @@ const additions: readonly Additions[] = [
   {
     version: '0.7.0',
     inSettings: ({ readOwnWrites }) => (readOwnWrites === undefined ? [] : ['read_own_writes']),
-    inField: (field) => (isNonEmptyMap(field['on_update']) ? ['on_update.claim'] : []),
+    inSpace: (space) => findKeys(space, ['derived']),
+    inField: (field) => [
+      ...(isNonEmptyMap(field['on_update']) ? ['on_update.claim'] : []),
+      ...findKeys(field, ['tree', 'inverse_row']),
+    ],
     inCode({ operations = [], tasks = [], routes = [], readOwnWrites }) {
       const withOneFunction = operations.filter(
         ({ root, result }) => root === 'Mutation' && result === undefined,

@@ -98,6 +98,7 @@ export function renderPlan(
   return [
     ...renderSection(paint('red', 'In the way'), plan.obstacles),
     ...renderSteps(plan.steps, paint),
+    ...renderSection(paint('bold', 'Derived fields'), plan.derivedChanges),
     ...renderSection(paint('yellow', 'More users can read or write'), plan.widenings),
     ...renderSection(paint('yellow', 'Permissions'), plan.grantChanges),
     ...renderSection(paint('yellow', 'Order'), describeOrder(plan)),

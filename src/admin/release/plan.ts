@@ -10,6 +10,7 @@ import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
 import { describeGrantChanges } from './access/grant-changes.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
+import { describeDerivedChanges } from './derived-changes.js';
 import { findMergedClaims } from './merged-claims.js';
 import type { ReleasedCode } from './newer-keys.js';
 import { checkVersionsKnowKeys, type ObservedNode } from './required-versions.js';
@@ -38,6 +39,8 @@ export interface ReleasePlan {
   readonly widenings: readonly string[];
   /** The permissions of `access` that visitors, users and roles gain or lose, as lines of text. */
   readonly grantChanges: readonly string[];
+  /** A line for each derived field that is added, changed or dropped. */
+  readonly derivedChanges: readonly string[];
 }
 
 interface PlanOptions {
@@ -95,6 +98,7 @@ export async function planRelease(
     currentSpaces,
     widenings: findWidenings(matches),
     grantChanges: describeGrantChanges({ before, after: { spaces, access } }, matches),
+    derivedChanges: describeDerivedChanges({ running: plans[0]?.current, next: declaration.given }, matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
 }

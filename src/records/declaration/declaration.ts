@@ -14,6 +14,7 @@ import { checkFirstRows } from './first-rows.js';
 import { addFormerSpaces, checkFormerNames } from './former-names.js';
 import { checkLowercaseClaims } from './lowercase-claims.js';
 import { addReferrers } from './referrers.js';
+import { checkTreeShards } from './tree-shards.js';
 
 /*
  * Parses the declaration. The nodes parse it too (declaration/declaration.lua) and report the same problems; a test compares the two.
@@ -64,6 +65,7 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);
   checkFormerNames(parsedSpaces, declaration, report);
   checkDerivedShards(spaces, report);
+  checkTreeShards(spaces, report);
   checkLowercaseClaims(spaces, report);
   return { spaces, problems, warnings: [...warnings, ...declaredSpaces.flatMap(warnOfPatterns)] };
 }

@@ -7,6 +7,7 @@ import { maxListLength } from '../values/filter-operators.js';
 import { toLowercase } from '../values/lowercase.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
+import { findDerivedNameProblem } from './stored-fields.js';
 
 /*
  * Parses one entry of `checks` in config.yaml: a filter on the fields of a row, in which `{ field: … }` stands for the value of another
@@ -16,6 +17,8 @@ import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-
 export interface CheckContext {
   /** The fields of the space. */
   readonly fields: readonly SpaceField[];
+  /** The YAML of the space. */
+  readonly entry: DeclaredMap;
   /** The path in config.yaml, for messages. */
   readonly path: string;
   readonly report: ReportProblem;
@@ -72,7 +75,11 @@ function parseConditions(fieldName: string, given: unknown, context: CheckContex
   const field = context.fields.find(({ name }) => name === fieldName);
   if (field === undefined) {
     const names = context.fields.map(({ name }) => name).join(', ');
-    return refuse(context, `is unknown; a check reads only its own row: use ${names}, and, or, not`);
+    return refuse(
+      context,
+      findDerivedNameProblem([fieldName], context.entry) ??
+        `is unknown; a check reads only its own row: use ${names}, and, or, not`,
+    );
   }
   if (!isNonEmptyMap(given)) return refuse(context, 'must be a condition, such as { gt: 0 }');
 
@@ -107,7 +114,11 @@ function parseOtherField(
     return refuse(context, 'must not name a claim: a check holds for every caller. Use a row-level rule');
   const other = context.fields.find(({ name }) => name === given['field']);
   if (other === undefined || Object.keys(given).length > 1)
-    return refuse(context, 'must be a value, or name a field of the space: { field: starts_at }');
+    return refuse(
+      context,
+      findDerivedNameProblem([given['field']], context.entry) ??
+        'must be a value, or name a field of the space: { field: starts_at }',
+    );
 
   if (!fieldComparisonGroups.includes(operator.group))
     return refuse(context, 'cannot compare two fields; use eq, ne, gt, gte, lt or lte');

@@ -10,10 +10,11 @@ import {
   type DeclaredMap,
   type ReportProblem,
 } from './declared-entries.js';
+import { findDerivedNameProblem } from './stored-fields.js';
 
 /*
- * Parses the constraints of a space in config.yaml: `immutable`, `transitions` and `same` of its fields, and its `checks`. The nodes
- * build the same constraints in constraints/compilation.lua, and rely on the validation here.
+ * Parses the constraints of a space in config.yaml: `immutable`, `transitions`, `same` and `tree` of its fields, and its `checks`. The
+ * nodes build the same constraints in constraints/compilation.lua, and rely on the validation here.
  */
 
 const maxChecks = 100;
@@ -55,6 +56,7 @@ export function parseConstraints(context: ConstraintContext): readonly Constrain
         immutable === true ? 'cannot be combined with immutable' : parseTransitions(transitions, field);
       addIfValid(`${path}.transitions`, parsed);
     }
+    if (field.isTree) constraints.push({ kind: 'tree', name: `${field.name}.tree`, fields: [field] });
     // Any other type of `same` has been reported already.
     if (Array.isArray(same)) addIfValid(`${path}.same`, parseSame(same, field, context));
   }
@@ -62,7 +64,12 @@ export function parseConstraints(context: ConstraintContext): readonly Constrain
   for (const [name, given] of listChecks(context)) {
     const path = `spaces.${space.name}.checks.${name}`;
     if (!isIdentifier(name)) report(path, `its name ${identifierRule}`);
-    const check = parseCheck(given, { fields: space.fields, path, report });
+    const check = parseCheck(given, {
+      fields: space.fields,
+      entry: getSpaceEntry(space, declaration),
+      path,
+      report,
+    });
     const [firstField, ...otherFields] = check === null ? [] : listCheckedFields(check);
     if (check !== null && firstField !== undefined)
       addIfValid(path, { kind: 'check', name, fields: [firstField, ...otherFields], check });
@@ -133,6 +140,9 @@ function parseSame(
   const target = spaces.find(({ name }) => name === reference.references);
   if (target === undefined) return 'is for a field that refers to a declared space';
 
+  const derivedProblem = findDerivedNameProblem(names, getSpaceEntry(space, declaration));
+  if (derivedProblem !== null) return derivedProblem;
+
   const otherFields = space.fields.filter((field) => field !== reference);
   const sharedFields = [...new Set(names)].flatMap((name) =>
     otherFields.filter((field) => field.name === name),
@@ -151,6 +161,8 @@ function parseSame(
 function findTargetProblem(field: SpaceField, target: Space, declaration: DeclaredMap): string | null {
   const counterpart = target.fields.find(({ name }) => name === field.name);
   const subject = `${target.name}.${field.name}`;
+  const derivedProblem = findDerivedNameProblem([field.name], getSpaceEntry(target, declaration));
+  if (derivedProblem !== null) return `${target.name}.${derivedProblem}`;
   if (counterpart === undefined) return `needs a field ${field.name} in ${target.name} too`;
   if (counterpart.type !== field.type) return `needs the type ${field.type} for ${subject} too`;
   if (counterpart.isLowercase !== field.isLowercase) return `needs the same lowercase for ${subject}`;

@@ -94,6 +94,11 @@ class DerivedFieldParser {
     if (!isIdentifier(name)) throwProblem(path, identifierRule);
     if (!isNonEmptyMap(entry))
       throwProblem(path, 'must be a map, such as { from: office.city } or { count: reports }');
+    for (const key of ['index', 'unique'].filter((each) => each in asObject(entry)))
+      throwProblem(
+        `${path}.${key}`,
+        'is not for a derived field, which is never stored; it can be filtered and sorted without an index',
+      );
     if (readers.includes(path))
       throwProblem(path, 'depends on itself; in a tree, use ancestors or descendants');
 

@@ -17,6 +17,7 @@ import { parseSharding } from './declared-sharding.js';
 import type { FirstRows } from './first-rows.js';
 import { spaceKeys } from './space-keys.js';
 import { findFieldPositions, readSpaceOutline } from './space-outline.js';
+import { findDerivedNameProblem } from './stored-fields.js';
 
 /*
  * Parses one space in config.yaml. A space with `existing: true` belongs to another program. Each
@@ -138,7 +139,12 @@ function parseStructure(
   const sharding = parseSharding({ name, isExisting, fields, unique: indexes.unique }, shardingKey, report);
   const expiresName = keys['expires'];
   const hasExpires = areAllFieldsValid && typeof expiresName === 'string';
-  const expires = hasExpires ? parseExpiry({ name, isReadOnly, fields }, expiresName, report) : null;
+  const derivedProblem = hasExpires ? findDerivedNameProblem([expiresName], keys) : null;
+  report(`${context.path}.expires`, derivedProblem);
+  const expires =
+    hasExpires && derivedProblem === null
+      ? parseExpiry({ name, isReadOnly, fields }, expiresName, report)
+      : null;
   const rows = areAllFieldsValid ? parseRows(context) : [];
   return { label, ...search, ...indexes, ...sharding, expires, rows };
 }
@@ -192,7 +198,7 @@ type SpaceIndexes = Pick<Space, 'key' | 'indexes' | 'unique'>;
 function parseIndexes(context: SpaceContext): SpaceIndexes {
   const { keys, path, fields, report } = context;
   const isKeyValid = keys['key'] === undefined || findFieldPositions(keys['key'], keys) !== null;
-  if (!isKeyValid) report(`${path}.key`, 'must be a list of different fields of the space');
+  if (!isKeyValid) report(`${path}.key`, explainInvalidList(keys['key'], keys));
 
   const keyFields = pickFields(readSpaceOutline(keys).keyPositions, fields);
   const parsed: SpaceIndexes = {
@@ -219,7 +225,12 @@ function parseCompositeIndexes(
   for (const [index, fieldNames] of asDeclaredList(keys[key]).entries()) {
     const indexPath = `${path}.${key}[${index}]`;
     const positions = findFieldPositions(fieldNames, keys) ?? [];
-    if (positions.length < 2) report(indexPath, 'must be a list of 2 or more different fields of the space');
+    if (positions.length < 2)
+      report(
+        indexPath,
+        findDerivedNameProblem(fieldNames, keys) ??
+          'must be a list of 2 or more different fields of the space',
+      );
 
     const parts = pickFields(positions, fields);
     for (const part of parts) report(indexPath, findIndexProblem(part));
@@ -265,10 +276,17 @@ function parseSearch({
   if (!isValid) {
     const stringFields = fields.filter(({ type }) => type === 'string');
     const choices = stringFields.map(({ name }) => name).join(', ') || 'none';
-    report(`${path}.search`, `must be a list of different fields of type string; the space has ${choices}`);
+    report(
+      `${path}.search`,
+      findDerivedNameProblem(keys['search'], keys) ??
+        `must be a list of different fields of type string; the space has ${choices}`,
+    );
   }
   return { search: searchFields, isSearchDeclared: true };
 }
+
+const explainInvalidList = (names: unknown, keys: DeclaredMap): string =>
+  findDerivedNameProblem(names, keys) ?? 'must be a list of different fields of the space';
 
 /** Returns the fields that a YAML key lists, or null if the key is absent or invalid. */
 function parseFieldList(
@@ -277,7 +295,7 @@ function parseFieldList(
 ): NonEmptyFields | null {
   if (keys[key] === undefined) return null;
   const positions = findFieldPositions(keys[key], keys);
-  if (positions === null) report(`${path}.${key}`, 'must be a list of different fields of the space');
+  if (positions === null) report(`${path}.${key}`, explainInvalidList(keys[key], keys));
   const listedFields = pickFields(positions ?? [], fields);
   return hasFields(listedFields) ? listedFields : null;
 }

@@ -1,11 +1,12 @@
 import { listSpaceUniqueKeys, type NonEmptyFields, type Space } from '../model/space.js';
+import { findTreeViolations, treeViolation } from '../model/tree.js';
 import { createRowKeyBuilder } from '../model/values.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * The first rows of a space are its seed data: `rows` in config.yaml. This file checks them for duplicates. The nodes make the same check
- * in declaration/first_rows.lua.
+ * The first rows of a space are its seed data: `rows` in config.yaml. This file checks them for duplicates and cycles. The nodes also check
+ * for duplicates, in declaration/first_rows.lua.
  */
 
 type RowValues = readonly StoredValue[];
@@ -13,15 +14,34 @@ type RowValues = readonly StoredValue[];
 /** The seed rows of a space, with null in place of each invalid row. */
 export type FirstRows = readonly (RowValues | null)[];
 
-/** Reports duplicate ids and unique values, which would keep the nodes from storing any of the rows. */
 export function checkFirstRows(space: Space, rows: FirstRows, report: ReportProblem): void {
+  const rowsWithIds = fillGeneratedIds(space, rows);
+  checkDuplicates(space, rowsWithIds, report);
+  checkTree(space, rowsWithIds, report);
+}
+
+function checkTree(space: Space, rows: FirstRows, report: ReportProblem): void {
+  const reference = space.fields.find(({ isTree, references }) => isTree && references === space.name);
+  if (reference === undefined) return;
+
+  const encodeId = createRowKeyBuilder(space.key);
+  const encodeParentId = createRowKeyBuilder([reference]);
+  const rowIndexById = new Map(rows.map((row, rowIndex) => [row && encodeId(row), rowIndex]));
+  rowIndexById.delete(null);
+  const parents = rows.map((row) => rowIndexById.get(row && encodeParentId(row)));
+  for (const rowIndex of findTreeViolations(parents))
+    report(`spaces.${space.name}.rows[${rowIndex}][${reference.index}]`, treeViolation);
+}
+
+/** Reports duplicate ids and unique values, which would keep the nodes from storing any of the rows. */
+function checkDuplicates(space: Space, rows: FirstRows, report: ReportProblem): void {
   const uniqueKeys = listSpaceUniqueKeys(space).map((fields) => ({
     fields,
     encodeKey: createRowKeyBuilder(fields),
     rowIndexByKey: new Map<string, number>(),
   }));
 
-  for (const [rowIndex, row] of fillGeneratedIds(space, rows).entries()) {
+  for (const [rowIndex, row] of rows.entries()) {
     if (row === null) continue;
     for (const { fields, encodeKey, rowIndexByKey } of uniqueKeys) {
       const key = encodeKey(row);

@@ -7,6 +7,7 @@ import {
   BytesExceededError,
   IdempotencyKeyReusedError,
   IdsExhaustedError,
+  NodeLimitError,
   ReadNotRepeatableError,
   recordErrorKinds,
   RejectedMutationError,
@@ -50,6 +51,8 @@ const rejectionSchema = writeProblemSchema.extend({
   others: z.array(writeProblemSchema).default([]),
   /** The limit that the write has exceeded. */
   max: z.coerce.number().default(0),
+  /** The name of that limit, for LIMIT_EXCEEDED. */
+  limit: z.string().optional(),
   /** Why the node cannot repeat a read, for READ_NOT_REPEATABLE. */
   reason: z.enum(['shard', 'engine', 'scan']).catch('scan'),
   /** The bucket to which the write must be sent, for FORWARDED. */
@@ -159,6 +162,7 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   if (code === 'FORWARDED') return new TaskForwardedError(rejection.bucket);
   if (code === 'TOO_MANY_WRITES')
     return new BadInputError(rowPath, `would change more than ${maxSteps} rows`);
+  if (code === 'LIMIT_EXCEEDED') return new NodeLimitError(rejection);
   if (code === 'NOT_AVAILABLE') return new NotAvailableError(rejection);
 
   const createLimitError = limitErrorFactories[code];

@@ -57,6 +57,24 @@ const declarations: readonly Story[] = [
     ['as', 'bs'].map((name) => `spaces.${name}.label: must be a list of different fields of the space`),
   ],
   [
+    'a derived field in place of a stored field',
+    `
+  as:
+    fields: [${id}, {name: size, type: unsigned}]
+    derived: {twice: {multiply: [size, 2]}}
+    key: [twice]
+    indexes: [[size, twice]]
+    unique: [[twice]]
+    search: [twice]
+    label: [twice]
+    sharding_key: [twice]
+    expires: twice`,
+    ['key', 'indexes[0]', 'unique[0]', 'search', 'label', 'sharding_key', 'expires'].map(
+      (key) =>
+        `spaces.as.${key}: twice is a derived field, which is computed for each caller and never stored; use a stored field`,
+    ),
+  ],
+  [
     'expires where it does not fit',
     `
   as: {expires: until, fields: [${id}]}
@@ -198,7 +216,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use add, checks, description, existing, expires, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
+      'spaces.bs.colour: is unknown; use add, checks, derived, description, existing, expires, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
       'spaces.cs.fields: must be a list of 1 to 100 fields',
@@ -222,7 +240,7 @@ const declarations: readonly Story[] = [
       'spaces.desks.indexes[0]: must be a list of 2 or more different fields of the space',
       'spaces.desks.unique[0]: a field of type array cannot be in a key or an index',
       'spaces.logs.rows: is not for an existing space',
-      'spaces.logs.fields[0].permission: is unknown; use default, deprecated, description, generated, index, inverse, lowercase, max, min, name, on_remove, pattern, references, renamed_from, same, type, unique, values',
+      'spaces.logs.fields[0].permission: is unknown; use default, deprecated, description, generated, index, inverse, inverse_row, lowercase, max, min, name, on_remove, pattern, references, renamed_from, same, type, unique, values',
       'spaces.maps.fields[0]: a field of type map cannot be in a key or an index',
       'spaces.maps.fields[1].type: must be string, as the primary key that it refers to',
       'spaces.uses.fields[1].references: the key of pairs must be a single field',
@@ -327,7 +345,7 @@ const declarations: readonly Story[] = [
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, pattern, permission, read, references, renamed_from, same, transitions, trim, type, unique, values, write',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, inverse_row, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, pattern, permission, read, references, renamed_from, same, transitions, tree, trim, type, unique, values, write',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
     ],
   ],

@@ -136,6 +136,7 @@ test('a release does not wait for the rows that only a deposed leader had', asyn
     spacesWithFirstRule: [],
     widenings: [],
     grantChanges: [],
+    derivedChanges: [],
   };
   const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000 };
   await new Release({ nodes, hash, plan, timeouts }).begin();

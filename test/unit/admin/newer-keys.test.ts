@@ -53,6 +53,16 @@ test('an unreachable node gives a warning, and only for a file with such keys', 
   ]);
 });
 
+test('derived fields, trees and single rows need version 0.7.0', () => {
+  const keys = listNewerKeys(declaring({ derived: {}, fields: [{ tree: true, inverse_row: 'room' }] }));
+  expect(keys).toEqual(
+    ['derived', 'fields[0].tree', 'fields[0].inverse_row'].map((key) => ({
+      version: '0.7.0',
+      place: `spaces.rooms.${key}`,
+    })),
+  );
+});
+
 test('the additions of version 0.7.0 are found in the file and in the code', () => {
   const code = { place: 'a.ts:1', readOwnWrites: true };
   const keys = listNewerKeys({

@@ -19,6 +19,11 @@ test.each<[string, RuleFormula, RuleFormula]>([
   ['loses a condition', and(own, open), own],
   ['excludes fewer values', not(openOrDone), not(open)],
   ['asks less of a related row', related('project', open), related('project', openOrDone)],
+  [
+    'follows a tree beyond the parent',
+    related('boss', own),
+    { kind: 'relation', key: 'boss', isRecursive: true, part: own },
+  ],
   ['becomes true', own, true],
   ['is no longer false', false, own],
 ])('a rule that %s gives more access, and the reverse change does not', (_, running, changed) => {

@@ -53,6 +53,16 @@ describe('reading a cluster configuration', () => {
     );
   });
 
+  test('refuses derived fields and trees in select-only mode', async () => {
+    const parent = '{ name: parent_id, type: unsigned, is_nullable: true, references: units, tree: true }';
+    const units = `{ existing: true, derived: { size: { count: units } }, fields: [{ name: id, type: unsigned }, ${parent}] }`;
+    const message = await rejectionOf(
+      readText(`roles_cfg: { roles.records: { spaces: { units: ${units} } } }${nodes}`),
+    );
+    expect(message).toContain('spaces.units.derived: is not for select-only mode');
+    expect(message).toContain('spaces.units.fields[1].tree: is not for select-only mode');
+  });
+
   test('returns the nodes of the default config.yaml', async () => {
     const path = join(packageRoot, 'cluster/instances.enabled/employees/config.yaml');
     const cluster = await readClusterConfig(path);

@@ -12,7 +12,12 @@ export type RuleFormula =
   | { readonly kind: 'and' | 'or'; readonly parts: readonly RuleFormula[] }
   | { readonly kind: 'not'; readonly part: RuleFormula }
   /** Matches if a related row matches `part`. `key` identifies the relation. */
-  | { readonly kind: 'relation'; readonly key: string; readonly part: RuleFormula }
+  | {
+      readonly kind: 'relation';
+      readonly key: string;
+      readonly isRecursive?: boolean;
+      readonly part: RuleFormula;
+    }
   /** Matches if a test holds for any of the values. `key` identifies the test, such as an operator with a field. */
   | { readonly kind: 'test'; readonly key: string; readonly values: readonly string[] };
 
@@ -38,8 +43,11 @@ export function implies(narrow: RuleFormula, wide: RuleFormula): boolean {
 
   // The remaining formulas are comparable only with their own kind. A negation reverses the direction.
   if (narrow.kind === 'not' && wide.kind === 'not') return implies(wide.part, narrow.part);
-  if (narrow.kind === 'relation' && wide.kind === 'relation')
-    return narrow.key === wide.key && implies(narrow.part, wide.part);
+  if (narrow.kind === 'relation' && wide.kind === 'relation') {
+    // A parent is an ancestor, but not the reverse.
+    const reachesFurther = narrow.isRecursive === true && wide.isRecursive !== true;
+    return narrow.key === wide.key && !reachesFurther && implies(narrow.part, wide.part);
+  }
   if (narrow.kind === 'test' && wide.kind === 'test')
     return narrow.key === wide.key && narrow.values.every((value) => wide.values.includes(value));
   return false;
@@ -112,7 +120,8 @@ export class RuleFormulas {
       const referringSpace = rule.isList ? relatedSpace : space;
       const referenceKey = this.#buildFieldKey(rule.by, referringSpace, declaration);
       const key = `${rule.isList ? 'list' : 'target'} ${referenceKey}`;
-      return { kind: 'relation', key, part: this.#convert(rule.rule, relatedSpace, declaration) };
+      const part = this.#convert(rule.rule, relatedSpace, declaration);
+      return { kind: 'relation', key, isRecursive: rule.isRecursive === true, part };
     }
 
     const fieldKey = this.#buildFieldKey(rule.field, space, declaration);

@@ -95,6 +95,20 @@ describe('the checks of the settings', () => {
     });
   });
 
+  test('report a tree that a rule follows, unless a write rule limits its moves', async () => {
+    const config = await readFile(own, 'utf8');
+    const boss = '{ name: boss_id, type: unsigned, is_nullable: true, references: units, tree: true }';
+    const units = `read: { ancestors: { id: { claim: unit } } }, fields: [{ name: id, type: unsigned }, ${boss}]`;
+    const declare = (keys: string) =>
+      writeFile(own, config.replace(/^( +)employees:$/m, `$1units: { ${keys} }\n$&`));
+    await declare(units);
+    expect(await problemsOf(production())).toEqual({
+      rules: expect.stringContaining('sets units.boss_id changes who has access'),
+    });
+    await declare(`${units}, write: true`);
+    expect(await problemsOf(production())).toEqual({});
+  });
+
   test.each([
     ['read: { id: { claim: number } }', /cannot read employees.position can still set it/],
     ['default: { claim: job }', /can give employees.position another value/],

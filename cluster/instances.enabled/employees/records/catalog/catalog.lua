@@ -98,6 +98,9 @@ local function merge_node_declaration(space, node_space, is_gateway_older)
                 -- An older gateway must not store values that newer gateways cannot read, so its values must also fit `node_field`.
                 field.newer = node_field
                 field.is_author = field.is_author or node_field.is_author
+                -- A cycle would also break the walks of newer gateways.
+                field.is_tree = field.is_tree or node_field.is_tree
+                space.has_constraints = space.has_constraints or field.is_tree
             end
         end
     end

@@ -72,6 +72,9 @@ function compilation.compile(space, bound_spaces)
         if entry.transitions ~= nil then
             add(entry.name .. '.transitions', entry.transitions, kinds.transitions(field, entry.transitions))
         end
+        if field.is_tree then
+            add(entry.name .. '.tree', true, kinds.tree(space, field))
+        end
         if entry.same ~= nil then
             add(entry.name .. '.same', entry.same, compile_same(space, field, entry.same, bound_spaces))
         end

@@ -4,6 +4,7 @@ local binary = require('records.values.binary')
 local checks = require('records.constraints.checks')
 local field_values = require('records.constraints.field_values')
 local indexes = require('records.catalog.indexes')
+local trees = require('records.constraints.trees')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
 
@@ -15,6 +16,7 @@ local kinds = {}
 ---@field is_violated fun(row: table, previous: table?, write: ConstrainedWrite): boolean `previous` is nil for a new row.
 ---@field given any Its value in config.yaml.
 ---@field is_check boolean? True for an entry of `checks`.
+---@field is_tree boolean?
 ---@field tests_each_update boolean? True if an update is tested even if it changes none of the fields.
 ---@field reference table? For `same`: the field that refers to the other row.
 ---@field pairs_of_fields {own: table, target: table}[]? For `same`: the fields that must have the same values.
@@ -117,6 +119,11 @@ function kinds.same(space, reference, pairs_of_fields)
         return false
     end
     return {fields = fields, is_violated = is_violated, reference = reference, pairs_of_fields = pairs_of_fields}
+end
+
+---@return Constraint
+function kinds.tree(space, reference)
+    return {fields = {reference}, is_tree = true, is_violated = trees.new_write_test(space, reference)}
 end
 
 ---@param find_field fun(name: string): table?

@@ -45,6 +45,20 @@ local function numbers_of(list, given)
     return numbers[1] and numbers
 end
 
+-- Returns the problem of a list of stored fields that names a derived field, or nil.
+local function problem_with_derived(list, given)
+    for _, name in ipairs(entries.table_of(list)) do
+        if entries.table_of(given.derived)[name] ~= nil and numbers_of({name}, given) == nil then
+            return ('%s is a derived field, which is computed for each caller and never stored; use a stored field'):format(name)
+        end
+    end
+    return nil
+end
+
+local function problem_with_list(list, given)
+    return problem_with_derived(list, given) or 'must be a list of different fields of the space'
+end
+
 -- Omits invalid fields.
 local function fields_at(numbers, fields)
     local found = {}
@@ -159,7 +173,7 @@ local function parse_fields(given, place, path, report)
 end
 
 local function add_indexes(space, given, path, report)
-    report(path .. '.key', given.key and not numbers_of(given.key, given) and 'must be a list of different fields of the space')
+    report(path .. '.key', given.key and not numbers_of(given.key, given) and problem_with_list(given.key, given))
     space.key, space.sorted_by, space.unique = fields_at(outline_of(given).key, space.fields), {}, {}
     for _, field in ipairs(space.fields) do
         space.sorted_by[#space.sorted_by + 1] = field.is_indexed and {field} or nil
@@ -168,7 +182,7 @@ local function add_indexes(space, given, path, report)
     for _, kind in ipairs({'indexes', 'unique'}) do
         for i, list in ipairs(given[kind] or {}) do
             local place, numbers = ('%s.%s[%d]'):format(path, kind, i - 1), numbers_of(list, given) or {}
-            report(place, #numbers < 2 and 'must be a list of 2 or more different fields of the space')
+            report(place, problem_with_derived(list, given) or #numbers < 2 and 'must be a list of 2 or more different fields of the space')
             local fields = fields_at(numbers, space.fields)
             for _, field in ipairs(fields) do
                 report(place, declared_field.problem_with_index_on(field))
@@ -195,13 +209,13 @@ local function add_search(space, given, report)
         texts[#texts + 1] = field.type_name == 'string' and field.name or nil
     end
     local known = texts[1] and table.concat(texts, ', ') or 'none'
-    local problem = 'must be a list of different fields of type string; the space has ' .. known
+    local problem = problem_with_derived(given.search, given) or 'must be a list of different fields of type string; the space has ' .. known
     report(('spaces.%s.search'):format(space.name), not (numbers and are_texts) and problem)
 end
 
 local function add_sharding(space, given, all, report)
     local numbers = numbers_of(given.sharding_key, given)
-    report(('spaces.%s.sharding_key'):format(space.name), not numbers and 'must be a list of different fields of the space')
+    report(('spaces.%s.sharding_key'):format(space.name), not numbers and problem_with_list(given.sharding_key, given))
     if numbers ~= nil then
         local key = fields_at(numbers, space.fields)
         local owner = key[1].references and outline_of(entries.table_of(all[key[1].references])) or key[1]
@@ -225,7 +239,7 @@ end
 local function has_constraints(given)
     for _, field in ipairs(given.fields) do
         local entry = entries.table_of(field)
-        if entry.immutable == true or entry.same ~= nil or entry.transitions ~= nil then
+        if entry.immutable == true or entry.tree == true or entry.same ~= nil or entry.transitions ~= nil then
             return true
         end
     end
@@ -261,13 +275,17 @@ function declared_space.parse(name, all, report, has_text_times)
         add_search(space, given, report)
     end
     -- Only gateways use a label.
-    report(path .. '.label', given.label ~= nil and not numbers_of(given.label, given) and 'must be a list of different fields of the space')
+    report(path .. '.label', given.label ~= nil and not numbers_of(given.label, given) and problem_with_list(given.label, given))
     local is_complete = #space.fields == #given.fields
     if is_complete and given.sharding_key ~= nil then
         add_sharding(space, given, all, report)
     end
     if is_complete and given.expires ~= nil then
-        space.expires = declared_expiry.parse(space, given.expires, report)
+        local problem = problem_with_derived({given.expires}, given)
+        report(path .. '.expires', problem)
+        if problem == nil then
+            space.expires = declared_expiry.parse(space, given.expires, report)
+        end
     end
     space.rows = is_complete and parse_rows(space.fields, given.rows or {}, path .. '.rows', report) or {}
     return space.singular and space

@@ -9,10 +9,13 @@ local kinds = require('records.constraints.kinds')
 local limit_plan = require('records.operator.limit_plan')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
+local tree_depth = require('records.values.tree_depth')
+local trees = require('records.constraints.trees')
 
 local constraint_plan = {}
 
 local NO_WRITE = {}
+local MAX_NAMED_CYCLES = 10
 
 local function is_equal(a, b)
     if type(a) ~= 'table' or type(b) ~= 'table' then
@@ -105,6 +108,34 @@ local function test_stored_rows(plan, space, constraint)
     end
 end
 
+local function warn_of_tree_faults(plan, space, constraint)
+    local reference = constraint.fields[1]
+    local faults = trees.find_faults(space, reference)
+    for i = 1, math.min(#faults.cycles, MAX_NAMED_CYCLES) do
+        local rows = problems.rows(faults.cycles[i], #faults.cycles[i])
+        local text = '%s is violated by a cycle of %s; reads of the tree can fail until you change one %s in it'
+        warn(plan, space, text:format(constraint.name, rows, reference.name))
+    end
+    if #faults.cycles > MAX_NAMED_CYCLES then
+        warn(plan, space, ('%s is violated by %d cycles in all'):format(constraint.name, #faults.cycles))
+    end
+    if #faults.too_deep > 0 then
+        local text = '%s is violated by %s, with more than %d ancestors; reads of the tree can fail until you move such rows up'
+        warn(plan, space, text:format(constraint.name, problems.rows(faults.too_deep, #faults.too_deep), tree_depth.MAX))
+    end
+end
+
+-- Each plan tests a tree, because the error of a failed walk sends the operator here.
+---@param options {tests_all: boolean?}
+local function test_tree(plan, space, constraint, options)
+    if box.space[space.name].engine == 'vinyl' and not options.tests_all then
+        warn(plan, space, ('only plan --all-constraints tests the rows against %s, because they are in vinyl'):format(constraint.name))
+    elseif #plan.obstacles == 0 then
+        -- With an obstacle, the primary index may not fit the declared ids.
+        warn_of_tree_faults(plan, space, constraint)
+    end
+end
+
 local function test_limits(plan, space, tests_all)
     local running = spaces.declared()[space.name] or {fields = {}}
     local can_scan = box.space[space.name].engine ~= 'vinyl'
@@ -142,6 +173,8 @@ function constraint_plan.add(plan, space, new_spaces, tests_all)
         local is_about_rows = constraint.is_check or constraint.reference ~= nil
         if is_about_rows and (is_new or tests_all) then
             test_stored_rows(plan, space, constraint)
+        elseif constraint.is_tree then
+            test_tree(plan, space, constraint, {tests_all = tests_all})
         end
     end
     for key, constraint in pairs(running) do

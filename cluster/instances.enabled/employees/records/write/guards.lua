@@ -176,13 +176,15 @@ local function cache_all_relations(shared)
     cache_relations(shared, shared.targets, shared.meter)
 end
 
--- Calls evaluate(...). Returns a rejection if that has read too many rows, otherwise nil. Raises any other error.
+-- Calls evaluate(...). Returns a rejection if that has read too many rows or levels of a tree, otherwise nil. Raises any other error.
 local function catch_row_limit(evaluate, ...)
     local has_succeeded, err = pcall(evaluate, ...)
     if has_succeeded then
         return nil
     elseif type(err) == 'table' and err.exceeded then
         return table.copy(TOO_EXPENSIVE)
+    elseif type(err) == 'table' and err.code == 'LIMIT_EXCEEDED' then
+        return err
     end
     error(err, 0)
 end

@@ -8,6 +8,7 @@ local indexes = require('records.catalog.indexes')
 local orders = require('records.read.orders')
 local problems = require('records.declaration.problems')
 local rejections = require('records.write.rejections')
+local row_constraints = require('records.write.row_constraints')
 local stamps = require('records.values.stamps')
 local uuid = require('uuid')
 local validation = require('records.values.validation')
@@ -166,7 +167,12 @@ local function add_row(space, write)
     elseif write.is_trial then
         return row
     end
-    return box.space[space.name]:insert(binary.pack(row))
+    local added = box.space[space.name]:insert(binary.pack(row))
+    rejection = added and not has_key(space, row) and row_constraints.check_generated_id(space, added)
+    if rejection then
+        return nil, rejection
+    end
+    return added
 end
 
 -- Adds the conflicts of the rows after a rejected one. They are not inserted: that would use up ids, and call triggers.

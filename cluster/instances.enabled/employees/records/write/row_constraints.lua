@@ -1,5 +1,5 @@
--- Tests a written row against the constraints that config.yaml declares: `immutable`, `transitions`, `same` and `checks`. They hold
--- for every caller, unlike the row-level rules of write/guards.lua.
+-- Tests a written row against the constraints that config.yaml declares: `immutable`, `transitions`, `same`, `tree` and `checks`. They
+-- hold for every caller, unlike the row-level rules of write/guards.lua.
 local compilation = require('records.constraints.compilation')
 local field_values = require('records.constraints.field_values')
 local rejections = require('records.write.rejections')
@@ -40,18 +40,29 @@ end
 --- Returns one rejection for all constraints that a row violates, or nil.
 ---@param previous table? Nil for a new row.
 ---@param write ConstrainedWrite
----@param missing_reference table? The rejection of a reference to a missing or hidden row. `same` is then not tested, because its
---- result would tell the two apart.
+---@param missing_reference table? The rejection of a reference to a missing or hidden row. `same` and `tree` are then not tested,
+--- because their results would tell the two apart.
 function row_constraints.check(space, row, previous, write, missing_reference)
     local rejection
     for _, constraint in ipairs(row_constraints.list(space)) do
-        local is_skipped = constraint.reference ~= nil and missing_reference ~= nil
+        local is_skipped = (constraint.reference ~= nil or constraint.is_tree) and missing_reference ~= nil
         local applies = not is_skipped and (constraint.tests_each_update or changes_any(constraint.fields, row, previous))
         if applies and constraint.is_violated(row, previous, write) then
             rejection = rejections.join(rejection, reject(constraint))
         end
     end
     return rejection
+end
+
+--- Tests the tree again for a row that has got its id only by the insert: another program can have left a reference to that id.
+--- Returns a rejection or nil.
+function row_constraints.check_generated_id(space, row)
+    for _, constraint in ipairs(row_constraints.list(space)) do
+        if constraint.is_tree and constraint.is_violated(row) then
+            return reject(constraint)
+        end
+    end
+    return nil
 end
 
 --- Returns the first constraint that forbids `on_remove: set_null` to turn `previous` into `row`, or nil. A constraint on other
