@@ -115,6 +115,7 @@ describe('a derived field', () => {
         expect(findSpace('workers', spaces).derived).toHaveLength(problems.length === 0 ? 2 : 1);
         for (const problem of problems) expect(problem).toMatch(/^spaces\.workers\.derived\.a[.:]/);
       }),
+      { numRuns: 100 },
     );
   });
 });
