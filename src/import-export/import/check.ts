@@ -247,7 +247,6 @@ export class ImportCheck {
     );
     // Rows without an id are written after all rows that an id can refer to. But in a tree, their pending references need the
     // order too: a row can move below its former descendant only after that descendant has moved away.
-    const hasPendingParent = (row: FileRow) => row.pendingReferences?.some(({ isTree }) => isTree) === true;
     const isSelected = (row: FileRow) => plan.hasId(row) || hasPendingParent(row);
     const findPendingParent = createPendingParentLookup(plan);
     const [, treeParents = []] = [...parentLines].find(([field]) => field.isTree) ?? [];
@@ -321,6 +320,8 @@ export class ImportCheck {
     addSample(isUnchanged ? this.#unchangedSamples : this.#otherSamples, row, target);
   }
 }
+
+const hasPendingParent = (row: FileRow) => row.pendingReferences?.some(({ isTree }) => isTree) === true;
 
 function addSample(samples: SampleRow[], row: FileRow, target: UpdateTarget | null): void {
   if (samples.length < maxPreviewRows) samples.push({ row, target });

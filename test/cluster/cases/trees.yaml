@@ -24,14 +24,7 @@ spaces:
     fields:
       - { name: id, type: unsigned }
       - { name: login, type: string }
-      - {
-          name: chief_id,
-          type: unsigned,
-          is_nullable: true,
-          references: officers,
-          on_remove: cascade,
-          tree: true,
-        }
+      - { name: chief_id, type: unsigned, is_nullable: true, references: officers, tree: true }
     rows: [[1, ann, null], [2, bob, 1], [3, spy, 2], [4, vip, 3], [5, eve, 1], [6, fay, 2], [7, gus, 6]]
   medals:
     sharding_key: [id]

@@ -132,20 +132,21 @@ test('a subscriber is told of each row of a removed subtree', async () => {
   expect(new Set(events)).toEqual(new Set(['11', '12', '13'].map((id) => ({ kind: 'REMOVED', id }))));
 });
 
+// A parent has a lower id, so there is no cycle.
+const toTuple = (index: number, { parent, login }: { parent: number; login: string }) => [
+  index + 1,
+  parent % (index + 1) || null,
+  login,
+  1,
+  1,
+  1,
+];
+
 test('after random moves, the events lead to the present values, or the subscription ends', async () => {
   const size = 7;
   const unit = fc.record({ parent: fc.nat(), login: fc.constantFrom('ann', 'x', 'x', 'x') });
   const trees = fc.array(unit, { minLength: size, maxLength: size });
   const changeLists = fc.array(fc.tuple(fc.nat(size - 1), unit), { minLength: 1, maxLength: 3 });
-  // A parent has a lower id, so there is no cycle.
-  const toTuple = (index: number, { parent, login }: { parent: number; login: string }) => [
-    index + 1,
-    parent % (index + 1) || null,
-    login,
-    1,
-    1,
-    1,
-  ];
   const readUnits = async (): Promise<unknown[]> =>
     (await query(`{ units(first: ${size}) { nodes { below above apart } } }`)).units.nodes;
 
@@ -168,10 +169,11 @@ test('after random moves, the events lead to the present values, or the subscrip
   );
 });
 
+const readVersions = async () =>
+  (await query('{ unitHistory(id: 24) { nodes { after { below apart } } } }')).unitHistory.nodes;
+
 test('the history follows the present ancestors, also under not', async () => {
   await store('units', [21, null, 'ann'], [22, 21, 'x'], [23, 22, 'x'], [24, 23, 'x', 1, 1, 1]);
-  const readVersions = async () =>
-    (await query('{ unitHistory(id: 24) { nodes { after { below apart } } } }')).unitHistory.nodes;
   expect(await readVersions()).toEqual([{ after: { below: 1, apart: null } }]);
   await store('units', [22, null, 'x']);
   expect(await readVersions()).toEqual([{ after: { below: null, apart: 1 } }]);
