@@ -27,14 +27,15 @@ type Optional<T> = { readonly [Key in keyof T]?: T[Key] | undefined };
 /** A name that a field already has gets an underscore. */
 type UnusedName<Name extends string, Fields> = Name extends keyof Fields ? `${Name}_` : Name;
 
-/** The days, months or years of the dates and times of a row, which are among its strings. */
+/** The periods of the dates and times of a row, which are among its strings. */
 type PeriodValues<Fields, Suffix extends string, Value> = {
   readonly [
     Key in keyof Fields & string as string extends Fields[Key] ? UnusedName<`${Key}${Suffix}`, Fields> : never
   ]: Value | Extract<Fields[Key], null>;
 };
 
-type Periods<Fields> = PeriodValues<Fields, 'Day' | 'Month', string> & PeriodValues<Fields, 'Year', number>;
+type Periods<Fields> = PeriodValues<Fields, 'Hour' | 'Day' | 'Week' | 'Month' | 'Quarter', string> &
+  PeriodValues<Fields, 'Year', number>;
 
 /** The property `Kind` of a group, which exists only if it was requested for some fields. */
 type Totals<Kind extends string, Fields, Requested extends keyof Fields> = [Requested] extends [never]
@@ -96,7 +97,7 @@ interface Reads<Name extends SpaceName> {
       filter: SpaceType<Name, 'filter'>;
       /** The fields whose values define a group. For a date or time `hiredAt`, also `hiredAtDay`, `hiredAtMonth` or `hiredAtYear`. */
       by: readonly By[];
-      /** The time zone of days, months and years, such as `Europe/Berlin` or `+05:30`. The default is UTC. */
+      /** The time zone of hours, days and longer periods, such as `Europe/Berlin` or `+05:30`. The default is UTC. */
       timeZone: string;
       /** The numeric fields to add up in each group. */
       sum: readonly Sum[];

@@ -18,7 +18,7 @@ import {
 import type { Input } from '../../records/query/inputs.js';
 import { parseFilter } from '../../records/query/parse-filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
-import { formatPeriod } from '../../records/values/periods.js';
+import { formatPeriod, type TimeZoneOffsets } from '../../records/values/periods.js';
 import type { CustomCallContext } from '../call.js';
 import { toPlainGroupValue } from '../values.js';
 import { assertKnownKeys, checkFilter, pickByGraphqlName } from './inputs.js';
@@ -86,7 +86,7 @@ export async function readGroups(
   const addOtherNames = (values: Input) => guard(addFormerProperties(space, values));
   return pickGroups(groups, request).map((group) => {
     const plain: Record<string, unknown> = {
-      by: addOtherNames(toPlainKeys(group, keys)),
+      by: addOtherNames(toPlainKeys(group, keys, request.grouping.offsets)),
       count: group.count,
     };
     for (const total of totals) plain[total.kind] = addOtherNames(toPlainTotals(group, total));
@@ -146,15 +146,15 @@ function toGroupOrderBy(space: Space, [value, ...laterValues]: readonly SortValu
   };
 }
 
-const toPlainKeys = (group: RowGroup, keys: readonly NamedGroupKey[]): Input =>
-  Object.fromEntries(keys.map((key, index) => [key.graphqlName, toPlainKey(key, group.by[index])]));
+const toPlainKeys = (group: RowGroup, keys: readonly NamedGroupKey[], offsets: TimeZoneOffsets): Input =>
+  Object.fromEntries(keys.map((key, index) => [key.graphqlName, toPlainKey(key, group.by[index], offsets)]));
 
-function toPlainKey({ field, period }: NamedGroupKey, value: unknown): unknown {
+function toPlainKey({ field, period }: NamedGroupKey, value: unknown, offsets: TimeZoneOffsets): unknown {
   if (period === null) return toPlainGroupValue(field, value);
   if (value == null) return null;
   // A node sends `{}` for a stored value that does not fit its field.
   if (typeof value === 'object') throw new InvalidStoredValueError(field);
-  return formatPeriod(Number(value), period);
+  return formatPeriod(Number(value), period, offsets);
 }
 
 interface RequestedTotals {

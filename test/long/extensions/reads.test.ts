@@ -212,6 +212,20 @@ describe('groups', () => {
     );
   });
 
+  test('have hours, weeks and quarters', async () => {
+    const by = ['placedAtHour', 'placedAtWeek', 'placedAtQuarter'];
+    const filter = { placedAt: { eq: '2026-01-31T23:30:00Z' } };
+    expect(await groups({ filter, by, timeZone: 'Asia/Kolkata' })).toMatchObject([
+      {
+        by: {
+          placedAtHour: '2026-02-01T05:00:00+05:30',
+          placedAtWeek: '2026-W05',
+          placedAtQuarter: '2026-Q1',
+        },
+      },
+    ]);
+  });
+
   test('have pages, and periods of a former name', async () => {
     expect(await groups({ by: ['madeAtDay'], descending: true, offset: 1, first: 1 })).toEqual([
       { by: { madeAtDay: '2026-01-31' }, count: 1, sum: {} },
