@@ -62,9 +62,11 @@ function addEnumAliases(schema: GraphQLSchema): GraphQLSchema {
 
 function defineEnumAliases(type: GraphQLEnumType): readonly SchemaAddition[] {
   const additions: SchemaAddition[] = [];
+  const takenNames = new Set(type.getValues().map(({ name }) => name));
   for (const value of type.getValues()) {
     const { formerName, ...extensions } = value.extensions;
-    if (typeof formerName !== 'string' || type.getValue(formerName) != null) continue;
+    if (typeof formerName !== 'string' || takenNames.has(formerName)) continue;
+    takenNames.add(formerName);
 
     const alias = { ...extensions, presentName: value.name, deprecation: describeReplacement(value.name) };
     additions.push({
