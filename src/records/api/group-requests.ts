@@ -31,7 +31,7 @@ export const maxReturnedGroups = 2_000;
 
 interface GroupsScope {
   readonly space: Space;
-  /** All values by which the rows can be grouped: fields, and the days, months and years of time fields. */
+  /** All values by which the rows can be grouped: fields, and the periods of time fields. */
   readonly keys: readonly NamedGroupKey[];
   /** Returns the fields for which the result must have an aggregate of this kind. */
   readonly listSelectedFields: (kind: TotalKind) => readonly SpaceField[];
@@ -71,7 +71,7 @@ export function parseGroupsRequest(
     sum: listAggregatedFields(['sum', 'average'], order, scope),
     min: listAggregatedFields(['min'], order, scope),
     max: listAggregatedFields(['max'], order, scope),
-    // The time zone matters only for days, months and years. If the rows are grouped by those, its offsets replace these below.
+    // The time zone matters only for periods. If the rows are grouped by those, its offsets replace these below.
     offsets: utcOffsets,
   };
   const request = { grouping, order, offset, first };

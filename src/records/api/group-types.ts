@@ -44,7 +44,7 @@ import { createRowByIdReader } from './row-by-id.js';
 
 /*
  * The GraphQL types for aggregating the rows of a space, as in `groups(by: [CITY]) { by { city } count sum { salary } }`. A key is a
- * value to group by: a field, or the day, month or year of a time. A total is a sum, average, minimum or maximum.
+ * value to group by: a field, or a period of a time, such as its month. A total is a sum, average, minimum or maximum.
  *
  * A group reveals values from all its rows, so each use of a field needs the same permissions as a filter on the field.
  */
@@ -257,8 +257,11 @@ const toOutputValue = (field: SpaceField, value: unknown): unknown =>
   value == null ? null : readOutputValue(wrapInRow(field, value), field);
 
 const periodTypes: Readonly<Record<Period, Pick<MemberSpec, 'type' | 'description'>>> = {
+  hour: { type: GraphQLString, description: 'The start of the hour, such as "2026-01-31T14:00:00+01:00".' },
   day: { type: GraphQLString, description: 'Such as "2026-01-31".' },
+  week: { type: GraphQLString, description: 'The ISO week, which begins on Monday, such as "2026-W05".' },
   month: { type: GraphQLString, description: 'Such as "2026-01".' },
+  quarter: { type: GraphQLString, description: 'Such as "2026-Q1".' },
   year: { type: GraphQLInt },
 };
 
@@ -288,7 +291,7 @@ function buildKeyFields(key: NamedGroupKey, { spaces }: FeatureContext): readonl
   if (period !== null) {
     const resolve = (source: GroupSource) => {
       const value = readKeyValue(key, source);
-      return value === null ? null : formatPeriod(Number(value), period);
+      return value === null ? null : formatPeriod(Number(value), period, source.grouping.offsets);
     };
     return [{ ...common, ...periodTypes[period], resolve }];
   }

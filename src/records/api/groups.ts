@@ -28,7 +28,7 @@ export const groupsFeature: SpaceFeature = (space, api) => {
 
   const byArgument = `"Up to ${maxGroupKeys} values to group by. If omitted, all rows form one group." by: [${keyEnum}!]`;
   const timeZoneArgument =
-    '"The time zone for grouping by day, month or year: a name such as Europe/Berlin, or an offset such as +05:30. The default is UTC." timeZone: String';
+    '"The time zone for grouping by hours, days and longer periods: a name such as Europe/Berlin, or an offset such as +05:30. The default is UTC." timeZone: String';
   const hasTimes = keys.some(({ period }) => period === 'day');
   const typeDefs = `
 extend type ${connection} {

@@ -114,7 +114,7 @@ function createStepComparator(step: GroupOrderStep, grouping: RowGrouping): Comp
 
   if (step.kind === 'by') {
     const key = grouping.by[step.keyIndex];
-    // A key with a period (day, month or year) has numbers such as 202601 in place of the field's values.
+    // A key with a period has numbers such as 202601 in place of the field's values.
     const hasFieldValues = key !== undefined && key.period === null;
     const compareKeys = hasFieldValues ? getValueComparator(key.field) : compareExactly;
     return compareGroupsBy((group) => group.by[step.keyIndex], compareKeys);

@@ -1,5 +1,6 @@
 import { BadInputError } from '../../base/errors.js';
-import { capitalize, NameRegistry } from '../model/names.js';
+import { getFormerNameMap, toFormerField } from '../model/former-names.js';
+import { avoidTakenNames, capitalize, NameRegistry } from '../model/names.js';
 import {
   isId,
   getOrderName,
@@ -20,7 +21,7 @@ import type { TimeZoneOffsets, Period } from '../values/periods.js';
 /** What the rows of a group have in common: the value of a field, or its period. */
 export interface RowGroupKey {
   readonly field: SpaceField;
-  /** The day, month or year by which a date or time is grouped. Null to group by the value itself. */
+  /** The period by which a date or time is grouped. Null to group by the value itself. */
   readonly period: Period | null;
 }
 
@@ -83,6 +84,9 @@ export const nameGroupKey = ({ field, period }: RowGroupKey): NamedGroupKey => (
   graphqlName: field.graphqlName + capitalize(period ?? ''),
 });
 
+/** These periods are newer than version 0.6.0, so their names also give way to the former names of fields. */
+const laterPeriods: ReadonlySet<Period> = new Set(['hour', 'week', 'quarter']);
+
 /** Returns all keys by which a space can be grouped: its fields, and then the periods of its dates and times. */
 export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
   const fields = listReadableFields(space).filter(canAggregate);
@@ -92,11 +96,14 @@ export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
   const fieldNames = keys.flatMap(({ name, graphqlName }) => [name, graphqlName]);
   const relationNames = fields.filter(({ references }) => references !== null).map(getRelationName);
   const names = new NameRegistry([...fieldNames, ...relationNames]);
+  const formerNames = [...getFormerNameMap(space).keys(), ...fields.map(toFormerField).map(getOrderName)];
 
   for (const field of fields) {
     for (const period of fieldTypes[field.type].periods ?? []) {
       const { name, graphqlName } = nameGroupKey({ field, period });
-      keys.push({ field, period, name: names.allocate(name), graphqlName: names.allocate(graphqlName) });
+      const avoided = laterPeriods.has(period) ? formerNames : [];
+      const allocate = (wanted: string) => names.allocate(avoidTakenNames(wanted, avoided));
+      keys.push({ field, period, name: allocate(name), graphqlName: allocate(graphqlName) });
     }
   }
   return keys;

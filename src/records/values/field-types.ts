@@ -96,7 +96,7 @@ export const fieldTypes = defineTypes({
     // Custom operations bypass the scalar, and can pass a time in a format that the nodes do not accept.
     write: (value) => (isNodeTime(value) ? value : normalizeTime(value)),
     normalize: normalizeTime,
-    periods: ['day', 'month', 'year'],
+    periods: ['hour', 'day', 'week', 'month', 'quarter', 'year'],
     isUnhashable: true,
   },
   date: {
@@ -107,7 +107,7 @@ export const fieldTypes = defineTypes({
     input: 'day',
     example: '2026-01-31',
     accepts: isDate,
-    periods: ['month', 'year'],
+    periods: ['week', 'month', 'quarter', 'year'],
   },
   varbinary: { ...bytesType, isBinary: true },
   map: createJsonType('an object', '{}', (value) => typeof value === 'object' && !Array.isArray(value)),

@@ -12,6 +12,18 @@ spaces:
       - [2, '2026-01-31T13:00:00+01:00']
       - [3, '1950-01-01T00:00:00.5Z']
       - [4, '2026-01-31T12:00:00Z']
+  chimes:
+    sharding_key: [id]
+    fields:
+      - { name: id, type: unsigned }
+      - { name: at, type: datetime }
+    rows:
+      - [1, '1899-12-31T23:10:00Z']
+      - [2, '2026-10-03T15:40:00Z']
+      - [3, '2026-10-25T00:59:59.999999999Z']
+      - [4, '2026-10-25T01:00:00Z']
+      - [5, '2999-12-31T23:10:00Z']
+      - [6, '2999-12-31T23:20:00Z']
   jottings:
     sharding_key: [id]
     fields:
@@ -49,6 +61,25 @@ cases:
     - request: '{ alarms { groups(by: [AT_DAY], timeZone: "Berlin") { count } } }'
       errors: &noZone [{ code: BAD_USER_INPUT, message: timeZone must be a name }]
     - { request: '{ alarms { groups(by: [AT_DAY], timeZone: "BST") { count } } }', errors: *noZone }
+  hours, weeks and quarters follow the clocks of the zone:
+    request: >-
+      { chimes { groups(by: [AT_HOUR, AT_WEEK, AT_QUARTER], timeZone: "Europe/Berlin") { by { atHour atWeek atQuarter } } }
+        halves: chimes(filter: { id: { in: [2, 3, 4] } }) {
+          india: groups(by: [AT_HOUR], timeZone: "Asia/Kolkata") { by { atHour } count }
+          island: groups(by: [AT_HOUR], timeZone: "Australia/Lord_Howe", first: 1) { by { atHour } } } }
+    data:
+      chimes:
+        groups:
+          - by: { atHour: '1900-01-01T00:00:00+01:00', atWeek: 1900-W01, atQuarter: 1900-Q1 }
+          - by: { atHour: '2026-10-03T17:00:00+02:00', atWeek: 2026-W40, atQuarter: 2026-Q4 }
+          - by: { atHour: '2026-10-25T02:00:00+02:00', atWeek: 2026-W43, atQuarter: 2026-Q4 }
+          - by: { atHour: '2026-10-25T02:00:00+01:00', atWeek: 2026-W43, atQuarter: 2026-Q4 }
+          - by: { atHour: '3000-01-01T00:00:00+01:00', atWeek: 3000-W01, atQuarter: 3000-Q1 }
+      halves:
+        india:
+          - { by: { atHour: '2026-10-03T21:00:00+05:30' }, count: 1 }
+          - { by: { atHour: '2026-10-25T06:00:00+05:30' }, count: 2 }
+        island: [{ by: { atHour: '2026-10-04T02:30:00+11:00' } }]
   a time is in UTC, with up to nanoseconds:
     request: '{ alarms(first: 2) { nodes { at } } }'
     data:

@@ -1,3 +1,6 @@
+import { capitalize } from '../../../src/records/model/names.js';
+import type { Period } from '../../../src/records/values/periods.js';
+import { namePeriod } from '../../support/calendar.js';
 import {
   compare,
   maxScale,
@@ -12,7 +15,7 @@ import {
 
 /* What docs/groups.md says that groups are, by brute force. */
 
-export const periodLengths = { Day: 10, Month: 7, Year: 4 } as const;
+const allPeriods = ['hour', 'day', 'week', 'month', 'quarter', 'year'] as const;
 
 /** A value that rows are grouped by. `name` is that of its field in the result. */
 export interface Key extends Pick<Column, 'name' | 'normal'> {
@@ -36,31 +39,33 @@ export interface Question {
   readonly order: readonly OrderStep[];
 }
 
-/** Swedish dates are those of ISO 8601. */
-const calendars = new Map<string, Intl.DateTimeFormat>();
+const periodNames = new Map<string, string>();
 
-function dayOf(time: string, timeZone: string): string {
-  const [, sign, hours, minutes] = /^([+-])(\d\d):(\d\d)$/.exec(timeZone) ?? [];
-  const shiftMs =
-    sign === undefined ? 0 : Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-  const zone = sign === undefined ? timeZone : 'UTC';
-  const calendar = calendars.get(zone) ?? new Intl.DateTimeFormat('sv-SE', { timeZone: zone });
-  calendars.set(zone, calendar);
-  return calendar.format(Date.parse(time) + shiftMs);
+function recallPeriod(value: string, period: Period, timeZone: string): string {
+  const key = [value, period, timeZone].join();
+  const name = periodNames.get(key) ?? namePeriod(value, period, timeZone);
+  periodNames.set(key, name);
+  return name;
 }
+
+/** Hours are ordered by time, which is not the order of their names. */
+const periodNormals: Partial<Record<Period, Key['normal']>> = {
+  hour: (name) => `${new Date(String(name)).toISOString()} ${name}`,
+  year: Number,
+};
 
 export function keysOf(column: Column): readonly Key[] {
   const { name, declared, normal } = column;
-  const periods = Object.entries(periodLengths).slice({ datetime: 0, date: 1 }[declared.type] ?? 3);
+  const periods = allPeriods.slice({ datetime: 0, date: 2 }[declared.type] ?? allPeriods.length);
   return [
     { name, normal, valueIn: (sale) => sale[name] },
-    ...periods.map(([period, length]) => ({
-      name: name + period,
-      normal: period === 'Year' ? Number : String,
+    ...periods.map((period) => ({
+      name: name + capitalize(period),
+      normal: periodNormals[period] ?? String,
       valueIn(sale: Sale, timeZone: string) {
         const value = sale[name];
         if (typeof value !== 'string') return null;
-        return (declared.type === 'date' ? value : dayOf(value, timeZone)).slice(0, length);
+        return recallPeriod(value, period, timeZone);
       },
     })),
   ];

@@ -15,7 +15,7 @@ const space = personSpace();
 
 test('every offered key and measure makes a valid query', () => {
   const measures = ['', ...space.groups.numbers.flatMap(({ name }) => [`sum-${name}`, `average-${name}`])];
-  expect([space.groups.keys.length, measures.length]).toEqual([9, 5]);
+  expect([space.groups.keys.length, measures.length]).toEqual([12, 5]);
   for (const [index, { name }] of space.groups.keys.entries()) {
     const address = parseConsoleAddress(
       `#groups=${name}&measure=${measures[index % measures.length]}&rank=size`,
@@ -110,4 +110,19 @@ test('a unique number is not summed by default', () => {
     resolveGroupingChoice({ ...space, upsertKeys: [['id'], ['salary']] }, parseConsoleAddress('#groups=*'))
       .number?.name,
   ).toBe('ACCOUNT');
+});
+
+test('a chart of hours has the empty hours, and tells a repeated hour from the first', () => {
+  const grouping = resolveGroupingChoice(
+    space,
+    parseConsoleAddress('#groups=HIRED_AT_HOUR'),
+    'Australia/Adelaide',
+  );
+  const groups = ['2026-04-05T01:00:00+10:30', '2026-04-05T03:00:00+09:30'].map((hiredAtHour) => ({
+    by: { id: '', hiredAtHour },
+    count: 1,
+  }));
+  expect(listChartLines(groups, grouping).map(({ label }) => label)).toEqual(
+    ['01:00', '02:00', '02:00 again', '03:00'].map((hour) => `2026-04-05 ${hour}`),
+  );
 });

@@ -35,22 +35,23 @@ interface Gap {
  */
 export function listChartLines(
   groups: readonly AggregatedGroup[],
-  { key, rank }: GroupingChoice,
+  { key, rank, timeZone }: GroupingChoice,
 ): readonly ChartLine[] {
   if (key === undefined) return [];
   const lines = groups
     .slice(0, groupsPerPage)
-    .map((group): ChartLine => ({ label: formatGroupLabel(group, key), totals: group, group }));
+    .map((group): ChartLine => ({ label: formatGroupLabel(group, key, timeZone), totals: group, group }));
 
   const period = key.field.input === 'day' ? (key.period ?? 'day') : key.period;
   if (period === null || rank !== 'value') return lines;
 
   const gaps = findGaps(groups, key, period);
   const longestListedGap = chooseLongestListedGap(gaps);
+  const format = (index: number) => formatPeriodIndex(index, period, timeZone);
   return lines.flatMap((line, position) => {
     const gap = gaps[position];
     if (gap === undefined) return [line];
-    const labels = gap.length > longestListedGap ? [formatGap(gap, period)] : listGapLabels(gap, period);
+    const labels = gap.length > longestListedGap ? [formatGap(gap, format)] : listGapLabels(gap, format);
     return [line, ...labels.map((label) => ({ label, totals: emptyTotals, group: null }))];
   });
 }
@@ -75,8 +76,10 @@ function chooseLongestListedGap(gaps: readonly Gap[]): number {
   return Math.max(0, ...lengths.filter((length) => countPeriodsUpTo(length) <= maxEmptyPeriods));
 }
 
-const listGapLabels = ({ first, length }: Gap, period: Period): readonly string[] =>
-  Array.from({ length }, (_, offset) => formatPeriodIndex(first + offset, period));
+type IndexFormat = (index: number) => string;
 
-const formatGap = ({ first, length }: Gap, period: Period): string =>
-  `${formatPeriodIndex(first, period)} to ${formatPeriodIndex(first + length - 1, period)}`;
+const listGapLabels = ({ first, length }: Gap, format: IndexFormat): readonly string[] =>
+  Array.from({ length }, (_, offset) => format(first + offset));
+
+const formatGap = ({ first, length }: Gap, format: IndexFormat): string =>
+  `${format(first)} to ${format(first + length - 1)}`;

@@ -3,7 +3,7 @@ import type { TypedOperation } from '../graphql/operations.js';
 import { hasInvalidStoredValue, type ApiRow, type CellValue, getScalarValue } from '../graphql/records.js';
 import { type ConsoleAddress, type AddressCondition, ungrouped } from './address.js';
 import { listFilterFields, buildConditionFilter } from './conditions.js';
-import { findPeriodRange } from './periods.js';
+import { findPeriodRange, formatHourAt } from './periods.js';
 import { formatFieldTitle, formatValue, formatInputText, hasNumberInput } from './values.js';
 
 /*
@@ -15,7 +15,7 @@ export const groupsPerPage = 100;
 
 /** An item whose field name is replaced by the description of the field, and that has a title to display. */
 type WithField<Item> = Omit<Item, 'field'> & { readonly field: FieldDescription; readonly title: string };
-/** A key, which is a field to group by. If `period` is not null, dates are grouped by their year, month or day. */
+/** A key, which is a field to group by. If `period` is not null, dates are grouped by that period, such as their month. */
 export type GroupKeyChoice = WithField<SpaceDescription['groups']['keys'][number]>;
 /** A field that has a sum and an average. */
 export type NumberField = WithField<SpaceDescription['groups']['numbers'][number]>;
@@ -162,10 +162,11 @@ function buildGroupsSelection(
 const hasInvalidKey = (group: AggregatedGroup, key: GroupKeyChoice): boolean =>
   hasInvalidStoredValue(group.by, { ...key.field, name: key.graphqlName });
 
-export function formatGroupLabel(group: AggregatedGroup, key: GroupKeyChoice): string {
+export function formatGroupLabel(group: AggregatedGroup, key: GroupKeyChoice, timeZone: string): string {
   const value = getScalarValue(group.by, key.graphqlName);
   if (value === null) return hasInvalidKey(group, key) ? 'invalid value' : 'No value';
   if (value === '') return 'Empty text';
+  if (key.period === 'hour') return formatHourAt(Date.parse(String(value)), timeZone);
   return key.period === null ? formatValue(group.by, key.field) : String(value);
 }
 

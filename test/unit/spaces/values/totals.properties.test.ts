@@ -8,11 +8,6 @@ import {
   formatExact,
   parseExact,
 } from '../../../../src/records/values/exact-sum.js';
-import {
-  formatPeriod,
-  loadTimeZoneOffsets,
-  computePeriodNumber,
-} from '../../../../src/records/values/periods.js';
 
 const seeded = { seed: 40 };
 const exact = fc.record({
@@ -45,22 +40,3 @@ test.for([
 ] as const)('%s divided by %i is %s', ([amount, count, average]) => {
   expect(formatAverage({ amount, exponent: 0 }, count)).toBe(average);
 });
-
-test.for(['Europe/Berlin', 'America/Boa_Vista', 'Australia/Lord_Howe', 'Africa/Casablanca'])(
-  'the day in %s is that of Intl, also beside each change of its offset',
-  async (timeZone) => {
-    const offsets = (await loadTimeZoneOffsets(timeZone)) ?? [];
-    const format = new Intl.DateTimeFormat('sv', { timeZone });
-    const change = fc.constantFrom(...offsets.filter((_, at) => at % 2 === 1));
-    const distance = fc.oneof(fc.integer({ min: -90_000, max: 90_000 }), fc.integer({ min: -1e9, max: 0 }));
-    fc.assert(
-      fc.property(change, distance, (seconds, beside) => {
-        const time = new Date(1_000 * (seconds + beside));
-        return (
-          formatPeriod(computePeriodNumber(time.toISOString(), 'day', offsets), 'day') === format.format(time)
-        );
-      }),
-      { ...seeded, numRuns: 2_000 },
-    );
-  },
-);

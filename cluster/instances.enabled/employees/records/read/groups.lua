@@ -1,5 +1,5 @@
 -- Aggregation, like GROUP BY in SQL. This is the collector (read/collectors.lua) for a count request that has
--- `groups = {by, sum, min, max, offsets}`. `by` is a list of {field, period}, where a period is a day, month or year. `sum`, `min`
+-- `groups = {by, sum, min, max, offsets}`. `by` is a list of {field, period}, with a period such as a day or a month. `sum`, `min`
 -- and `max` are lists of field names. `offsets` describes the time zone of the periods (values/periods.lua).
 --
 -- A reply has only the groups of the rows that this call has read. The gateway merges the replies of all calls, so one group may

@@ -1,5 +1,5 @@
--- Maps a date or a time to its period, for grouping. A period is a day, month or year, written as a number: 20260131, 202601 or
--- 2026. src/records/values/periods.ts does the same in the gateway.
+-- Maps a date or a time to the number of its period, for grouping. src/records/values/periods.ts describes these numbers, and
+-- computes them in the gateway.
 local epoch_days = require('records.values.epoch_days')
 local hot_loops = require('records.values.hot_loops')
 
@@ -7,13 +7,34 @@ hot_loops.add_module()
 
 local periods = {}
 
+local SECONDS_PER_HOUR = 3600
 local SECONDS_PER_DAY = 86400
--- Dividing a day in the form YYYYMMDD by this number, rounded down, gives its period.
-local DIVISORS = {day = 1, month = 100, year = 10000}
+
+-- For each period of whole days, the function that maps a day since 1970 to the number of its period.
+local number_day = {day = epoch_days.to_date}
+
+function number_day.month(day)
+    return math.floor(epoch_days.to_date(day) / 100)
+end
+
+function number_day.year(day)
+    return math.floor(epoch_days.to_date(day) / 10000)
+end
+
+function number_day.quarter(day)
+    return 100 * number_day.year(day) + math.ceil(number_day.month(day) % 100 / 3)
+end
+
+-- An ISO week begins on Monday, and belongs to the year of its Thursday. The day 0 was a Thursday.
+function number_day.week(day)
+    local thursday = 7 * math.floor((day + 3) / 7)
+    local year = number_day.year(thursday)
+    return 100 * year + math.floor((thursday - epoch_days.from_date(year, 1, 1)) / 7) + 1
+end
 
 ---@class Calendar Maps the values of one field to one kind of period, and caches what it has computed.
 ---@field type table The type of the field.
----@field divisor integer
+---@field number_day (fun(day: integer): integer)? Nil for hours.
 ---@field offsets integer[]
 ---@field offset_by_day table<number, integer> By the key of a day in UTC during which the offset does not change.
 ---@field period_by_day table<number|string, integer> By the key of a local day, or by a stored date.
@@ -52,13 +73,25 @@ local function find_utc_offset(calendar, seconds)
     return offset
 end
 
+local function find_start_of_hour(calendar, seconds)
+    local offset = find_utc_offset(calendar, seconds)
+    local start = seconds - (seconds + offset) % SECONDS_PER_HOUR
+    if find_utc_offset(calendar, start) ~= offset then
+        start = calendar.offsets[2 * count_transitions(calendar.offsets, seconds)]
+    end
+    return start
+end
+
 --- Returns the period of a time in seconds since 1970.
 ---@param calendar Calendar
 function periods.of_seconds(calendar, seconds)
+    if calendar.number_day == nil then
+        return (find_start_of_hour(calendar, math.floor(seconds)))
+    end
     local day = to_day_key(seconds + find_utc_offset(calendar, seconds))
     local period = calendar.period_by_day[day]
     if period == nil then
-        period = math.floor(epoch_days.to_date(math.floor(day)) / calendar.divisor)
+        period = calendar.number_day(math.floor(day))
         calendar.period_by_day[day] = period
     end
     return period
@@ -75,21 +108,22 @@ function periods.of_value(calendar, value)
         local milliseconds = calendar.type.milliseconds(convert(calendar, value))
         return (periods.of_seconds(calendar, math.floor(milliseconds / 1000)))
     elseif calendar.period_by_day[value] == nil then
-        local yyyymmdd = convert(calendar, value):gsub('%-', '')
-        calendar.period_by_day[value] = math.floor(tonumber(yyyymmdd) / calendar.divisor)
+        local year, month, day = convert(calendar, value):match('(%d+)%-(%d+)%-(%d+)')
+        calendar.period_by_day[value] = calendar.number_day(epoch_days.from_date(tonumber(year), tonumber(month), tonumber(day)))
     end
     return calendar.period_by_day[value]
 end
 
---- Returns nil if the field is neither a date nor a time, or if `period` is not 'day', 'month' or 'year'.
+--- Returns nil if the field is neither a date nor a time, or has no such period.
 ---@return Calendar?
 function periods.new_calendar(field, period, offsets)
     -- Only the types of values/times.lua have this function.
     local is_date_or_time = field.type.at ~= nil
-    if DIVISORS[period] == nil or not is_date_or_time then
+    local is_known = number_day[period] ~= nil or (period == 'hour' and field.type.milliseconds ~= nil)
+    if not is_known or not is_date_or_time then
         return nil
     end
-    return {type = field.type, divisor = DIVISORS[period], offsets = offsets, offset_by_day = {}, period_by_day = {}}
+    return {type = field.type, number_day = number_day[period], offsets = offsets, offset_by_day = {}, period_by_day = {}}
 end
 
 return periods
