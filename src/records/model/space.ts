@@ -249,11 +249,17 @@ export function findSpace(name: string, spaces: readonly Space[]): Space {
 export const listReadableFields = ({ fields, derived }: Space): readonly SpaceField[] =>
   derived.length === 0 ? fields : [...fields, ...derived];
 
+const allFieldsBySpace = new WeakMap<Space, readonly SpaceField[]>();
+
 /** Returns all fields that a `Row` can have, in the order of their indexes. */
-export const listAllFields = (space: Space): readonly SpaceField[] =>
-  space.implicitFields.length === 0
-    ? listReadableFields(space)
-    : [...listReadableFields(space), ...space.implicitFields];
+export function listAllFields(space: Space): readonly SpaceField[] {
+  const cached = allFieldsBySpace.get(space);
+  if (cached !== undefined) return cached;
+
+  const fields = [...listReadableFields(space), ...space.implicitFields];
+  allFieldsBySpace.set(space, fields);
+  return fields;
+}
 
 /** @throws Error if no stored or derived field has this name */
 export function findField(name: string, space: Space): SpaceField {
