@@ -122,6 +122,11 @@ function assertIndexed(order: Order, variants: readonly Order[]): void {
   if (field === undefined) return;
 
   const isFirst = field === order.field;
+  if (field.derivation !== undefined)
+    throw new BadInputError(
+      'orderBy',
+      'cannot have a label in select-only mode: order by the id of the reference',
+    );
   const indexFilter = isFirst ? describeIndexFilter(variants) : null;
   const advice =
     indexFilter === null ? `index ${field.name}, and declare index: true` : `filter with ${indexFilter}`;
