@@ -86,7 +86,7 @@ export async function readGroups(
   const addOtherNames = (values: Input) => guard(addFormerProperties(space, values));
   return pickGroups(groups, request).map((group) => {
     const plain: Record<string, unknown> = {
-      by: addOtherNames(toPlainKeys(group, keys, request.grouping.offsets)),
+      by: addOtherNames(toPlainKeys(group, keys, grouping.offsets)),
       count: group.count,
     };
     for (const total of totals) plain[total.kind] = addOtherNames(toPlainTotals(group, total));
