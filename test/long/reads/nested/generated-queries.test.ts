@@ -39,12 +39,13 @@ describe.each(variants)('nested queries on $storage', ({ storage, worlds, querie
   );
 });
 
-/** The schema offers exactly the orders that the generator chooses from. */
+/** Besides those by labels, the schema offers exactly the orders that the generator chooses from. */
 async function expectEveryOrder(gateway: GatewayWithTokens, space: Space): Promise<void> {
   const caller = await gateway.as({});
-  const { data } = await caller.post<{ type: { enumValues: { name: string }[] } }>(
-    `{ type: __type(name: "${toTypeName(space)}OrderField") { enumValues { name } } }`,
-  );
-  const offered = data?.type.enumValues.map(({ name }) => name) ?? [];
+  const { data } = await caller.post<{
+    type: { enumValues: { name: string; description: string | null }[] };
+  }>(`{ type: __type(name: "${toTypeName(space)}OrderField") { enumValues { name description } } }`);
+  const ofFields = data?.type.enumValues.filter(({ description }) => !description?.startsWith('The label'));
+  const offered = ofFields?.map(({ name }) => name) ?? [];
   expect(new Set(offered)).toEqual(new Set(listSortableFields(space).map(toEnumValue)));
 }
