@@ -208,6 +208,19 @@ describe('references', () => {
     expect([spaces.orders.label, spaces.notes.label]).toEqual([['order_id'], undefined]);
   });
 
+  test.each([
+    ['laps,date,year', '78,2019-05-26,2019', '77,2021-05-23,2021', 'year'],
+    ['year,date', '2020,2020-07-05', '2020,2020-07-12', 'date'],
+    ['password,country', 'a,Monaco', 'b,France', 'country'],
+    ['laps,note', '78,wet', '77,', 'id'],
+  ])('equal names with the columns %s get a longer label', async (header, first, second, added) => {
+    const { spaces, text } = await adopt({
+      'races.csv': `id,name,${header}\n1,Grand Prix,${first}\n2,Grand Prix,${second}\n`,
+    });
+    expect(spaces.races.label).toEqual(['name', added]);
+    expect(text).toContain(`the label also has ${added}`);
+  });
+
   test('a count is no reference, and a word for null makes a reference nullable', async () => {
     const { spaces } = await adopt({
       'users.csv': 'id,name\n1,Ann\n2,Bob\n',

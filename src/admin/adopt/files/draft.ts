@@ -1,4 +1,4 @@
-import { parseDeclaration } from '../../../records/declaration/declaration.js';
+import { parseDeclaration, type ParsedDeclaration } from '../../../records/declaration/declaration.js';
 import type { TypeName } from '../../../records/values/field-types.js';
 import type { SurveyedColumn, TableSurvey } from './survey.js';
 
@@ -59,11 +59,14 @@ export function buildFieldEntry({ entry }: FieldDraft): object {
   return Object.fromEntries(Object.entries(orderedEntry).filter(([, value]) => value !== undefined));
 }
 
-/** Gives the drafts to the parser of declarations, and returns its problems. */
-export function listDraftProblems(drafts: readonly SpaceDraft[]): readonly string[] {
+/** Gives the drafts to the parser of declarations. */
+export function parseDrafts(drafts: readonly SpaceDraft[]): ParsedDeclaration {
   const entries = drafts.map((draft) => [
     draft.name,
     { ...buildSpaceOptions(draft), fields: draft.fields.map(buildFieldEntry) },
   ]);
-  return parseDeclaration(Object.fromEntries(entries)).problems;
+  return parseDeclaration(Object.fromEntries(entries));
 }
+
+export const listDraftProblems = (drafts: readonly SpaceDraft[]): readonly string[] =>
+  parseDrafts(drafts).problems;

@@ -1,7 +1,7 @@
 import type { SpaceDraft } from './draft.js';
 
 /** Matches the names of fields that say what a row is, whatever its space. */
-const namingField =
+export const namingField =
   /^((first|last|full|display|company|user)_?)?name$|^(title|subject|label|headline|text|body)$/;
 
 /**

@@ -4,10 +4,12 @@ import type { FolderTable } from '../../../import-export/folder/folder.js';
 import { UnreadableFileError, type FileProblem } from '../../../import-export/read/row-file.js';
 import { normalizeHeader } from '../../../import-export/read/headers.js';
 import { hasDoubtfulSingular, singularize } from '../../../records/model/plurals.js';
+import { findSpace } from '../../../records/model/space.js';
 import { breakCycles } from './cycles.js';
-import { listDraftProblems, type SpaceDraft } from './draft.js';
+import { listDraftProblems, parseDrafts, type SpaceDraft } from './draft.js';
 import { chooseKey } from './keys.js';
 import { chooseLabel } from './label.js';
+import { distinguishNamesakes } from './namesakes.js';
 import { declareReference, findReferences, type Reference, type Target } from './references.js';
 import { draftFields, type TableFields, type TableReading } from './table-fields.js';
 
@@ -54,8 +56,11 @@ export async function proposeFromFiles(reading: FolderReading): Promise<FilesPro
   const spaces = breakCycles(drafts, references);
   for (const draft of spaces) chooseLabel(draft);
 
-  const problems = spaces.length === 0 ? [] : listDraftProblems(spaces);
+  if (spaces.length === 0) return { spaces, leftOut };
+  const { spaces: declaredSpaces, problems } = parseDrafts(spaces);
   if (problems.length > 0) throw new OperatorError('The files make no valid declaration', problems);
+
+  for (const draft of spaces) await distinguishNamesakes(draft, findSpace(draft.name, declaredSpaces));
   return { spaces, leftOut };
 }
 
