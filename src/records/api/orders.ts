@@ -1,6 +1,12 @@
 import { listPermissionsToSelect } from '../model/permissions.js';
 import { getOrderName } from '../model/space.js';
-import { describeIndexFilter, maxOrderFields, getOrdersByName, type Order } from '../query/order.js';
+import {
+  describeIndexFilter,
+  getLabelOrderName,
+  maxOrderFields,
+  getOrdersByName,
+  type Order,
+} from '../query/order.js';
 import {
   buildFieldDeprecation,
   buildSchemaMembers,
@@ -53,6 +59,8 @@ function buildOrderMetadata(name: string, variants: readonly Order[]): SchemaMem
   const [firstVariant] = variants;
   // `ID` is not named after a field, so it inherits no former name or deprecation. All variants have the same `field`.
   if (name === 'ID' || firstVariant === undefined) return { requires };
+  const { labelOf } = firstVariant;
+  if (labelOf !== undefined) return { requires, ...buildFieldDeprecation(labelOf, getLabelOrderName) };
   return { requires, ...buildFieldDeprecation(firstVariant.field, getOrderName) };
 }
 
@@ -60,6 +68,7 @@ function buildOrderMetadata(name: string, variants: readonly Order[]): SchemaMem
 function describeOrder(variants: readonly Order[]): string {
   const hasTieBreakers = variants.some(({ following }) => following !== null && following.length > 0);
   return printDescription(
+    variants[0]?.labelOf === undefined ? null : 'The label of the referenced row, such as its name.',
     describeSorting(variants),
     hasTieBreakers ? 'Ties are broken by the following fields of the index, and then by id.' : null,
   );

@@ -1,8 +1,9 @@
 import { asObject, isObject } from '../../base/json.js';
 import { findShardCrossing } from '../model/colocation.js';
-import { createDerivedField, createMaskedField } from '../model/derived.js';
+import { createDerivedField, createMaskedField, notInRows } from '../model/derived.js';
 import { isFormerSpace } from '../model/former-names.js';
-import type { Space, SpaceField } from '../model/space.js';
+import { createLabelLookups } from '../model/label.js';
+import { lookUpSpace, type Space, type SpaceField } from '../model/space.js';
 import {
   checkDeclaredKeys,
   identifierRule,
@@ -12,6 +13,7 @@ import {
   type ReportProblem,
 } from './declared-entries.js';
 import { derivedKeys } from './derived-keys.js';
+import { findDerivedCrossing } from './derived-shards.js';
 import { FormulaError, parseFormula } from './formulas.js';
 
 /* Parses the key `derived` of all spaces. Only the gateway does that: a node gets the definitions that it needs with each request. */
@@ -123,9 +125,20 @@ class DerivedFieldParser {
 export function addImplicitFields(space: Space, spaces: readonly Space[]): Space {
   const canBeMasked = ({ readRule }: SpaceField): boolean =>
     readRule !== null && findShardCrossing(space.rules.get(readRule) ?? true, space, spaces) === null;
-  const firstIndex = space.fields.length + space.derived.length;
-  const implicitFields = space.fields
+  const maskedFields = space.fields
     .filter(canBeMasked)
-    .map((field, position) => createMaskedField(space, field, firstIndex + position));
+    .map((field) => createMaskedField(space, field, notInRows));
+
+  const labelLookups = space.fields.flatMap((field) => {
+    const target = field.references === null ? undefined : lookUpSpace(field.references, spaces);
+    const lookups = target === undefined ? [] : createLabelLookups(field, target);
+    return lookups.every((lookup) => findDerivedCrossing(lookup, space, spaces) === null) ? lookups : [];
+  });
+
+  const firstIndex = space.fields.length + space.derived.length;
+  const implicitFields = [...maskedFields, ...labelLookups].map((field, position) => ({
+    ...field,
+    index: firstIndex + position,
+  }));
   return { ...space, implicitFields };
 }

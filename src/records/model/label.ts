@@ -1,6 +1,7 @@
-import { isIntegerType } from '../values/field-types.js';
+import { fieldTypes, isIntegerType } from '../values/field-types.js';
+import { createDerivedField, createLookup, notInRows } from './derived.js';
 import { snakeCase } from './names.js';
-import type { Space, SpaceField } from './space.js';
+import { findField, getRelationName, type Space, type SpaceField } from './space.js';
 
 /* The label of a row is the name under which people see it, such as an employee's first and last name. */
 
@@ -58,3 +59,25 @@ export function chooseLabelFields(
   const candidates = space.fields.filter((field) => canBeLabel(field) && canRead(field));
   return guessLabelFields(candidates);
 }
+
+/** Creates the derived fields by which a reference is sorted: one for each field in the label of `target`, or else one for its id. */
+export function createLabelLookups(reference: SpaceField, target: Space): readonly SpaceField[] {
+  const labelFields = chooseLabelFields(target, ({ type }) => !fieldTypes[type].isUnordered);
+  const operands = labelFields.length === 0 ? target.key : labelFields;
+  const relation = { space: target.name, field: reference, isList: false, isRecursive: false };
+  return operands.map(({ name, renamedFrom }) => ({
+    ...createDerivedField(createLookup(relation, findField(name, target)), {
+      name: `label ${reference.name}.${name}`,
+      index: notInRows,
+    }),
+    graphqlName: getRelationName(reference),
+    // Cursors take this name, so they stay valid during a rename.
+    renamedFrom: `label ${reference.renamedFrom ?? reference.name}.${renamedFrom ?? name}`,
+  }));
+}
+
+/** Returns the implicit fields from `createLabelLookups`. Empty if the field is no reference, or if its label can be on another shard. */
+export const listLabelLookups = ({ implicitFields }: Space, { name }: SpaceField): readonly SpaceField[] =>
+  implicitFields.filter(
+    ({ derivation }) => derivation?.kind === 'related' && derivation.relation.field.name === name,
+  );

@@ -1,6 +1,7 @@
 import { BadInputError } from '../../base/errors.js';
 import { toFormerField } from '../model/former-names.js';
 import { formatId, toIdPart } from '../model/ids.js';
+import { listLabelLookups } from '../model/label.js';
 import { avoidTakenNames } from '../model/names.js';
 import { Row } from '../model/row.js';
 import { hasDefault, getOrderName, type Space, type SpaceField, listReadableFields } from '../model/space.js';
@@ -43,6 +44,8 @@ export interface Order {
   readonly thenBy?: readonly SortField[];
   /** The fields of the order that no declared index serves. Absent or empty if there is no such field. */
   readonly unindexed?: readonly SpaceField[];
+  /** Set for an order by the label of the row to which this field refers. */
+  readonly labelOf?: SpaceField;
   /** The fields whose values make up the sort key of a row. */
   readonly parts: readonly SpaceField[];
 }
@@ -105,6 +108,27 @@ function buildVariantsForField(space: Space, field: SpaceField): readonly Order[
   return [...indexOrders, { name, field, fixed: [], following: null, unindexed: [field], parts }];
 }
 
+/** Returns `DEPARTMENT` for `department_id`. */
+export const getLabelOrderName = (reference: SpaceField): string =>
+  getOrderName(reference).replace(/_ID$/, '');
+
+/** Returns the order by the label of the referenced row. The reference breaks ties, so that the rows of namesakes do not mix. */
+function buildLabelOrder(space: Space, reference: SpaceField, takenNames: readonly string[]): Order | null {
+  const lookups = listLabelLookups(space, reference);
+  const [field, ...laterLookups] = lookups;
+  if (field === undefined) return null;
+  return {
+    name: avoidTakenNames(getLabelOrderName(reference), takenNames),
+    field,
+    fixed: [],
+    following: null,
+    thenBy: [...laterLookups, reference].map((later) => ({ field: later, isReversed: false })),
+    unindexed: lookups,
+    labelOf: reference,
+    parts: [...lookups, reference, ...space.key],
+  };
+}
+
 /** The orders that have one name, and so the same first field. */
 type OrderVariants = readonly [Order, ...Order[]];
 
@@ -120,6 +144,12 @@ export function getOrdersByName(space: Space): ReadonlyMap<string, OrderVariants
   for (const order of [getPrimaryKeyOrder(space), ...fieldOrders]) {
     const earlierOrders = ordersByName.get(order.name);
     ordersByName.set(order.name, earlierOrders === undefined ? [order] : [...earlierOrders, order]);
+  }
+
+  const formerNames = space.fields.map(toFormerField).map(getOrderName);
+  for (const reference of space.fields.filter(({ references }) => references !== null)) {
+    const order = buildLabelOrder(space, reference, [...ordersByName.keys(), ...formerNames]);
+    if (order !== null) ordersByName.set(order.name, [order]);
   }
   ordersBySpace.set(space, ordersByName);
   return ordersByName;
@@ -168,11 +198,18 @@ export function parseOrderVariants(space: Space, given: OrderBy | null | undefin
   });
 }
 
-/** Returns the distinct fields that `orderBy` sorts by. `ID` stands for all fields of the primary key. */
+/** Returns the fields for which a value of `orderBy.field` stands. The primary key and a label can have several. */
+function listNamedFields(space: Space, name: string): readonly SpaceField[] {
+  if (name === 'ID') return space.key;
+  const [{ field, thenBy = [] }] = requireVariantsByName(space, name);
+  return [field, ...thenBy.map((later) => later.field)];
+}
+
+/** Returns the distinct fields that `orderBy` sorts by. */
 function resolveSortFields(space: Space, given: OrderBy): readonly SortField[] {
   const sortFields = new Map<SpaceField, SortField>();
   for (const { field: name, direction } of flattenOrderBy(given)) {
-    const fields = name === 'ID' ? space.key : [requireVariantsByName(space, name)[0].field];
+    const fields = listNamedFields(space, name);
     const isReversed = direction !== given.direction;
     for (const field of fields) {
       if (!sortFields.has(field)) sortFields.set(field, { field, isReversed });

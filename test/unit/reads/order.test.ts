@@ -44,6 +44,6 @@ test('a list of values has no order', () => {
   expect(orderFields.getValue('TAGS')).toBeUndefined();
 });
 
-test('an order by a field with a rule needs access to the field in all rows', () => {
-  expect(orderFields.getValue('NOTE')?.extensions['requires']).toEqual([expect.stringMatching(/^all of /)]);
+test('an order by a field with a rule needs access to the field in some rows', () => {
+  expect(orderFields.getValue('NOTE')?.extensions['requires']).toEqual([expect.stringMatching(/^some of /)]);
 });
