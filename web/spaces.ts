@@ -1,6 +1,6 @@
 /* The types with which `/spaces.json` describes the spaces of the gateway, and functions that format their names for display. */
 
-import type { FieldDescription } from '../src/records/api/description.js';
+import type { FieldDescription, SpaceDescription } from '../src/records/api/description.js';
 
 export type {
   FieldDescription,
@@ -18,3 +18,9 @@ export const camelCaseToTitle = (name: string): string =>
 
 /** True for an id that the database generates, so that a form needs no input for it. */
 export const isSerialId = ({ name, input }: FieldDescription): boolean => name === 'id' && input === 'id';
+
+/** Returns all fields that a table can show: the stored fields, and then the derived fields. */
+export const listColumns = ({ fields, derived }: SpaceDescription): readonly FieldDescription[] => [
+  ...fields,
+  ...derived,
+];

@@ -1,6 +1,7 @@
 import { getNamedType, isInputObjectType, isRequiredInputField, type GraphQLSchema } from 'graphql';
-import type { Permissions } from '../model/permissions.js';
-import type { Space } from '../model/space.js';
+import { findMaskedField } from '../model/derived.js';
+import { listPermissionsToReveal, listPermissionsToSelect, type Permissions } from '../model/permissions.js';
+import type { Space, SpaceField } from '../model/space.js';
 import { findMember } from './feature.js';
 
 /* Tells which parts of the generated GraphQL schema one client may use, so that the web UIs offer only those parts. */
@@ -17,6 +18,8 @@ export interface DescribedApi {
 export interface ClientView extends DescribedApi {
   /** True if the schema has a coordinate such as `Employee.salary`, and the client has the permissions to use it. */
   readonly allows: (coordinate: string) => boolean;
+  /** True if the client may sort and aggregate by a field: it sees all values, or the nodes can mask those that a rule hides. */
+  readonly canCompare: (space: Space, field: SpaceField) => boolean;
 }
 
 export function createClientView(api: DescribedApi, permissions: Permissions): ClientView {
@@ -26,7 +29,12 @@ export function createClientView(api: DescribedApi, permissions: Permissions): C
     const required = member.extensions.requires ?? [];
     return required.every((permission) => permissions.has(permission));
   };
-  return { ...api, allows };
+  const canCompare = (space: Space, field: SpaceField): boolean => {
+    const canMask = !api.isReadOnly && findMaskedField(space, field) !== undefined;
+    const required = canMask ? listPermissionsToSelect(field) : listPermissionsToReveal([field]);
+    return required.every((permission) => permissions.has(permission));
+  };
+  return { ...api, allows, canCompare };
 }
 
 /** A generated mutation as one client may use it. If the mutation does not exist, the names are empty and nothing is allowed. */

@@ -8,12 +8,13 @@ import {
   listDeclaredSpaces,
   findSpace,
   getRelationName,
+  isDerived,
   type Space,
   type SpaceField,
 } from '../model/space.js';
 import { listFilterKeys } from '../query/filter-keys.js';
 import { listFieldOperators } from '../query/filter.js';
-import { findSortName, leadsIndex } from '../query/order.js';
+import { findSortName, getOrdersByName, leadsIndex } from '../query/order.js';
 import { listUpsertKeys } from '../query/upserts.js';
 import { toEnumMemberName } from '../values/enum-type.js';
 import type { FieldType } from '../values/field-type.js';
@@ -64,8 +65,12 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, RowLabelDesc
   readonly can: Readonly<Record<'add' | 'update' | 'remove' | 'removeMany', boolean>>;
   /** True if the client can use no mutation of the space. */
   readonly isReadOnly: boolean;
-  /** The declared fields. Every row also has an `id`, which is listed only if it is a declared field. */
+  /** The stored fields. Every row also has an `id`, which is listed only if it is a declared field. */
   readonly fields: readonly FieldDescription[];
+  /** The derived fields that the client may read. */
+  readonly derived: readonly FieldDescription[];
+  /** The field that refers to the parent of a row. Absent if the space is no tree, or the client may not follow that tree. */
+  readonly treeField?: string | undefined;
   readonly referrers: readonly ReferrerDescription[];
   readonly dependents: DependentsDescription;
 }
@@ -127,6 +132,8 @@ export interface RelationDescription extends RowLabelDescription {
   readonly many: string;
   /** True if the client may filter by the related row. */
   readonly canFilter: boolean;
+  /** The value of `orderBy.field` that sorts by the label. Absent if the label is the id, or the client cannot use that order. */
+  readonly labelOrder?: string | undefined;
   /** What happens to the referring row when the related row is removed. */
   readonly onRemove: SpaceField['onRemove'];
 }
@@ -134,6 +141,8 @@ export interface RelationDescription extends RowLabelDescription {
 /** A list of the rows that refer to this space, such as `Department.employees`. */
 export interface ReferrerDescription {
   readonly name: string;
+  /** The name of the single row, if the reference has `inverse_row`. */
+  readonly rowName?: string | undefined;
   /** The list query of the referring space. */
   readonly many: string;
   /** The reference field, such as `departmentId`. */
@@ -182,13 +191,15 @@ function describeSpace(space: Space, view: ClientView): SpaceDescription {
     upsertKeys: listReadableUpsertKeys(space, view),
     declaredName: space.name,
     formerMany: formerSpace?.names.many,
-    groups: describeGroups(space, view.allows),
+    groups: describeGroups(space, view),
     history: findHistoryQuery(space, view),
     filterKeys: { and: findFilterKeyName(space, 'and'), or: findFilterKeyName(space, 'or') },
     ...describeSearch(space, view),
     can,
     isReadOnly: !Object.values(can).includes(true),
     fields,
+    derived: describeDerivedFields(space, view),
+    treeField: findTreeField(space, view),
     ...describeLabel(space, view),
     referrers: describeReferrers(space, { add, update }, view),
     dependents: describeDependents(space, view),
@@ -233,6 +244,32 @@ function describeFields(
   });
 }
 
+function describeDerivedFields(space: Space, view: ClientView): readonly FieldDescription[] {
+  const can = { add: false, update: false, expect: false };
+  return space.derived
+    .map((field) => ({ ...describeField(space, field, view), isRequired: false, can }))
+    .filter(({ isReadable }) => isReadable);
+}
+
+function findTreeField({ fields, names }: Space, view: ClientView): string | undefined {
+  const field = fields.find(({ isTree }) => isTree);
+  return view.allows(`${names.type}.ancestors`) ? field?.graphqlName : undefined;
+}
+
+function allowsOrder(space: Space, name: string, view: ClientView): boolean {
+  const variants = getOrdersByName(space).get(name) ?? [];
+  return variants.flatMap(({ parts }) => parts).every((part) => view.canCompare(space, part));
+}
+
+function findLabelOrder(space: Space, reference: SpaceField, view: ClientView): string | undefined {
+  const order = [...getOrdersByName(space).values()].flat().find(({ labelOf }) => labelOf === reference);
+  if (order === undefined || view.isReadOnly) return undefined;
+  // The index of the reference already has the order of a label that begins with the id.
+  const { derivation } = order.field;
+  const beginsWithId = derivation?.kind === 'related' && derivation.operand?.isKey === true;
+  return !beginsWithId && allowsOrder(space, order.name, view) ? order.name : undefined;
+}
+
 /** Describes the properties of a field that do not depend on mutations. */
 function describeField(
   space: Space,
@@ -241,14 +278,16 @@ function describeField(
 ): Omit<FieldDescription, 'isRequired' | 'can'> {
   const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
   const { scalar, input, example = null } = getFieldType(field);
-  // The order by the primary key is named `ID`, whatever the name of its first field.
-  const order = field === space.key[0] ? 'ID' : findSortName(space, field);
+  const relation = isDerived(field) ? null : describeRelation(space, field, view);
+  // The order by the primary key is named `ID`, whatever the name of its first field. An order by a label differs from that order.
+  const hasKeyOrder = field === space.key[0] && relation?.labelOrder === undefined;
+  const order = hasKeyOrder ? 'ID' : findSortName(space, field);
   const isReadable = view.allows(`${space.names.type}.${graphqlName}`);
   const isIndexed = leadsIndex(space, field);
   // The API is read-only exactly in select-only mode, in which the nodes can only sort by an index.
   const canSortWithoutIndex = !view.isReadOnly;
   const isSortable = order !== null && (isIndexed || canSortWithoutIndex);
-  const canOrder = isSortable && view.allows(`${space.names.type}OrderField.${order}`);
+  const canOrder = isSortable && allowsOrder(space, order, view);
   const operators = canFilter(space, graphqlName, view) ? listFieldOperators(field) : [];
   const declaredDefault = field.defaultsToNow ? 'now' : field.default;
   const constraints = describeConstraints(space, field);
@@ -275,7 +314,7 @@ function describeField(
     min,
     max,
     description,
-    relation: describeRelation(space, field, view),
+    relation,
     ...(constraints.length > 0 && { constraints }),
     ...(field.renamedFrom !== null && { former: describeFormerNames(field) }),
   };
@@ -306,6 +345,7 @@ function describeRelation(space: Space, field: SpaceField, view: ClientView): Re
     many: target.names.many,
     ...describeLabel(target, view),
     canFilter: canFilter(space, name, view),
+    labelOrder: findLabelOrder(space, field, view),
     onRemove: field.onRemove,
   };
 }
@@ -319,7 +359,7 @@ function describeReferrers(
   { add, update }: RowMutations,
   view: ClientView,
 ): readonly ReferrerDescription[] {
-  return referrers.flatMap(({ space, field, graphqlName: name }) => {
+  return referrers.flatMap(({ space, field, graphqlName: name, rowName }) => {
     const referringSpace = findSpace(space, view.spaces);
     const canList =
       view.allows(`${names.type}.${name}`) && canFilter(referringSpace, field.graphqlName, view);
@@ -329,6 +369,7 @@ function describeReferrers(
       update.accepts(name) && view.allows(`${update.getFieldType(name)}.${kind}`);
     return {
       name,
+      rowName,
       many: referringSpace.names.many,
       field: field.graphqlName,
       canAddIn: { add: add.accepts(name), update: canNest('add') },

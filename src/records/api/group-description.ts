@@ -1,6 +1,7 @@
-import { getOrderName, type Space, type SpaceField } from '../model/space.js';
+import { getOrderName, type Space } from '../model/space.js';
 import { listGroupKeys, listFieldsForTotal } from '../query/grouping.js';
 import type { Period } from '../values/periods.js';
+import type { ClientView } from './client-view.js';
 
 /**
  * The aggregations that a client may request in the field `groups` of a list. The web UIs build their queries from
@@ -22,18 +23,14 @@ export interface GroupsDescription {
   readonly numbers: readonly { readonly field: string; readonly name: string }[];
 }
 
-/**
- * Describes the aggregations of a space for one client, who may aggregate the fields that it may filter by. `allows` tells whether the
- * client may use a schema coordinate, such as `EmployeeFilter.salary`.
- */
-export function describeGroups(space: Space, allows: (coordinate: string) => boolean): GroupsDescription {
-  const canFilterBy = ({ graphqlName }: SpaceField) => allows(`${space.names.type}Filter.${graphqlName}`);
+/** Describes the aggregations of a space for one client. */
+export function describeGroups(space: Space, { canCompare }: ClientView): GroupsDescription {
   return {
     keys: listGroupKeys(space)
-      .filter(({ field }) => canFilterBy(field))
+      .filter(({ field }) => canCompare(space, field))
       .map((key) => ({ ...key, field: key.field.graphqlName })),
     numbers: listFieldsForTotal(space, 'sum')
-      .filter(canFilterBy)
+      .filter((field) => canCompare(space, field))
       .map((field) => ({ field: field.graphqlName, name: getOrderName(field) })),
   };
 }

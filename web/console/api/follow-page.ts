@@ -8,9 +8,9 @@ import type { SubscriptionPayload } from '../graphql/operations.js';
 import type { ListPage } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import type { ConsoleAddress } from '../state/address.js';
-import type { ConsoleListRequest } from '../state/list-request.js';
+import type { TableRequest } from '../state/list-request.js';
 import { describeInterruption } from '../state/messages.js';
-import { type ListQueryResult, readListPage, toListPage } from './read-page.js';
+import { readListPage } from './read-page.js';
 import { runSubscription } from './transports.js';
 
 /**
@@ -49,12 +49,8 @@ export interface InitialRead<Value, Result> {
 type Reader<Value, Result> = (signal: AbortSignal) => Promise<InitialRead<Value, Result>>;
 
 /** Reads one page of a list, and keeps it up to date. */
-export function followPage(request: ConsoleListRequest, observer: QueryObserver<ListPage>): Promise<void> {
-  async function read(signal: AbortSignal): Promise<InitialRead<ListPage, ListQueryResult>> {
-    const { page, liveQuery } = await readListPage(request, signal);
-    return { value: page, liveQuery, toValue: (result) => toListPage(result, page.search) };
-  }
-  return followQuery(request.address, read, observer);
+export function followPage(request: TableRequest, observer: QueryObserver<ListPage>): Promise<void> {
+  return followQuery(request.address, (signal) => readListPage(request, signal), observer);
 }
 
 /**

@@ -9,7 +9,8 @@ import { queryGateway } from './query.js';
 
 /**
  * Reads the row that the URL names, together with its children: the rows that refer to it. If the gateway refuses the query, tries again
- * without counting the children, and then without the children. Rejects with ApiError, or with the signal's reason.
+ * without counting the children, then without the children, and then with only the stored fields.
+ * Rejects with ApiError, or with the signal's reason.
  */
 export async function readFamily(
   { spaces, space, address }: ConsoleListRequest,
@@ -22,6 +23,7 @@ export async function readFamily(
     buildFamilyQuery(space, childLists, { isCounted: true }),
     buildFamilyQuery(space, childLists, { isCounted: false }),
     buildFamilyQuery(space, [], { isCounted: false }),
+    buildFamilyQuery({ ...space, derived: [], treeField: undefined }, [], { isCounted: false }),
   ];
 
   let lastRefusal: unknown;

@@ -38,6 +38,8 @@ export interface SearchStrategy {
   readonly fields: readonly FieldDescription[];
   /** Further fields of a full-text search, which match only if the text is their whole value. */
   readonly exact?: readonly FieldDescription[];
+  /** The searched columns whose texts the rows do not store: references, which show a label, and derived fields. */
+  readonly indirect?: readonly FieldDescription[];
 }
 
 export interface ListPage {
@@ -55,6 +57,8 @@ export interface ListPage {
   readonly answeredBy: string | null;
   /** The strategy with which the console has requested this page. */
   readonly search?: SearchStrategy;
+  /** True if the cluster has refused to sort a reference by its label. */
+  readonly sortsByIds?: boolean;
 }
 
 export interface WritePayload {
@@ -69,9 +73,14 @@ export type MutationOperation<Payload> = TypedOperation<
   { readonly input: object }
 >;
 
-/** Returns the GraphQL selection of `id` and of all fields that the user may read. */
-export function buildRowSelection({ fields }: SpaceDescription): string {
-  const readableFields = fields.filter(({ name, isReadable }) => isReadable && name !== 'id');
+/** Returns the GraphQL selection of `id`, of all stored fields that the user may read, and of the given derived fields. */
+export function buildRowSelection(
+  { fields }: SpaceDescription,
+  derived: readonly FieldDescription[] = [],
+): string {
+  const readableFields = [...fields, ...derived].filter(
+    ({ name, isReadable }) => isReadable && name !== 'id',
+  );
   return ['id', ...readableFields.map(buildFieldSelection)].join(' ');
 }
 
@@ -84,7 +93,7 @@ function buildFieldSelection({ name, relation }: FieldDescription): string {
 /** Builds the query for one page of rows. `isCounted` also asks for the total number of matching rows. */
 export function buildListQuery(
   space: SpaceDescription,
-  { isCounted = true } = {},
+  { isCounted = true, derived = space.derived } = {},
 ): TypedOperation<{ readonly page: ListPage }, object> {
   const { type, types, many } = space;
   const variableTypes = {
@@ -102,7 +111,7 @@ export function buildListQuery(
 
   const pageInfo = 'pageInfo { hasNextPage hasPreviousPage startCursor endCursor }';
   const totalCount = isCounted ? 'totalCount' : '';
-  const selection = `nodes { ${buildRowSelection(space)} } ${pageInfo} ${totalCount} answeredBy`;
+  const selection = `nodes { ${buildRowSelection(space, derived)} } ${pageInfo} ${totalCount} answeredBy`;
   return {
     name: types,
     text: `query ${types}(${definitions.join(', ')}) { page: ${many}(${listArguments.join(', ')}) { ${selection} } }`,
@@ -116,11 +125,12 @@ export const toLiveQueryText = ({ text }: { readonly text: string }): string =>
 /** Builds the query for one row by its id. */
 export function buildRowQuery(
   space: SpaceDescription,
+  derived: readonly FieldDescription[] = [],
 ): TypedOperation<{ readonly row: ApiRow | null }, { readonly id: string; readonly read?: object }> {
   const name = `${space.type}Now`;
   return {
     name,
-    text: `query ${name}($id: ID!, $read: ReadOptions) { row: ${space.one}(id: $id, read: $read) { ${buildRowSelection(space)} } }`,
+    text: `query ${name}($id: ID!, $read: ReadOptions) { row: ${space.one}(id: $id, read: $read) { ${buildRowSelection(space, derived)} } }`,
   };
 }
 

@@ -21,6 +21,8 @@ export const buildSuggestionsQuery = (
 export interface ChildList {
   /** The GraphQL field of the parent that lists the children. */
   readonly name: string;
+  /** The name of the only child, if the relation is one-to-one. */
+  readonly rowName?: string | undefined;
   /** The space of the children, without the field that refers to the parent. */
   readonly space: SpaceDescription;
   /** The field by which a child refers to the parent. */
@@ -38,15 +40,32 @@ export interface ChildRowsPage {
   readonly totalCount?: number;
 }
 
+/** The rows above a row in its tree, in any order, and the number of rows below it. */
+export interface TreePlace {
+  readonly ancestors: { readonly nodes: readonly ApiRow[] };
+  readonly descendants?: { readonly totalCount: number };
+}
+
 /** A row, and its first children by the names of their lists. `row` and `children` are null if the id does not exist. */
 export interface RowFamily {
   readonly row: ApiRow | null;
   readonly children?: Readonly<Record<string, ChildRowsPage | null>> | null;
+  readonly tree?: TreePlace | null;
 }
 
 const maxChildrenPerList = 10;
+/** The largest page. */
+const maxAncestors = 200;
 
-/** Builds the query for a row and the first children in each list. `isCounted` also asks for the length of each list. */
+function buildTreeSelection(
+  { treeField, labelFields }: SpaceDescription,
+  { isCounted }: { readonly isCounted: boolean },
+): string {
+  const ancestors = `ancestors(first: ${maxAncestors}) { nodes { id ${treeField} ${labelFields.join(' ')} } }`;
+  return isCounted ? `${ancestors} descendants(first: 1) { totalCount }` : ancestors;
+}
+
+/** Builds the query for a row, its place in a tree, and the first children in each list. `isCounted` also asks for totals. */
 export function buildFamilyQuery(
   space: SpaceDescription,
   lists: readonly ChildList[],
@@ -54,17 +73,19 @@ export function buildFamilyQuery(
 ): TypedOperation<RowFamily, { readonly id: string; readonly read: object }> {
   const totalCount = isCounted ? 'totalCount' : '';
   const listSelections = lists.map((list) => {
-    const nodes = `nodes { ${buildRowSelection(list.space)} }`;
+    const nodes = `nodes { ${buildRowSelection(list.space, list.space.derived)} }`;
     return `${list.name}(first: ${maxChildrenPerList}) { ${nodes} pageInfo { hasNextPage } ${totalCount} }`;
   });
 
-  // The row is selected under two aliases, which keeps its own values apart from its lists.
+  // The row is selected under several aliases, which keeps its own values apart from its lists.
   const rowField = `${space.one}(id: $id, read: $read)`;
-  const row = `row: ${rowField} { ${buildRowSelection(space)} }`;
+  const row = `row: ${rowField} { ${buildRowSelection(space, space.derived)} }`;
   const children = lists.length === 0 ? '' : `children: ${rowField} { ${listSelections.join(' ')} }`;
+  const tree =
+    space.treeField === undefined ? '' : `tree: ${rowField} { ${buildTreeSelection(space, { isCounted })} }`;
 
   const name = `${space.type}Page`;
-  return { name, text: `query ${name}($id: ID!, $read: ReadOptions) { ${row} ${children} }` };
+  return { name, text: `query ${name}($id: ID!, $read: ReadOptions) { ${row} ${children} ${tree} }` };
 }
 
 interface ChildrenPage {

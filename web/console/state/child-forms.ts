@@ -53,7 +53,14 @@ export function findChildLists(
 
     // The reference to the parent is implied, so it needs neither a column nor an input.
     const fields = childSpace.fields.filter((field) => field !== reference);
-    lists.push({ name: referrer.name, reference, space: { ...childSpace, fields }, can, isOwned });
+    lists.push({
+      name: referrer.name,
+      rowName: referrer.rowName,
+      reference,
+      space: { ...childSpace, fields },
+      can,
+      isOwned,
+    });
   }
   return lists;
 }

@@ -1,12 +1,21 @@
 import {
   camelCaseToTitle,
   camelCaseToWords,
+  isSerialId,
+  listColumns,
   type FieldDescription,
   type SpaceDescription,
 } from '../../spaces.js';
+import type { ApiRow } from '../graphql/records.js';
 import { type AddressCondition, formatConditionKey } from './address.js';
 import { getInputKind } from './inputs.js';
-import { formatFieldTitle, parseInputText, explainInvalidText } from './values.js';
+import {
+  formatFieldTitle,
+  formatReferenceText,
+  formatRowName,
+  parseInputText,
+  explainInvalidText,
+} from './values.js';
 
 /*
  * Lists the fields and operators by which a user can filter the rows of a space, and converts conditions to GraphQL filters. A condition
@@ -60,8 +69,8 @@ function listOperators(field: FieldDescription): readonly Operator[] {
 }
 
 /** Returns the filterable fields of the space itself, without the fields of related rows. */
-function listDirectFields({ fields }: SpaceDescription): readonly FilterField[] {
-  return fields
+function listDirectFields(space: SpaceDescription): readonly FilterField[] {
+  return listColumns(space)
     .filter((field) => field.operators.length > 0)
     .map((field) => ({
       path: field.name,
@@ -91,13 +100,36 @@ function listRelatedFields(
     }));
 }
 
+/** The path of the condition that selects all rows below a row of a tree. */
+export const ancestorPath = 'ancestors.id';
+
+/** Offers the reference of a tree once more, to match an ancestor on any level. */
+function listAncestorFields({ fields, treeField }: SpaceDescription): readonly FilterField[] {
+  const field = fields.find(({ name }) => name === treeField);
+  if (field === undefined) return [];
+  const title = `${formatFieldTitle(field)} (any level)`;
+  return [{ path: ancestorPath, title, field, operators: operators.filter(({ name }) => name === 'eq') }];
+}
+
+/** Returns the condition that the reference at `path` leads to a row of `target`. */
+export function buildReferenceCondition(
+  path: string,
+  target: SpaceDescription,
+  row: ApiRow,
+): AddressCondition {
+  // The input of a filter shows a generated id together with a label, as in `12 · Research`.
+  const hasGeneratedId = target.fields.some(isSerialId);
+  const text = hasGeneratedId ? formatReferenceText(row.id, formatRowName(target, row)) : row.id;
+  return { path, operator: 'eq', text };
+}
+
 /** Returns all fields by which the user can filter a space: first its own fields, then the fields of related rows. */
 export function listFilterFields(
   space: SpaceDescription,
   readableSpaces: readonly SpaceDescription[],
 ): readonly FilterField[] {
   const relatedFields = space.fields.flatMap((field) => listRelatedFields(field, readableSpaces));
-  return [...listDirectFields(space), ...relatedFields];
+  return [...listDirectFields(space), ...listAncestorFields(space), ...relatedFields];
 }
 
 /** Returns the searchable text fields of related rows that the table shows in place of ids, such as `department.title`. */

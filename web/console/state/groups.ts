@@ -1,4 +1,4 @@
-import type { FieldDescription, SpaceDescription } from '../../spaces.js';
+import { listColumns, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import type { TypedOperation } from '../graphql/operations.js';
 import { hasInvalidStoredValue, type ApiRow, type CellValue, getScalarValue } from '../graphql/records.js';
 import { type ConsoleAddress, type AddressCondition, ungrouped } from './address.js';
@@ -85,7 +85,7 @@ function attachFields<Item extends { readonly field: string }>(
   space: SpaceDescription,
 ): WithField<Item>[] {
   return items.flatMap((item) => {
-    const field = space.fields.find(({ name }) => name === item.field);
+    const field = listColumns(space).find(({ name }) => name === item.field);
     return field === undefined ? [] : [{ ...item, field, title: formatFieldTitle(field) }];
   });
 }

@@ -1,11 +1,12 @@
 /* Converts an address, which is the navigation state in the URL, to the variables of a list query. In an address, '' means not set. */
 
-import type { SpaceDescription } from '../../spaces.js';
+import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import type { SearchStrategy } from '../graphql/records.js';
 import { type ConsoleAddress, formatConsoleAddress } from './address.js';
 import { type FilterVariable, listFilterFields, buildConditionFilter } from './conditions.js';
+import { buildIndirectFilter } from './indirect-search.js';
 import { buildPagingArguments } from './pages.js';
-import { buildSearchTextFilter } from './search.js';
+import { buildSearchTextFilter, joinFilters } from './search.js';
 
 export interface ConsoleListRequest {
   /** All spaces that the user may read. */
@@ -15,32 +16,54 @@ export interface ConsoleListRequest {
   readonly address: ConsoleAddress;
 }
 
+export interface TableRequest extends ConsoleListRequest {
+  /** The derived fields among the visible columns. The nodes compute only these. */
+  readonly derived: readonly FieldDescription[];
+}
+
 /** Returns a key that identifies the listed rows. It ignores the choices that affect only the display, such as columns and dialogs. */
 export const buildListKey = (address: ConsoleAddress): string =>
   formatConsoleAddress({ ...address, view: '', columns: '', groups: '', row: '', edit: '', remove: '' });
 
 /** Returns the paging, filter and order variables of the query for a page. */
-export function buildListVariables(request: ConsoleListRequest, search: SearchStrategy) {
+export function buildListVariables(
+  request: ConsoleListRequest,
+  search: SearchStrategy,
+  { sortsByIds = false } = {},
+) {
+  const { space, address } = request;
+  const chooseName = (name: string) => (sortsByIds ? name : (findLabelOrder(space, name) ?? name));
   return {
-    ...buildPagingArguments(request.address),
+    ...buildPagingArguments(address),
     filter: buildFilter(request, search),
-    orderBy: buildOrder(request.address),
+    orderBy: buildOrder(address, chooseName),
   };
 }
 
+/** An address names the order of a reference by its field, as in `DEPARTMENT_ID`. Returns the order by its label, if there is one. */
+const findLabelOrder = ({ fields }: SpaceDescription, name: string | undefined): string | undefined =>
+  name === 'ID' ? undefined : fields.find(({ order }) => order === name)?.relation?.labelOrder;
+
+/** True if the list is to be sorted by the label of a reference. */
+export const hasLabelOrder = ({ space, address }: ConsoleListRequest): boolean =>
+  [address.order, address.thenBy.split('-')[0]].some((name) => findLabelOrder(space, name) !== undefined);
+
 interface OrderVariable {
-  readonly field: string | undefined;
+  readonly field: string;
   readonly direction: string;
   readonly thenBy?: OrderVariable;
 }
 
-function buildOrder({ order, direction, thenBy }: ConsoleAddress): OrderVariable {
-  const primaryOrder = { field: order, direction };
+function buildOrder(
+  { order, direction, thenBy }: ConsoleAddress,
+  chooseName: (name: string) => string,
+): OrderVariable {
+  const primaryOrder = { field: chooseName(order), direction };
   if (thenBy === '') return primaryOrder;
 
   // `thenBy` has the form `NAME` or `NAME-DESC`.
-  const [secondField, secondDirection = 'ASC'] = thenBy.split('-');
-  return { ...primaryOrder, thenBy: { field: secondField, direction: secondDirection } };
+  const [secondField = '', secondDirection = 'ASC'] = thenBy.split('-');
+  return { ...primaryOrder, thenBy: { field: chooseName(secondField), direction: secondDirection } };
 }
 
 /**
@@ -65,7 +88,13 @@ function buildFilter({ spaces, space, address }: ConsoleListRequest, search: Sea
   const requiredFilters: FilterVariable[] = needsOr ? [{ [orKey]: conditionFilters }] : conditionFilters;
 
   const searchText = address.search.trim();
-  if (searchText !== '') requiredFilters.push(buildSearchTextFilter(space, search, searchText));
+  if (searchText !== '') {
+    const ownFilter = buildSearchTextFilter(space, search, searchText);
+    const indirectFilters = (search.indirect ?? []).map((column) =>
+      buildIndirectFilter({ spaces, space }, column, searchText),
+    );
+    requiredFilters.push(joinFilters(orKey, [ownFilter, ...indirectFilters]));
+  }
 
   // One merged object is preferred to an `and` list, which the gateway can refuse for a large space.
   return mergeFilters(requiredFilters) ?? { [andKey]: requiredFilters };

@@ -1,4 +1,4 @@
-import { camelCaseToTitle, type FieldDescription, type SpaceDescription } from '../../spaces.js';
+import { camelCaseToTitle, listColumns, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import { type AddressCondition, type ConsoleAddress, firstPage } from './address.js';
 import { listFilterFields, resolveCondition } from './conditions.js';
 import type { ConsoleListRequest } from './list-request.js';
@@ -42,11 +42,17 @@ const quoteName = (name: string): string => `“${camelCaseToTitle(name).replace
 
 const quoteEnumValue = (value: string): string => quoteName(value.toLowerCase());
 
-/** Finds a field by its name, or else by the name that it had before a rename. */
+/** Finds a stored field by its name, or else by the name that it had before a rename. */
 export const findFieldByName = ({ fields }: SpaceDescription, name: string): FieldDescription | undefined =>
   fields.find((field) => field.name === name) ?? fields.find(({ former }) => former?.name === name);
 
-function updateOrder({ space: { fields }, address }: ConsoleListRequest, dropped: string[]) {
+/** Like `findFieldByName`, but also finds a derived field. */
+export const findColumnByName = (space: SpaceDescription, name: string): FieldDescription | undefined =>
+  space.derived.find((field) => field.name === name) ?? findFieldByName(space, name);
+
+function updateOrder({ space, address }: ConsoleListRequest, dropped: string[]) {
+  const fields = listColumns(space);
+
   /** Returns the present name of an order. Null if the list cannot have this order. */
   function findOrder(name: string, direction: string): string | null {
     if (direction !== 'ASC' && direction !== 'DESC') return null;
@@ -86,13 +92,13 @@ function updateFilter(request: ConsoleListRequest, dropped: string[]) {
 /** Replaces the former names in a path such as `name` or `department.title`. Returns an unknown path unchanged. */
 function toPresentPath({ spaces, space }: ConsoleListRequest, path: string): string {
   const [name = '', relatedName] = path.split('.');
-  if (relatedName === undefined) return findFieldByName(space, name)?.name ?? path;
+  if (relatedName === undefined) return findColumnByName(space, name)?.name ?? path;
 
   const reference =
     space.fields.find(({ relation }) => relation?.name === name) ??
     space.fields.find(({ former }) => former?.relation === name);
   const relatedSpace = spaces.find(({ many }) => many === reference?.relation?.many);
-  const relatedField = relatedSpace && findFieldByName(relatedSpace, relatedName);
+  const relatedField = relatedSpace && findColumnByName(relatedSpace, relatedName);
   return relatedField === undefined ? path : `${reference?.relation?.name}.${relatedField.name}`;
 }
 
@@ -127,7 +133,7 @@ function updateColumns({ space, address }: ConsoleListRequest, dropped: string[]
   if (address.columns === '') return '';
   const presentNames: string[] = [];
   for (const name of address.columns.split(',')) {
-    const field = findFieldByName(space, name);
+    const field = findColumnByName(space, name);
     if (field === undefined) dropped.push(`column ${quoteName(name)}`);
     else presentNames.push(field.name);
   }

@@ -18,9 +18,6 @@ const maxGraphQLInt = 2 ** 31 - 1;
 /** The `example` that the gateway gives for an id that can be any string. */
 const stringIdExample = 'a';
 
-/** The errors after which a cheaper search can succeed. */
-export const expensiveSearchCodes = ['DEADLINE_EXCEEDED', 'FILTER_TOO_EXPENSIVE', 'NOT_AVAILABLE'];
-
 /**
  * Returns the most thorough way to search a space, followed by a cheaper fallback if there is one.
  * - With a full-text index: words, plus exact matches in other indexed text fields. The fallback is words alone.
@@ -57,7 +54,7 @@ const isInteger = (word: string): boolean => /^(0|[1-9]\d{0,17})$/.test(word);
  * Converts a word to an operand for a field of integers or UUIDs. Null if the field has another type, or the word does not fit: one
  * invalid operand would make the gateway refuse the whole filter.
  */
-function toOperand(word: string, field: FieldDescription): string | number | null {
+export function toOperand(word: string, field: FieldDescription): string | number | null {
   if (field.input === 'integer')
     return isInteger(word) && Number(word) <= maxGraphQLInt ? Number(word) : null;
 
@@ -95,7 +92,7 @@ function buildNumberFilters({ fields, search }: SpaceDescription, word: string):
 }
 
 /** Joins filters with the key for AND or OR. A single filter needs no wrapper. */
-const joinFilters = (logicalKey: string, filters: readonly FilterVariable[]): FilterVariable =>
+export const joinFilters = (logicalKey: string, filters: readonly FilterVariable[]): FilterVariable =>
   filters.length === 1 && filters[0] !== undefined ? filters[0] : { [logicalKey]: filters };
 
 /** Returns a filter for each field that the strategy compares with the text as a whole. */

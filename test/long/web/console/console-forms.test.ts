@@ -135,11 +135,13 @@ test('a unique text stands for its row, and Tab takes the only suggestion', asyn
   expect(await track.inputValue()).toBe('2 · Hello');
 });
 
-test('a search without a result offers to filter by the related row', async () => {
-  const page = await open('invoices&search=McDonald');
+test('a search that is too long for the labels of related rows offers to filter by them', async () => {
+  const page = await open(`invoices&search=${'ab '.repeat(20)}`, { forgives: badRequest });
+  await page.getByText('This search cannot look in customer.').waitFor();
   await page.getByText('not in related rows').waitFor();
   await savePicture(page, 'forms-related');
   await press(page, 'Customer › Last name');
+  await page.getByLabel('Last name contains').fill('McDonald');
   await page.getByText('Side Street').waitFor();
 });
 

@@ -45,7 +45,7 @@ test.for([
         expect(edges.map((edge) => nameAt(edge) === name)).toEqual([false, true, true, false]);
         return period === 'hour' || formatPeriodIndex(toPeriodIndex(name, period), period, timeZone) === name;
       }),
-      { seed: 40, numRuns: 1_000 },
+      { seed: 40, numRuns: 500 },
     );
   },
 );

@@ -1,31 +1,33 @@
 import { downloadExport, type FileRequest } from '../../api/files.js';
-import type { SearchStrategy } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { unescapeRowId } from '../../state/address.js';
 import { type ConsoleListRequest, buildListVariables } from '../../state/list-request.js';
-import { expensiveSearchCodes, listSearchStrategies } from '../../state/search.js';
+import {
+  type ListVariant,
+  listTableSearches,
+  listVariants,
+  needsSimplerVariant,
+} from '../../state/list-variants.js';
 
 /**
- * Downloads all rows of a list, with the list's filter and order. The text in the search box can be matched in several ways
- * (`SearchStrategy`). If the cluster refuses the most thorough search, a cheaper search is tried, as for the list on the screen.
+ * Downloads all rows of a list, with the list's filter and order. If the cluster refuses the search or the order, a simpler variant
+ * is tried, as for the list on the screen.
  */
 export async function downloadList(
   list: ConsoleListRequest,
   request: FileRequest,
   onBytes: (bytes: number) => void,
 ): Promise<Blob> {
-  const searches = listSearchStrategies(list.space);
-  // Without a search text, all searches lead to the same request.
-  const hasSearchText = list.address.search.trim() !== '';
-  const searchesToTry = hasSearchText ? searches : [searches[0]];
+  const variants = listTableSearches(list).flatMap((search) => listVariants(list, search));
 
   let lastRefusal: unknown;
-  for (const search of searchesToTry) {
-    const parameters = { ...request.parameters, ...buildRowParameters(list, search) };
+  for (const variant of variants) {
+    const parameters = { ...request.parameters, ...buildRowParameters(list, variant) };
     try {
       return await downloadExport({ ...request, parameters }, onBytes);
     } catch (error) {
-      if (!isSearchRefusal(error)) throw error;
+      const isRefused = error instanceof ApiError && needsSimplerVariant(error, variant);
+      if (!isRefused) throw error;
       lastRefusal = error;
     }
   }
@@ -33,20 +35,16 @@ export async function downloadList(
 }
 
 /** Builds the query parameters that select and order the exported rows. */
-function buildRowParameters(list: ConsoleListRequest, search: SearchStrategy): FileRequest['parameters'] {
+function buildRowParameters(list: ConsoleListRequest, variant: ListVariant): FileRequest['parameters'] {
   const isSingleRow = list.address.id !== '';
   if (isSingleRow) {
     const id = unescapeRowId(list.address.id);
     return { filter: JSON.stringify({ id: { eq: id } }) };
   }
 
-  const { filter, orderBy } = buildListVariables(list, search);
+  const { filter, orderBy } = buildListVariables(list, variant.search, variant);
   return { filter: JSON.stringify(filter), 'order-by': JSON.stringify(orderBy) };
 }
-
-/** True if the search would examine too many rows, or needs something that the cluster lacks, such as an index. */
-const isSearchRefusal = (error: unknown): boolean =>
-  error instanceof ApiError && expensiveSearchCodes.includes(error.code);
 
 /** How long the URL of a saved file stays valid. Safari reads the URL only after `click` has returned. */
 const objectUrlLifetimeMs = 60_000;

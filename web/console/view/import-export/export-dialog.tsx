@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { type FieldDescription, camelCaseToWords } from '../../../spaces.js';
+import { type FieldDescription, camelCaseToWords, listColumns } from '../../../spaces.js';
 import { ApiError } from '../../graphql/response.js';
 import { listFilterFields, findConditionProblem } from '../../state/conditions.js';
 import { formatCount } from '../../state/format.js';
@@ -35,7 +35,7 @@ export function ExportDialog({ onClose, ...list }: Props) {
   const [hasAllColumns, setHasAllColumns] = useState(false);
   const { receivedBytes, failure, exportFile } = useExport(list, onClose);
 
-  const allColumns = space.fields.filter(({ isReadable }) => isReadable);
+  const allColumns = listColumns(space).filter(({ isReadable }) => isReadable);
   const tableColumns = getVisibleColumns(space, address).filter(({ isReadable }) => isReadable);
   const isFiltered = address.filter.length > 0 || address.search.trim() !== '' || address.id !== '';
   const isFilterInvalid = hasInvalidCondition(list);

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import { camelCaseToWords, listColumns, type SpaceDescription } from '../../../spaces.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import '../../style/files.css';
 import { Dialog } from '../dialog.js';
@@ -142,7 +142,7 @@ function useImportChoices(initialAnswers: ImportAnswers) {
 /** Returns the fields of the table cells that the pasted text would overwrite. Null if the text cannot overwrite cells. */
 function findTargetFields({ pastedText, targetCell, space, address }: Props): readonly string[] | null {
   if (!pastedText || targetCell === null) return null;
-  if (!space.can.update || beginsWithHeader(pastedText, space.fields)) return null;
+  if (!space.can.update || beginsWithHeader(pastedText, listColumns(space))) return null;
   return findOverwrittenFields(pastedText, getVisibleColumns(space, address), targetCell.fieldName);
 }
 

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { SpaceDescription } from '../../../spaces.js';
+import { listColumns, type SpaceDescription } from '../../../spaces.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import { formatFieldTitle } from '../../state/values.js';
 import { type DropDownOptions, Select } from '../select.js';
@@ -97,10 +97,14 @@ function usePastedTable(props: Props) {
   const [chosenFields, setChosenFields] = useState<readonly string[]>(targetFields ?? []);
 
   const canHaveHeader = targetRowIds === null;
-  const hasHeader = canHaveHeader && (headerChoice ?? beginsWithHeader(text, space.fields));
+  const hasHeader = canHaveHeader && (headerChoice ?? beginsWithHeader(text, listColumns(space)));
   const firstLineCells = readFirstLineCells(text);
   const hasChoiceForEachColumn = chosenFields.length === firstLineCells.length;
-  const fieldNames = hasChoiceForEachColumn ? chosenFields : proposeFields(firstLineCells, props);
+  const columnNames = hasChoiceForEachColumn ? chosenFields : proposeFields(firstLineCells, props);
+  // The cells in the columns of derived fields are skipped.
+  const fieldNames = columnNames.map((name) =>
+    space.derived.some((field) => field.name === name) ? '' : name,
+  );
 
   function changeText(nextText: string): void {
     if (nextText === text) return;
@@ -130,7 +134,10 @@ function usePastedTable(props: Props) {
 function proposeFields(cells: readonly string[], props: Props): readonly string[] {
   const { space, address, targetFields, targetRowIds } = props;
   const columns = getVisibleColumns(space, address);
-  if (targetRowIds === null) return guessFields(cells, columns);
+  if (targetRowIds === null) {
+    const storedColumns = columns.filter((field) => space.fields.includes(field));
+    return guessFields(cells, cells.length > storedColumns.length ? columns : storedColumns);
+  }
 
   const startIndex = columns.findIndex(({ name }) => name === targetFields?.[0]);
   return cells.map((_, index) => columns[startIndex + index]?.name ?? '');

@@ -12,7 +12,7 @@ import {
 import { buildReadVariable, buildListVariables } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
-import { listSearchStrategies } from '../../state/search.js';
+import { listTableSearches } from '../../state/list-variants.js';
 import '../../style/groups.css';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
@@ -39,7 +39,7 @@ interface Props {
 /** Builds the variables of the GraphQL query for one page of groups, with the same filter as the list of rows. */
 function buildGroupVariables({ spaces, space, address, records }: Props, page: number): object {
   // The search text is matched in the same way as for the list, which may have fallen back to a cheaper kind of search.
-  const search = records.page?.search ?? listSearchStrategies(space)[0];
+  const search = records.page?.search ?? listTableSearches({ spaces, space, address })[0];
   const { filter } = buildListVariables({ spaces, space, address }, search);
   const offset = (page - 1) * groupsPerPage;
   return { filter, offset, read: buildReadVariable(address, getLastBookmark()) };

@@ -3,6 +3,7 @@ import type { ListPage } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { allRows, unescapeRowId, buildSpaceAddress, newList } from '../../state/address.js';
 import { listRelatedLabelFields } from '../../state/conditions.js';
+import { listIndirectColumns } from '../../state/indirect-search.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
 import { exceedsSafeOffset } from '../../state/pages.js';
@@ -73,18 +74,31 @@ export function FallbackSearchNotice({ space, page }: PageNoticeProps) {
   );
 }
 
-/**
- * Says which fields a search without results has looked at. The table also shows the names (labels) of related rows.
- * The search skips them, because it could not use an index. So the notice offers a filter for each of these labels.
- */
+/** Appears if the cluster has refused to search the indirect columns, or to sort by a label. */
+export function IndirectColumnsNotice({ page, ...request }: PageNoticeProps) {
+  const isNarrowed = request.address.search.trim() !== '' && page.search && !page.search.indirect;
+  const skippedColumns = isNarrowed ? listIndirectColumns(request) : [];
+  if (skippedColumns.length === 0 && !page.sortsByIds) return null;
+  return (
+    <p class="notice" role="status">
+      {skippedColumns.length > 0 &&
+        `This search cannot look in ${joinTitlesWithOr(skippedColumns)}. Use fewer words, or a filter. `}
+      {page.sortsByIds &&
+        'References are sorted by their ids, because the cluster cannot sort this list by their labels.'}
+    </p>
+  );
+}
+
+/** Says which fields a search without results has looked at, and offers a filter for each label of related rows that it has skipped. */
 export function SearchScopeNotice({ spaces, space, address, page }: PageNoticeProps) {
   const text = address.search.trim();
   if (text === '' || !page.search) return null;
 
-  const { operator, fields, exact } = page.search;
+  const { operator, fields, exact, indirect = [] } = page.search;
   const scope =
     operator === 'contains' ? `the fields of ${camelCaseToWords(space.many)}` : joinTitlesWithOr(fields);
-  const relatedLabels = listRelatedLabelFields(space, spaces);
+  const skippedFields = space.fields.filter((field) => !indirect.includes(field));
+  const relatedLabels = listRelatedLabelFields({ ...space, fields: skippedFields }, spaces);
 
   function replaceSearchWithFilter(path: string): void {
     const condition = { path, operator: 'contains', text };
@@ -94,10 +108,11 @@ export function SearchScopeNotice({ spaces, space, address, page }: PageNoticePr
   return (
     <p class="notice search-scope">
       The search looks in {scope}
+      {indirect.length > 0 && `, in ${joinTitlesWithOr(indirect)}`}
       {exact && `, and for the exact ${joinTitlesWithOr(exact)}`}
       {relatedLabels.length === 0
         ? '. For other fields, add a filter.'
-        : ', not in related rows. Filter instead by'}
+        : `, not in ${indirect.length > 0 ? 'other ' : ''}related rows. Filter instead by`}
       {relatedLabels.map(({ path, title }) => (
         <Button key={path} kind="small" onPress={() => replaceSearchWithFilter(path)}>
           {title}

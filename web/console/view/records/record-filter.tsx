@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import { camelCaseToWords, listColumns, type SpaceDescription } from '../../../spaces.js';
 import { type ConsoleAddress, type AddressCondition, firstPage, newList } from '../../state/address.js';
 import { listFilterFields, newCondition } from '../../state/conditions.js';
 import { listSearchStrategies } from '../../state/search.js';
@@ -117,7 +117,7 @@ function SecondOrderSelect({ space, address }: ListProps) {
   if (address.order === 'ID') return null;
 
   const options: [value: string, label: string][] = [];
-  for (const field of space.fields) {
+  for (const field of listColumns(space)) {
     // `order` is the API's name for sorting by this field, or null if the list cannot be sorted by it.
     const { order } = field;
     if (order === null || order === 'ID' || order === address.order) continue;

@@ -10,7 +10,13 @@ import { SelectionActions } from '../table/selection-actions.js';
 import { UndoControl } from '../table/undo-control.js';
 import { UnsavedCount, UnsavedElsewhere } from '../table/unsaved-cells.js';
 import { type HeldRows, useHeldRows } from '../table/use-held-rows.js';
-import { FallbackSearchNotice, ListErrorNotice, SearchScopeNotice, ShortListNotice } from './list-notices.js';
+import {
+  FallbackSearchNotice,
+  IndirectColumnsNotice,
+  ListErrorNotice,
+  SearchScopeNotice,
+  ShortListNotice,
+} from './list-notices.js';
 import { ReadSourceSelect } from './read-source-select.js';
 import { RecordFilterForm } from './record-filter.js';
 import { RecordTable } from './record-table.js';
@@ -53,6 +59,7 @@ export function RecordList(props: Props) {
         <ColumnChooser space={space} columns={columns} />
       </div>
       {page !== null && <FallbackSearchNotice {...request} page={page} />}
+      {isLoaded && <IndirectColumnsNotice {...request} page={page} />}
       {/* The key restarts the notice with each character that is typed into the search or a filter. */}
       {isLoading && <PendingNotice key={serializeSearchAndFilter(address)} live={live} action="Loading" />}
       {error !== null && <ListErrorNotice {...request} error={error} onReload={onReload} />}

@@ -18,6 +18,7 @@ import { lazy } from '../lazy.js';
 import { closeDialog, navigate } from '../navigation.js';
 import { recordDialogWrite } from '../table/undo-steps.js';
 import { Tabs } from '../tabs.js';
+import { getVisibleColumns } from '../table/columns.js';
 import { FeedStatus } from './feed-status.js';
 import { RecordList } from './record-list.js';
 import { useLinkNotice } from './use-link-notice.js';
@@ -51,8 +52,9 @@ export function RecordsPanel(props: Props) {
   const reload = () => setReloadCount((count) => count + 1);
   // Grows when the live updates must restart, such as after an election.
   const restartCount = useRestartCount(live);
+  const derived = getVisibleColumns(space, address).filter((column) => space.derived.includes(column));
   // The list is also loaded behind the groups, which take their filter from it. A new `revision` reloads the list.
-  const listRequest = { spaces, space, address: removeGrouping(address), revision: reloadCount };
+  const listRequest = { spaces, space, address: removeGrouping(address), derived, revision: reloadCount };
   const records = useRecords(listRequest, restartCount);
   const linkNotice = useLinkNotice(props.address, updated, records.error);
   const selection = useSelection(address, records.page?.nodes ?? []);

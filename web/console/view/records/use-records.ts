@@ -4,7 +4,7 @@ import type { ListPage } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { serializeSearchAndFilter } from '../../state/address.js';
 import { listFilterFields, findConditionProblem } from '../../state/conditions.js';
-import { buildListKey, type ConsoleListRequest } from '../../state/list-request.js';
+import { buildListKey, type TableRequest } from '../../state/list-request.js';
 import { expireMarks, type MarkedRow, markRows } from '../../state/marked-rows.js';
 import { typingPauseMs } from './use-row-lookup.js';
 
@@ -28,7 +28,7 @@ export interface RecordsState {
   readonly interruption: string | null;
 }
 
-interface PageRequest extends ConsoleListRequest {
+interface PageRequest extends TableRequest {
   /** A new value reloads the page. */
   readonly revision: number;
 }
@@ -40,8 +40,8 @@ interface LoadedPage extends Omit<RecordsState, 'key' | 'isLoading' | 'interrupt
 
 const nothingLoaded: LoadedPage = { request: null, page: null, rows: [], isUpdate: false, error: null };
 
-const buildRequestKey = ({ address, revision }: PageRequest): string =>
-  `${buildListKey(address)} ${revision}`;
+const buildRequestKey = ({ address, derived, revision }: PageRequest): string =>
+  `${buildListKey(address)} ${derived.map(({ name }) => name).join()} ${revision}`;
 
 /** Returns the current state of the requested page. A new `restartCount` subscribes again, while the rows stay visible. */
 export function useRecords(request: PageRequest, restartCount: number): RecordsState {

@@ -1,13 +1,14 @@
-import { isSerialId, camelCaseToTitle, camelCaseToWords, type FieldDescription } from '../../../spaces.js';
+import { listColumns, camelCaseToTitle, camelCaseToWords, type FieldDescription } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import type { ChildList, ChildRowsPage } from '../../graphql/row-queries.js';
 import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../../state/address.js';
+import { buildReferenceCondition } from '../../state/conditions.js';
 import { formatCount } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
-import { formatFieldTitle, hasNumberInput, formatRowName, formatReferenceText } from '../../state/values.js';
+import { formatFieldTitle, hasNumberInput } from '../../state/values.js';
 import { Button } from '../button.js';
 import { openFormWithChildren } from './open-form.js';
-import { buildRelatedRowLink, RowValue } from './row-value.js';
+import { buildRelatedRowLink, FieldValues, RowValue } from './row-value.js';
 
 interface Props extends ConsoleListRequest {
   readonly parent: ApiRow;
@@ -24,6 +25,8 @@ export function ChildRows(props: Props) {
   const listAddress = buildChildListAddress(props);
   const listLink = formatConsoleAddress(listAddress);
   const addLink = formatConsoleAddress({ ...listAddress, edit: 'new' });
+  if (list.rowName !== undefined && preview !== null)
+    return <OnlyChild {...props} title={camelCaseToTitle(list.rowName)} addLink={addLink} />;
 
   return (
     <section aria-label={camelCaseToTitle(list.name)}>
@@ -49,15 +52,37 @@ export function ChildRows(props: Props) {
   );
 }
 
+/** Shows the row on the other side of a one-to-one relation, or offers to add that row. */
+function OnlyChild({
+  address,
+  list: { space },
+  preview,
+  title,
+  addLink,
+}: Props & { readonly title: string; readonly addLink: string }) {
+  const child = preview?.nodes[0];
+  return (
+    <section aria-label={title}>
+      <header>
+        {child === undefined ? (
+          <h4>
+            {title} <span class="muted">none</span>
+          </h4>
+        ) : (
+          <h4>
+            <a href={buildRelatedRowLink(address, space.many, child.id)}>{title}</a>
+          </h4>
+        )}
+        {child === undefined && space.can.add && <a href={addLink}>Add {camelCaseToWords(space.one)}</a>}
+      </header>
+      {child !== undefined && <FieldValues space={space} address={address} row={child} />}
+    </section>
+  );
+}
+
 /** Returns the address (the parsed URL fragment) of the children's list, filtered by the parent. */
 function buildChildListAddress({ space: parentSpace, address, parent, list }: Props): ConsoleAddress {
-  // The input of a filter shows a generated id together with a label, as in `12 · Research`.
-  const hasGeneratedId = parentSpace.fields.some(isSerialId);
-  const text = hasGeneratedId
-    ? formatReferenceText(parent.id, formatRowName(parentSpace, parent))
-    : parent.id;
-
-  const refersToParent = { path: list.reference.name, operator: 'eq', text };
+  const refersToParent = buildReferenceCondition(list.reference.name, parentSpace, parent);
   return { ...buildSpaceAddress(address, list.space.many), filter: [refersToParent] };
 }
 
@@ -68,7 +93,7 @@ interface ChildTableProps extends Pick<Props, 'list' | 'address'> {
 const getAlignmentClass = (field: FieldDescription) => (hasNumberInput(field) ? 'number' : undefined);
 
 function ChildTable({ list, rows, address }: ChildTableProps) {
-  const columns = list.space.fields.filter((field) => field.name !== 'id' && field.isReadable);
+  const columns = listColumns(list.space).filter((field) => field.name !== 'id' && field.isReadable);
   // An id such as `10248:11` only repeats the parent and other columns.
   const idClass = list.reference.isKey ? 'repeated-id' : undefined;
   return (

@@ -10,13 +10,14 @@ import { findChildLists } from '../../state/child-forms.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
-import { formatFieldTitle, formatRowLabel } from '../../state/values.js';
+import { formatRowLabel } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
 import { ChildRows } from './child-rows.js';
+import { PlaceInTree } from './place-in-tree.js';
 import { RowHistory } from './row-history.js';
-import { RowValue } from './row-value.js';
+import { FieldValues } from './row-value.js';
 import '../../style/row.css';
 
 interface Props extends ConsoleListRequest {
@@ -54,6 +55,7 @@ function RowPageContent({ live, ...request }: Props) {
       {row !== null && (
         <>
           {interruption !== null && <p class="muted">Not live: {interruption}</p>}
+          {family?.tree && <PlaceInTree {...request} row={row} place={family.tree} />}
           <FieldValues {...request} row={row} />
           {findChildLists(space, spaces).map((list) => (
             <ChildRows
@@ -97,21 +99,6 @@ function RowHeader({ space, address, row }: ConsoleListRequest & { readonly row:
         </Button>
       )}
     </header>
-  );
-}
-
-function FieldValues({ space, address, row }: ConsoleListRequest & { readonly row: ApiRow }) {
-  return (
-    <dl>
-      {space.fields.map((field) => (
-        <div key={field.name} class={field.isMultiline || field.input === 'json' ? 'long' : undefined}>
-          <dt>{formatFieldTitle(field)}</dt>
-          <dd>
-            <RowValue row={row} field={field} address={address} length="whole" />
-          </dd>
-        </div>
-      ))}
-    </dl>
   );
 }
 

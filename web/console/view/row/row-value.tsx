@@ -1,4 +1,4 @@
-import type { FieldDescription } from '../../../spaces.js';
+import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
 import { getCellValue, type ApiRow } from '../../graphql/records.js';
 import {
   type ConsoleAddress,
@@ -6,7 +6,7 @@ import {
   buildSpaceAddress,
   escapeRowId,
 } from '../../state/address.js';
-import { formatValue, formatInputText } from '../../state/values.js';
+import { formatFieldTitle, formatValue, formatInputText } from '../../state/values.js';
 import { hasBadge, ValueBadge } from '../value-badge.js';
 
 interface Props {
@@ -32,6 +32,28 @@ export function RowValue({ row, field, address, length }: Props) {
 
   const isTruncated = shortText.endsWith('…');
   return <>{length === 'whole' && isTruncated ? formatInputText(row, field) : shortText}</>;
+}
+
+/** Shows all fields of a row with their titles. */
+export function FieldValues({
+  space,
+  address,
+  row,
+}: Pick<Props, 'row' | 'address'> & { readonly space: SpaceDescription }) {
+  // The row lacks its derived fields if the cluster has refused to compute them.
+  const fields = [...space.fields, ...space.derived.filter(({ name }) => name in row)];
+  return (
+    <dl>
+      {fields.map((field) => (
+        <div key={field.name} class={field.isMultiline || field.input === 'json' ? 'long' : undefined}>
+          <dt>{formatFieldTitle(field)}</dt>
+          <dd>
+            <RowValue row={row} field={field} address={address} length="whole" />
+          </dd>
+        </div>
+      ))}
+    </dl>
+  );
 }
 
 /** Returns the link to the page of a row in the named space. */

@@ -1,7 +1,7 @@
 import { useRef } from 'preact/hooks';
-import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
+import { listColumns, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import type { ConsoleAddress } from '../../state/address.js';
-import { findFieldByName } from '../../state/outdated-address.js';
+import { findColumnByName } from '../../state/outdated-address.js';
 import { formatFieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
@@ -25,7 +25,7 @@ function readStoredChoice(space: SpaceDescription): string {
 function saveChoice(space: SpaceDescription, fields: readonly FieldDescription[]): void {
   const columns = fields.map(({ name }) => name).join(',');
   // Choosing all fields is stored as no choice, so that a field that is declared later is shown too.
-  const hasAllFields = fields.length === space.fields.length;
+  const hasAllFields = fields.length === listColumns(space).length;
   try {
     localStorage.setItem(getStorageKey(space), hasAllFields ? '' : columns);
   } catch {
@@ -43,11 +43,12 @@ export function getVisibleColumns(
   address: ConsoleAddress,
 ): readonly FieldDescription[] {
   const choice = address.columns || readStoredChoice(space);
-  const chosenFields = choice.split(',').map((name) => findFieldByName(space, name));
+  const chosenFields = choice.split(',').map((name) => findColumnByName(space, name));
   const isChosen = (field: FieldDescription) => chosenFields.includes(field);
 
-  if (!space.fields.some(isChosen)) return [...space.fields];
-  return space.fields.filter((field) => field.isKey || isChosen(field));
+  const columns = listColumns(space);
+  if (!columns.some(isChosen)) return columns;
+  return columns.filter((field) => field.isKey || isChosen(field));
 }
 
 interface Props {
@@ -58,7 +59,7 @@ interface Props {
 
 /** A dropdown with a checkbox for each field. It closes with Escape, and when the focus leaves it. */
 export function ColumnChooser({ space, columns }: Props) {
-  const { fields } = space;
+  const fields = listColumns(space);
   const keyFields = fields.filter(({ isKey }) => isKey);
   const details = useRef<HTMLDetailsElement>(null);
   const close = () => details.current?.removeAttribute('open');
