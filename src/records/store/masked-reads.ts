@@ -41,7 +41,11 @@ async function readTotals(read: Read<'groups'>, source: RowReadable): Promise<Re
     source.read({ ...read, filter: intersectFilters([read.filter, hasValue]) }),
     source.read({ ...selection, kind: 'count' }),
   ]);
-  return groups.map((group) => ({ ...group, count }));
+  return groups.map((group) => {
+    const { by, sum, average, min, max } = group;
+    // Rows can be removed between the two reads.
+    return { by, count: Math.max(count, group.count), sum, average, min, max };
+  });
 }
 
 /** In ascending order, a list has the section of the nulls, sorted by id, and then the section of the values. */
@@ -66,7 +70,8 @@ async function readSections(
   };
 
   const [first, second] = read.descending ? [values, nulls] : [nulls, values];
-  if (second.after !== null) return source.read(second);
+  const isCursorInSecond = second.after !== null;
+  if (isCursorInSecond) return source.read(second);
   const page = await source.read(first);
   if (page.rows.length === limit) return page;
 
