@@ -98,7 +98,7 @@ end
 ---@param block Block
 function blocks.release(block)
     blocks.clear(block)
-    table.clear(block.derived)
+    block.derived = {}
     if #unused_blocks < MAX_UNUSED_BLOCKS then
         table.insert(unused_blocks, block)
     end
