@@ -199,7 +199,11 @@ export class OperationGenerator {
 
   #nonNull(type: GraphQLInputType, depth: number): Value {
     if (isListType(type)) return fc.array(this.#value(type.ofType, depth), { maxLength: 2 });
-    if (isEnumType(type)) return fc.constantFrom(...type.getValues().map(({ name }) => name));
+    if (isEnumType(type)) {
+      // The fake nodes compute no derived fields, which an order by a label needs.
+      const served = type.getValues().filter(({ description }) => !description?.startsWith('The label'));
+      return fc.constantFrom(...served.map(({ name }) => name));
+    }
     if (isInputObjectType(type)) return this.#given(Object.values(type.getFields()), depth + 1);
     return fc.constantFrom(...(valuesByType.get(String(type)) ?? []));
   }
