@@ -123,5 +123,5 @@ test('a derived column follows other rows, and takes no input', async () => {
     clipboardData.setData('text/plain', '65\\tParis');
     document.activeElement.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
   }`);
-  await untilTexts(page, '.field-choices option:checked', 'Pay,Skip');
+  await untilTexts(page, 'label:has-text("Column") option:checked', 'Pay,Skip');
 });
