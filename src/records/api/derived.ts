@@ -6,6 +6,7 @@ import type { Space, SpaceField } from '../model/space.js';
 import { chooseProjection } from '../query/projection.js';
 import { createRowRead } from '../query/read.js';
 import { getFieldType } from '../values/field-types.js';
+import { isCustomRow, readDerivedOfCustomRow } from './custom-rows.js';
 import { buildSchemaMembers, callCost, type SchemaMember, type SpaceFeature } from './feature.js';
 import { getRootReadMode } from './read-options.js';
 import { printDescription, printLines, printNameAndType } from './sdl.js';
@@ -43,8 +44,10 @@ function buildMember(space: Space, field: SpaceField): SchemaMember {
     cost: { work: estimateCost(field) },
     resolve(row: Row, _args: unknown, context: RecordContext, info) {
       if (Row.hasDerived(row, field)) return readOutputValue(row, field);
-      // The row comes from a write, a subscription or custom code.
-      const read = createRowRead(space, readRowId(space, row), getRootReadMode(context, info), projection);
+      const mode = getRootReadMode(context, info);
+      if (isCustomRow(row)) return readDerivedOfCustomRow(row, { space, field, mode, store: context.store });
+      // The row comes from a write or a subscription.
+      const read = createRowRead(space, readRowId(space, row), mode, projection);
       return context.store.read(read).then((current) => current && readOutputValue(current, field));
     },
   };

@@ -262,6 +262,14 @@ function createRowClass(space: Space): typeof Row {
   for (const field of fields) {
     if (!isId(field)) defineGetter(field.graphqlName, (row) => readOutputValue(row, field));
   }
+  for (const field of space.derived) {
+    defineGetter(field.graphqlName, (row) => {
+      if (Row.hasDerived(row, field)) return readOutputValue(row, field);
+      throw new TypeError(
+        `This row of ${space.name} was read without its derived field ${field.graphqlName}`,
+      );
+    });
+  }
   // A renamed field stays readable under its former name.
   for (const [former, present] of getFormerNameMap(space))
     defineGetter(former, (row) => Reflect.get(row, present));

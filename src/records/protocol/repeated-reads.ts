@@ -59,9 +59,9 @@ export function encodeRepeatedRead(placed: PlacedRead | SeenRead) {
 function encodeKindAndRequest(read: Read) {
   if (read.kind === 'count' || read.kind === 'groups')
     return { kind: read.kind, request: buildCountRequest(read) };
-  // Nodes apply row-level rules only to lists, so a read by id that a rule restricts is sent as a page of one row.
+  // Nodes apply row-level rules and derived fields only to lists, so a read by id that has either is sent as a page of one row.
   const isUnrestricted = (read.rule ?? everyRow) === everyRow;
-  if (read.kind === 'row' && isUnrestricted)
+  if (read.kind === 'row' && isUnrestricted && read.viewpoint === undefined)
     return { kind: read.kind, request: { ...buildRequestTarget(read.space), ids: [read.id] } };
   return { kind: 'page', request: buildPageRequest(read.kind === 'row' ? toPageRead(read) : read) };
 }
