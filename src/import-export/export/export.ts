@@ -97,7 +97,8 @@ export class Exporter {
   }
 
   async *#readPages(): AsyncGenerator<readonly ExportedValues[]> {
-    for await (const { rows, store } of readPages(this.#job, this.#query))
+    const fields = this.#columns.map(({ field }) => field);
+    for await (const { rows, store } of readPages(this.#job, this.#query, fields))
       yield this.#readValues(rows, store);
   }
 

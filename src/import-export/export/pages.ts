@@ -1,5 +1,7 @@
 import type { ConnectionRequest } from '../../records/api/page.js';
+import { isDerived, type SpaceField } from '../../records/model/space.js';
 import { readSortKey, type RowSortKey } from '../../records/query/order.js';
+import { chooseProjection } from '../../records/query/projection.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
@@ -25,8 +27,11 @@ const isPageTooLong = (error: unknown): boolean =>
 export async function* readPages(
   job: FileJob,
   { space, filter, descending, scope: { order } }: ConnectionRequest,
+  exportedFields: readonly SpaceField[],
 ): AsyncGenerator<{ readonly rows: readonly MaskedRow[]; readonly store: Store }> {
   const query = { kind: 'page', space, filter, order, descending, mode: leaderMode, before: null } as const;
+  const usedFields = [...exportedFields, ...order.parts];
+  const fields = usedFields.some(isDerived) ? chooseProjection(space, usedFields) : undefined;
   let after: RowSortKey | null = null;
   let limit = maxPageRows;
 
@@ -37,7 +42,7 @@ export async function* readPages(
     const store: Store = await job.beginBatch(minTimeoutMs);
     let rows: readonly MaskedRow[];
     try {
-      const page = await store.read({ ...query, after, limit });
+      const page = await store.read({ ...query, fields, after, limit });
       rows = page.rows;
     } catch (error) {
       if (limit === 1 || !isPageTooLong(error)) throw error;

@@ -55,7 +55,7 @@ export interface ExportColumn {
 }
 
 /**
- * Parses the option `columns`, and drops duplicates. The default is all fields that the caller may read.
+ * Parses the option `columns`, and drops duplicates. The default is all stored fields that the caller may read.
  * @throws BadInputError for an unknown field, GraphQLHttpError for a missing permission
  */
 export function parseColumns(job: FileJob): readonly ExportColumn[] {
@@ -75,7 +75,8 @@ export function parseColumns(job: FileJob): readonly ExportColumn[] {
 
 function parseColumn(job: FileJob, name: string): ExportColumn {
   const { space } = job;
-  const field = findFieldByAnyName(space, name);
+  const derivedField = space.derived.find((field) => field.graphqlName === name || field.name === name);
+  const field = derivedField ?? findFieldByAnyName(space, name);
   if (field === undefined)
     throw new BadInputError(
       'columns',

@@ -7,7 +7,7 @@ import type { CellSettings } from './cell-settings.js';
 import { createCellReader, createInputValidator, toJsonInput } from './cells.js';
 import type { ColumnMapping } from './column-mapping.js';
 import { ColumnUnits } from './column-units.js';
-import { isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
+import { findDerivedField, isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
 import { spreadsheetErrors, describeKeptMarker } from './null-markers.js';
 import {
   CellMistake,
@@ -65,7 +65,9 @@ export class ColumnRegistry {
    */
   add(header: string, target: ColumnTarget, overrides: Partial<CellSettings> = {}): ColumnReader {
     if (target === 'skipped') {
-      this.#warnings.add(`The column ${quoteExcerpt(header)} is skipped: the database sets its values`);
+      const isDerived = findDerivedField(this.#space, header) !== undefined;
+      const reason = isDerived ? 'a derived field is never stored' : 'the database sets its values';
+      this.#warnings.add(`The column ${quoteExcerpt(header)} is skipped: ${reason}`);
       return ignoreCell;
     }
     if (target === 'id') return this.#addCompositeId(header);

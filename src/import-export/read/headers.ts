@@ -32,6 +32,10 @@ const insignificantParts = /\((utc|base64)\)\s*$|[^\p{L}\p{N}]/gu;
 export const normalizeHeader = (header: string): string =>
   header.normalize('NFKD').toLowerCase().replace(insignificantParts, '');
 
+/** Finds the derived field that a header names in any spelling. */
+export const findDerivedField = ({ derived }: Space, header: string): SpaceField | undefined =>
+  derived.find(({ name }) => normalizeHeader(name) === normalizeHeader(header));
+
 /** Returns `department` for the reference `department_id`, and null for a field that is not a reference. */
 const findRelationName = (field: SpaceField): string | null =>
   field.references === null ? null : getRelationName(field);
@@ -89,6 +93,13 @@ export class HeaderMatcher {
 
   /** Returns undefined if the header names nothing in the space. */
   find(header: string): ColumnTarget | undefined {
+    // `departmentTitle` is the header of an export. Other spellings, such as `department.title`, can mean a label.
+    if (this.#space.derived.some(({ graphqlName }) => graphqlName === header.trim())) return 'skipped';
+    const target = this.#findStored(header);
+    return target === undefined && findDerivedField(this.#space, header) !== undefined ? 'skipped' : target;
+  }
+
+  #findStored(header: string): ColumnTarget | undefined {
     const normalized = normalizeHeader(header);
     const [plain, spelled, hashed] = listHeaderStems(header.trim());
     const exactTarget = this.#targetsByName.get(header.trim()) ?? this.findDerived(hashed);
