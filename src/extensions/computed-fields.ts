@@ -87,7 +87,7 @@ async function computeValues(
   const context = createCallContext(operation, requestContext);
   const { plainRows, store, identity } = context;
   const { db } = new UnitOfWork(operation, args, context);
-  const rowObjects = await plainRows.toPlain(space, rows, store);
+  const rowObjects = await plainRows.toPlain(space, rows, { store });
 
   const run = async () => {
     const result = await operation.run(rowObjects, structuredClone(args), db, createPublicCaller(identity));

@@ -137,7 +137,7 @@ async function executeWithResultFunction(
   const rowsBySpace: Record<string, readonly Input[]> = {};
   for (const space of operation.writes) {
     const spaceRows = rows.filter((row) => row instanceof getRowClass(space));
-    const plainRows = await context.plainRows.toPlain(space, spaceRows, context.store);
+    const plainRows = await context.plainRows.toPlain(space, spaceRows, { store: context.store });
     // A renamed space has two names, and `writes` can list both.
     for (const spaceName of listSpaceNames(space)) {
       const earlierRows = rowsBySpace[spaceName] ?? [];

@@ -7,7 +7,14 @@ import { isIdentifier } from '../records/declaration/declared-entries.js';
 import { getFormerNameMap, listSpaceNames } from '../records/model/former-names.js';
 import { listGraphqlNames } from '../records/model/names.js';
 import { listSpacePermissions } from '../records/model/permissions.js';
-import { findSpace, isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
+import {
+  findSpace,
+  isId,
+  isRequired,
+  listReadableFields,
+  type Space,
+  type SpaceField,
+} from '../records/model/space.js';
 import { listChildRelations } from '../records/query/children.js';
 import { listFilterKeys, getKeyAsIdField, type FilterKey } from '../records/query/filter-keys.js';
 import { listFieldOperators } from '../records/query/filter.js';
@@ -179,6 +186,7 @@ function printSpaceEntry(space: Space, spaces: readonly Space[]): string[] {
   const body = [`row: ${space.names.type};`];
   if (!space.fields.some(isId)) body.push(`key: ${printStringUnion(listGraphqlNames(space.key))};`);
   body.push(
+    ...printDerived(space),
     ...printNewRow(space),
     ...printChildren(space, spaces),
     ...printFilter(space),
@@ -193,6 +201,16 @@ function printSpaceEntry(space: Space, spaces: readonly Space[]): string[] {
     const propertyName = isIdentifier(name) ? name : quotedName;
     return printObjectProperty(propertyName, body);
   });
+}
+
+function printDerived(space: Space): string[] {
+  const properties = space.derived.flatMap((field) => {
+    const { derivation } = field;
+    // In GraphQL these are nullable only for past versions of a row.
+    const isZeroWithoutRows = derivation?.kind === 'related' && ['count', 'sum'].includes(derivation.take);
+    return printRowProperty(space, { ...field, isNullable: !isZeroWithoutRows });
+  });
+  return properties.length > 0 ? printObjectProperty('derived', properties) : [];
 }
 
 function printNewRow(space: Space): string[] {
@@ -220,7 +238,7 @@ function printChildren(space: Space, spaces: readonly Space[]): string[] {
 }
 
 function listSortableNames(space: Space): string[] {
-  const sortableFields = space.fields.filter((field) => findSortName(space, field) !== null);
+  const sortableFields = listReadableFields(space).filter((field) => findSortName(space, field) !== null);
   const presentNames = listGraphqlNames(sortableFields);
   const formerNames = presentNames.flatMap((name) => listFormerNames(space, name));
   return [...new Set(['id', ...presentNames, ...formerNames])];

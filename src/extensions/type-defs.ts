@@ -1,6 +1,7 @@
 import { buildClusterFieldPermissions } from '../auth/field-permissions.js';
 import { listFixedNames, NameRegistry, listScalarTypeNames } from '../records/model/names.js';
-import { listMutationNames, getRelationName, type Space } from '../records/model/space.js';
+import { listMutationNames, listReadableFields, type Space } from '../records/model/space.js';
+import { listRelationKeys } from '../records/query/filter-keys.js';
 import {
   getOperationCoordinate,
   type CustomOperation,
@@ -119,12 +120,10 @@ function listGatewayNames(operations: readonly CustomOperation[], spaces: readon
   return [...listFixedNames(spaces), ...mutations, ...rowFields, ...clusterFields, ...usedScalars];
 }
 
-function listRowFieldCoordinates({ names, fields, referrers }: Space): readonly string[] {
-  const storedFields = fields.map(({ graphqlName }) => graphqlName);
-  const incomingRelations = referrers.map(({ graphqlName }) => graphqlName);
-  const outgoingRelations = fields.filter(({ references }) => references !== null).map(getRelationName);
-  const fieldNames = ['id', ...storedFields, ...incomingRelations, ...outgoingRelations];
-  return fieldNames.map((name) => `${names.type}.${name}`);
+function listRowFieldCoordinates(space: Space): readonly string[] {
+  const fieldNames = listReadableFields(space).map(({ graphqlName }) => graphqlName);
+  const relationNames = listRelationKeys(space).map(({ name }) => name);
+  return ['id', ...fieldNames, ...relationNames].map((name) => `${space.names.type}.${name}`);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { GraphQLID } from 'graphql';
 import { BadInputError, parseEach } from '../base/errors.js';
 import { asObject } from '../base/json.js';
+import { markAsCustomRow } from '../records/api/custom-rows.js';
 import { InvalidStoredValueError } from '../records/model/errors.js';
 import { parseSerialId, toIdPart } from '../records/model/ids.js';
 import { readOutputValue, Row, getRowClass } from '../records/model/row.js';
@@ -24,7 +25,8 @@ export const toPlainValue = (value: unknown): unknown =>
   value instanceof Date || typeof value === 'bigint' ? toStored(value) : value;
 
 /** Converts a row to a plain object. A stored value that does not fit its field throws only when its property is read. */
-export function toPlainRow({ fields }: Space, row: Row): Input {
+export function toPlainRow(space: Space, row: Row, derived: readonly SpaceField[] = []): Input {
+  const fields = derived.length === 0 ? space.fields : [...space.fields, ...derived];
   const plain: Record<string, unknown> = { id: row.id };
   for (const field of fields) {
     try {
@@ -60,11 +62,12 @@ export function toPlainGroupValue(field: SpaceField, value: unknown): unknown {
   return readPlainValue(new Row(rowValues), field);
 }
 
-/** Converts a plain object to a row of a space. */
-export function fromPlainRow(space: Space, plain: Input): Row {
+/** Converts a plain object to a row of a space, which has its stored fields and the fields in `derived`. */
+export function fromPlainRow(space: Space, plain: Input, derived: readonly SpaceField[] = []): Row {
   const SpaceRow = getRowClass(space);
   const values = space.fields.map((field) => readWireValue(plain, field));
-  return new SpaceRow(values);
+  for (const field of derived) values[field.index] = readWireValue(plain, field);
+  return derived.length === 0 ? new SpaceRow(values) : Row.withDerived(space, values);
 }
 
 /**
@@ -159,6 +162,7 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
   if (shape.kind === 'row') {
     const row = plainRows.fromPlain(shape.space, asObject(value));
     if (row === null) throw new TypeError(`${path} must be a row of ${shape.space.name}`);
+    markAsCustomRow(row);
     return row;
   }
 

@@ -1,6 +1,6 @@
 import { isObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
-import { createLostFieldGuard, type FormerFieldSource } from '../extensions/database/lost-fields.js';
+import { createAbsentFieldGuard, type FormerFieldSource } from '../extensions/database/absent-fields.js';
 import { addFormerProperties } from '../extensions/database/plain-rows.js';
 import { parseTaskArguments } from '../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
@@ -69,7 +69,7 @@ function toPlainChange(
   space: Space,
   store: FormerFieldSource,
 ): Input {
-  const guard = createLostFieldGuard(space, store);
+  const guard = createAbsentFieldGuard(space, store);
   function toPlain(values: readonly unknown[] | null | undefined): Input | null {
     const [row] = values == null ? [] : parseRows(space, [values], change.columns);
     if (row === undefined) return null;

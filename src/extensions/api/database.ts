@@ -15,8 +15,17 @@ export type SpaceName = keyof Spaces;
 export type SpaceType<Name extends SpaceName, Key extends string> =
   Spaces[Name] extends Record<Key, infer T> ? T : never;
 
-/** A row of a declared space, such as `Row<'employees'>`. */
-export type Row<Name extends SpaceName> = SpaceType<Name, 'row'>;
+type DerivedValues<Name extends SpaceName> = Spaces[Name] extends Record<'derived', infer T> ? T : unknown;
+
+export type DerivedName<Name extends SpaceName> = keyof DerivedValues<Name>;
+
+/** A row of a declared space, such as `Row<'employees'>`. `Row<'employees', 'city'>` also has the derived field `city`. */
+export type Row<Name extends SpaceName, Derived extends DerivedName<Name> = never> = [Derived] extends [never]
+  ? SpaceType<Name, 'row'>
+  : SpaceType<Name, 'row'> & Pick<DerivedValues<Name>, Derived>;
+
+/** All stored and derived fields of a space. */
+type Readable<Name extends SpaceName> = Row<Name> & DerivedValues<Name>;
 
 /** The id of a row: a number if the database generates the ids of the space, otherwise the same string as in GraphQL. */
 type Id<Name extends SpaceName> = Row<Name> extends { readonly id: infer T } ? T : never;
@@ -50,46 +59,62 @@ type GroupOrder<Fields> =
   | Record<'min', keyof Fields>
   | Record<'max', keyof Fields>;
 
+type FindOptions<Name extends SpaceName> = Optional<{
+  /**
+   * The conditions that rows must match. Null or undefined in a condition throws, so leave out an optional
+   * condition: `{ ...(name !== null && { name: { eq: name } }) }`.
+   */
+  filter: SpaceType<Name, 'filter'>;
+  /** The field by which the rows are sorted. */
+  orderBy: SpaceType<Name, 'order'>;
+  /** True to begin with the highest value. */
+  descending: boolean;
+  /** Orders the rows that have equal values, by up to three more fields. */
+  thenBy: readonly {
+    /** The field by which rows with equal values are sorted. */
+    readonly field: SpaceType<Name, 'order'>;
+    /** True to begin with the highest value. */
+    readonly descending?: boolean | undefined;
+  }[];
+  /** The maximum number of rows: 1 to 1,000. */
+  first: number;
+  /** The last row of the previous page. */
+  after: Row<Name>;
+  /** The number of rows to skip, instead of `after`. */
+  offset: number;
+  /** The derived fields to compute for each row. */
+  derived: readonly DerivedName<Name>[];
+}>;
+
+interface DerivedOption<Derived> {
+  /** The derived fields to compute for each row. */
+  readonly derived: readonly Derived[];
+}
+
 /** The methods of `db` that read one space. */
 interface Reads<Name extends SpaceName> {
+  /** Resolves to the row with this id and the requested derived fields, or to null if no such row exists. */
+  get<Derived extends DerivedName<Name> = never>(
+    id: Id<Name>,
+    options: DerivedOption<Derived>,
+  ): Promise<Row<Name, NoInfer<Derived>> | null>;
+  // This overload must be the last, so that `ids.map(db.users.get)` has its type.
   /** Resolves to the row with this id, or to null if no such row exists. */
   get(id: Id<Name>): Promise<Row<Name> | null>;
+  // The type parameter must be the same for all spaces, or `db[name].find()` would not compile for several names.
   /** Resolves to the matching rows. Without `first`, rejects if more than 1,000 rows match. */
-  find(
-    options?: Optional<{
-      /**
-       * The conditions that rows must match. Null or undefined in a condition throws, so leave out an optional
-       * condition: `{ ...(name !== null && { name: { eq: name } }) }`.
-       */
-      filter: SpaceType<Name, 'filter'>;
-      /** The field by which the rows are sorted. */
-      orderBy: SpaceType<Name, 'order'>;
-      /** True to begin with the highest value. */
-      descending: boolean;
-      /** Orders the rows that have equal values, by up to three more fields. */
-      thenBy: readonly {
-        /** The field by which rows with equal values are sorted. */
-        readonly field: SpaceType<Name, 'order'>;
-        /** True to begin with the highest value. */
-        readonly descending?: boolean | undefined;
-      }[];
-      /** The maximum number of rows: 1 to 1,000. */
-      first: number;
-      /** The last row of the previous page. */
-      after: Row<Name>;
-      /** The number of rows to skip, instead of `after`. */
-      offset: number;
-    }>,
-  ): Promise<Row<Name>[]>;
+  find<Derived extends string = never>(
+    options?: FindOptions<Name> & Optional<DerivedOption<Derived>>,
+  ): Promise<Row<Name, Extract<NoInfer<Derived>, DerivedName<Name>>>[]>;
   /** Resolves to the number of matching rows. The filter works as in `find`. */
   count(filter?: SpaceType<Name, 'filter'>): Promise<number>;
   /** Groups the matching rows by the values in `by`. Without `by`, all rows form one group. */
   groups<
-    By extends keyof Row<Name> | keyof Periods<Row<Name>> = never,
-    Sum extends keyof Row<Name> = never,
-    Average extends keyof Row<Name> = never,
-    Min extends keyof Row<Name> = never,
-    Max extends keyof Row<Name> = never,
+    By extends keyof Readable<Name> | keyof Periods<Readable<Name>> = never,
+    Sum extends keyof Readable<Name> = never,
+    Average extends keyof Readable<Name> = never,
+    Min extends keyof Readable<Name> = never,
+    Max extends keyof Readable<Name> = never,
   >(
     options?: Optional<{
       /** The conditions that rows must match, as in `find`. */
@@ -107,11 +132,11 @@ interface Reads<Name extends SpaceName> {
       /** The fields whose highest value each group gets. */
       max: readonly Max[];
       /** The value to sort by, such as `{ sum: 'salary' }`. By default, and to break ties, groups are sorted by the values in `by`. */
-      orderBy: GroupOrder<Row<Name>>;
+      orderBy: GroupOrder<Readable<Name>>;
       /** True to begin with the highest value. */
       descending: boolean;
       /** Orders the groups that have equal values, by up to three more values. */
-      thenBy: readonly (GroupOrder<Row<Name>> & {
+      thenBy: readonly (GroupOrder<Readable<Name>> & {
         /** True to begin with the highest value. */
         readonly descending?: boolean | undefined;
       })[];
@@ -123,14 +148,14 @@ interface Reads<Name extends SpaceName> {
   ): Promise<
     ({
       /** The values that the rows of this group share. */
-      by: Pick<Row<Name> & Periods<Row<Name>>, By>;
+      by: Pick<Readable<Name> & Periods<Readable<Name>>, By>;
       /** The number of rows in this group. */
       count: number;
       /** The sum of each requested field: an exact string, or a number for a `Float`. */
       sum: Record<Sum, string | number | null>;
-    } & Totals<'average', Row<Name>, Average> &
-      Totals<'min', Row<Name>, Min> &
-      Totals<'max', Row<Name>, Max>)[]
+    } & Totals<'average', Readable<Name>, Average> &
+      Totals<'min', Readable<Name>, Min> &
+      Totals<'max', Readable<Name>, Max>)[]
   >;
 }
 

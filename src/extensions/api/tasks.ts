@@ -1,6 +1,7 @@
 import type {
   Database,
   DatabaseOf,
+  DerivedName,
   OwnWritesOption,
   ReadsOwnWritesByDefault,
   Row,
@@ -111,6 +112,7 @@ export function task<
   ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- `const` keeps the literal types of enum values.
   const Filter extends SpaceType<Name, 'filter'> = SpaceType<Name, 'filter'>,
+  Derived extends DerivedName<Name> = never,
 >(
   declaration: TaskOptions<Written, ReadsOwnWrites> & {
     /** The types of the arguments by name, such as `{ month: t.string }`. */
@@ -121,12 +123,14 @@ export function task<
       readonly space: Name;
       /** Returns a filter as for `find`; all rows by default. It is called repeatedly, and should depend only on the arguments. */
       readonly filter?: (args: Values<Args>) => Filter;
+      /** The derived fields to compute for each row. */
+      readonly derived?: readonly Derived[];
     };
   },
   run: TaskFunction<
     {
       /** The row of this call. */
-      readonly row: Row<Name>;
+      readonly row: Row<Name, NoInfer<Derived>>;
       /** The arguments of the task. */
       readonly args: Values<Args>;
     },

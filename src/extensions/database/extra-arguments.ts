@@ -3,7 +3,15 @@ import type { Space } from '../../records/model/space.js';
 export type Method = (...args: never[]) => unknown;
 
 /** The number of parameters of each database method. Methods that are not listed have one parameter. */
-const parameterCounts: Readonly<Record<string, number>> = { newId: 0, update: 3, upsert: 2, remove: 2 };
+const parameterCounts: Readonly<Record<string, number>> = {
+  newId: 0,
+  get: 2,
+  update: 3,
+  upsert: 2,
+  remove: 2,
+};
+
+const countParameters = (method: string): number => parameterCounts[method] ?? 1;
 
 /**
  * Wraps the database methods of a space, such as `db.users.get`, so that they throw for a surplus argument. A project's code can call
@@ -15,10 +23,10 @@ export function refuseExtraArguments(
 ): Record<string, Method> {
   const guardedMethods: Record<string, Method> = {};
   for (const [name, method] of Object.entries(methods)) {
-    const parameterCount = parameterCounts[name] ?? 1;
+    const parameterCount = countParameters(name);
     guardedMethods[name] = (...args) => {
       // As the callback of an iteration, the method gets only the item.
-      if (isCalledByIteration(args, parameterCount)) return method(...args.slice(0, 1));
+      if (isCalledByIteration(args, name)) return method(...args.slice(0, 1));
 
       const extraArguments = args.slice(parameterCount);
       if (extraArguments.every((argument) => argument === undefined)) return method(...args);
@@ -28,10 +36,11 @@ export function refuseExtraArguments(
   return guardedMethods;
 }
 
-/** True if the arguments are too many for the method, and look like those that an iteration passes to its callback. */
-function isCalledByIteration([item, index, collection]: readonly unknown[], parameterCount: number): boolean {
+/** True if the arguments do not fit the method, and look like those that an iteration passes to its callback. */
+function isCalledByIteration([item, index, collection]: readonly unknown[], method: string): boolean {
+  const parameterCount = countParameters(method);
   // `Array.from(ids, db.users.get)` passes two arguments: the item and its index.
-  if (collection === undefined) return parameterCount < 2 && typeof index === 'number';
+  if (collection === undefined) return (parameterCount < 2 || method === 'get') && typeof index === 'number';
 
   // `ids.map(db.users.get)` and `set.forEach(db.users.remove)` pass the collection as a third argument.
   if (parameterCount >= 3) return false;

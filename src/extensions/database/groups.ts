@@ -22,7 +22,7 @@ import { formatPeriod } from '../../records/values/periods.js';
 import type { CustomCallContext } from '../call.js';
 import { toPlainGroupValue } from '../values.js';
 import { assertKnownKeys, checkFilter, pickByGraphqlName } from './inputs.js';
-import { createLostFieldGuard } from './lost-fields.js';
+import { createAbsentFieldGuard } from './absent-fields.js';
 import { addFormerProperties } from './plain-rows.js';
 
 /* `db.groups`: converts its options to the arguments of the GraphQL field `groups`, and the groups to plain objects. */
@@ -82,7 +82,7 @@ export async function readGroups(
   // Every group has `sum`, even if it is empty.
   const kinds = totalKinds.filter((kind) => kind === 'sum' || options[kind] != null);
   const totals = kinds.map((kind) => ({ kind, grouping, fields: listSelectedFields(kind) }));
-  const guard = createLostFieldGuard(space, store);
+  const guard = createAbsentFieldGuard(space, store);
   const addOtherNames = (values: Input) => guard(addFormerProperties(space, values));
   return pickGroups(groups, request).map((group) => {
     const plain: Record<string, unknown> = {

@@ -57,7 +57,19 @@ function assertAwaited(value: unknown, name: string): void {
     throw new TypeError(`${name} is a promise: await the result of add or upsert`);
 }
 
+/** Throws if the values, expected values or increments of a write name a derived field. */
+export function assertNoDerivedField(space: Space, values: Input): void {
+  for (const { graphqlName } of space.derived) {
+    // A plain row has a property that is not enumerable for each derived field that it lacks.
+    if (!Object.prototype.propertyIsEnumerable.call(asObject(values), graphqlName)) continue;
+    throw new TypeError(
+      `${graphqlName} is a derived field of ${space.name}, which is never stored, so a write cannot set or compare it: use the fields from which it is computed`,
+    );
+  }
+}
+
 function checkFieldNamesAndTypes(space: Space, row: Input): void {
+  assertNoDerivedField(space, row);
   const fieldNames = new Set(['id', ...listGraphqlNames(space.fields)]);
   assertKnownKeys(row, [...fieldNames], `field of ${space.name}`);
 

@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
-import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
+import { listDeclaredSpaces, type Space, type SpaceField } from '../../records/model/space.js';
+import type { Row } from '../../records/model/row.js';
 import type { Input } from '../../records/query/inputs.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { fromPlainRow, toPlainRow } from '../values.js';
-import { createLostFieldGuard } from './lost-fields.js';
+import { createAbsentFieldGuard, type FormerFieldSource } from './absent-fields.js';
+import { recordDerivedValues } from './derived-values.js';
 
 /*
  * A project's custom operations work with rows as plain objects. The gateway works with masked rows, which hide the fields that access
@@ -18,6 +20,24 @@ import { createLostFieldGuard } from './lost-fields.js';
  * names an operation has changed. The key is a symbol, so that `{ ...row }` copies the property and JSON omits it.
  */
 const valuesAsReadKey = Symbol('the row as it was read');
+
+interface ConversionOptions<Source> {
+  readonly store: Source;
+  /** The derived fields that the code has asked for. The rows must have been read with these fields. */
+  readonly derived?: readonly SpaceField[];
+}
+
+/** Returns a function that converts a row to the object that custom code gets. It evaluates no rule. */
+export function createRowConverter(
+  space: Space,
+  { store, derived = [] }: ConversionOptions<FormerFieldSource>,
+): (row: Row) => Input {
+  const guard = createAbsentFieldGuard(space, store);
+  return (row) => {
+    const plain = recordDerivedValues(toPlainRow(space, row, derived), derived);
+    return guard(addFormerProperties(space, plain));
+  };
+}
 
 /** Converts the rows of one call of an operation. A row that the operation returns hides the same fields as when it was read. */
 export class PlainRows {
@@ -34,12 +54,17 @@ export class PlainRows {
   }
 
   /** Converts rows to plain objects, with null for fields that the rules of `store` hide. Evaluating a rule can need a read. */
-  async toPlain(space: Space, rows: readonly MaskedRow[], store: Store): Promise<Input[]> {
+  async toPlain(
+    space: Space,
+    rows: readonly MaskedRow[],
+    options: ConversionOptions<Store>,
+  ): Promise<Input[]> {
+    const { store } = options;
     const hasFieldRules = store.hasFieldRules(space);
     const revealedRows = await store.revealAll(space, rows);
-    const guard = createLostFieldGuard(space, store);
+    const convert = createRowConverter(space, options);
     return revealedRows.map((row) => {
-      const plain = guard(addFormerProperties(space, toPlainRow(space, row)));
+      const plain = convert(row);
       if (hasFieldRules) {
         this.#originals.set(plain, row);
         this.#originals.set(buildRowKey(space, row.id), row);

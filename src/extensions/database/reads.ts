@@ -1,11 +1,18 @@
 import { BadInputError } from '../../base/errors.js';
-import { readConnection } from '../../records/api/connection.js';
+import { resolveConnection } from '../../records/api/connection.js';
 import { parsePageRequest } from '../../records/api/page.js';
+import { wholeConnection } from '../../records/api/selections.js';
 import { toPresentName } from '../../records/model/former-names.js';
-import { findRulePath, type Space } from '../../records/model/space.js';
+import { findRulePath, isDerived, listReadableFields, type Space } from '../../records/model/space.js';
 import { computeFilterArgumentCost } from '../../records/query/filter-cost.js';
 import type { Input } from '../../records/query/inputs.js';
-import { readSortKey, findSortName, type OrderBy } from '../../records/query/order.js';
+import {
+  readSortKey,
+  findSortName,
+  type Order,
+  type OrderBy,
+  type RowSortKey,
+} from '../../records/query/order.js';
 import { parseFilter } from '../../records/query/parse-filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead, readCosts } from '../../records/query/read.js';
@@ -13,6 +20,7 @@ import { maxSequenceSteps } from '../../records/query/write.js';
 import type { CustomCallContext } from '../call.js';
 import type { DatabaseUser } from '../declaration.js';
 import { fromPlainRow } from '../values.js';
+import { parseDerivedOption, projectWithDerived } from './derived-values.js';
 import { readGroups, type GroupsOptions } from './groups.js';
 import type { InputPaths } from './input-paths.js';
 import { assertKnownKeys, checkFilter, parsePassedId } from './inputs.js';
@@ -38,7 +46,11 @@ interface SortField {
   readonly descending?: boolean;
 }
 
-interface FindOptions {
+interface GetOptions {
+  readonly derived?: unknown;
+}
+
+interface FindOptions extends GetOptions {
   readonly filter?: Input;
   readonly orderBy?: string;
   readonly descending?: boolean;
@@ -60,13 +72,17 @@ export function createReadMethods(
 ) {
   const { spaces, store, plainRows } = context;
   return {
-    get(givenId: unknown) {
+    get(givenId: unknown, options: GetOptions = {}) {
+      assertKnownKeys(options, ['derived'], 'option of get');
+      const derived = parseDerivedOption(space, options.derived);
       return runRead(readCosts.row, async () => {
         const passedRow = { space, values: { id: givenId } };
         const id = inputPaths.rewriteErrorPaths(passedRow, () => parsePassedId(space, givenId));
-        const row = await store.read(createRowRead(space, id, leaderMode));
+        const row = await store.read(
+          createRowRead(space, id, leaderMode, projectWithDerived(space, derived)),
+        );
         if (row === null) return null;
-        const [plainRow] = await plainRows.toPlain(space, [row], store);
+        const [plainRow] = await plainRows.toPlain(space, [row], { store, derived });
         return plainRow;
       });
     },
@@ -114,7 +130,7 @@ function warnOfPartialCount(operation: DatabaseUser, space: Space): void {
   );
 }
 
-const findOptionNames = ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after', 'offset'];
+const findOptionNames = ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after', 'offset', 'derived'];
 
 async function findRows(space: Space, options: FindOptions, context: DatabaseContext): Promise<Input[]> {
   const { spaces, store, plainRows } = context;
@@ -131,9 +147,16 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
     orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
   };
   const request = parsePageRequest(space, graphqlArgs, context);
-  const afterRow = after == null ? null : fromPlainRow(space, withPresentProperties(space, after));
-  const afterKey = afterRow === null ? null : readSortKey(afterRow, request.scope.order);
-  const page = await readConnection({ ...request, size, after: afterKey }, store, leaderMode);
+  const { order } = request.scope;
+  const afterKey = after == null ? null : parseAfterOption(space, after, order);
+  const requested = parseDerivedOption(space, options.derived);
+  // A row needs the values of its order to serve as `after`.
+  const derived = space.derived.filter((field) => requested.includes(field) || order.parts.includes(field));
+  const selection = { ...wholeConnection, projection: projectWithDerived(space, derived) };
+  const page = await resolveConnection(
+    { ...request, size, after: afterKey },
+    { store, mode: leaderMode, selection },
+  );
 
   // Without `first`, the operation expects all matching rows, and would take a truncated list for complete.
   const expectsAllRows = first == null;
@@ -141,7 +164,17 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
     const message = `More than ${maxFoundRows} ${space.names.many} match: narrow the filter, or read pages with first and after`;
     throw createReadLimitError(message, 'foundRows', maxFoundRows);
   }
-  return plainRows.toPlain(space, page.nodes, store);
+  return plainRows.toPlain(space, page.nodes, { store, derived });
+}
+
+function parseAfterOption(space: Space, after: Input, order: Order): RowSortKey {
+  const plain = withPresentProperties(space, after);
+  // A masked field has the GraphQL name of its stored field, whose hidden values are null in a plain row too.
+  const derived = order.parts.filter(isDerived);
+  const missing = derived.find(({ graphqlName }) => plain[graphqlName] === undefined);
+  if (missing !== undefined)
+    throw new TypeError(`after lacks ${missing.graphqlName}: pass the last row of the previous page`);
+  return readSortKey(fromPlainRow(space, plain, derived), order);
 }
 
 /** Converts a list of sort fields to GraphQL's `orderBy`, in which each field has the next field nested as `thenBy`. */
@@ -161,7 +194,9 @@ function toOrderBy(space: Space, sortFields: readonly SortField[]): OrderBy | nu
 /** Returns the GraphQL enum value that sorts by a field. Throws if rows cannot be sorted by that field. */
 function findOrderName(space: Space, fieldName: string): string {
   if (fieldName === 'id') return 'ID';
-  const field = space.fields.find(({ graphqlName }) => graphqlName === toPresentName(space, fieldName));
+  const field = listReadableFields(space).find(
+    ({ graphqlName }) => graphqlName === toPresentName(space, fieldName),
+  );
   if (field === undefined) throw new TypeError(`${space.name} has no field ${fieldName} to order by`);
 
   const name = findSortName(space, field);

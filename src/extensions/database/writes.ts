@@ -17,8 +17,15 @@ import {
 } from '../../records/query/inputs.js';
 import { parseUpserts, listUpsertKeys } from '../../records/query/upserts.js';
 import type { WriteStep } from '../../records/query/write.js';
+import { withoutCopiedDerived } from './derived-values.js';
 import type { PassedRow } from './input-paths.js';
-import { assertKnownKeys, checkNewRow, checkValuesForRow, parsePassedId } from './inputs.js';
+import {
+  assertKnownKeys,
+  assertNoDerivedField,
+  checkNewRow,
+  checkValuesForRow,
+  parsePassedId,
+} from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
 
 /*
@@ -68,8 +75,11 @@ export function createWriteMethods(space: Space, queue: StepQueue) {
   };
 }
 
+const toWritableValues = (space: Space, given: Input): Input =>
+  withoutCopiedDerived(space, withPresentProperties(space, given));
+
 function queueAdd({ space, queue, parent }: WriteScope, givenRow: Input): number {
-  const input = withPresentProperties(space, givenRow);
+  const input = toWritableValues(space, givenRow);
   const { values, childRelations } = separateChildren(space, input, queue.spaces);
   const parseStep = () => {
     checkNewRow(space, values);
@@ -89,7 +99,7 @@ function queueUpdate(
   givenChanges: Input,
   options: WriteOptions = {},
 ): void {
-  const input = withPresentProperties(space, givenChanges);
+  const input = toWritableValues(space, givenChanges);
   const { values, childRelations } = separateChildren(space, input, queue.spaces);
   // The GraphQL API takes increments among the changes, but here they are an option. The error explains that difference.
   if (space.incrementName in asObject(values))
@@ -120,7 +130,7 @@ function queueUpsert(
   givenRow: Input,
   options: { readonly by?: unknown } = {},
 ): number {
-  const input = withPresentProperties(space, givenRow);
+  const input = toWritableValues(space, givenRow);
   assertKnownKeys(options, ['by'], 'option of an upsert');
   const uniqueKey = findUniqueKey(space, options.by);
 
@@ -161,6 +171,7 @@ function parseExpectedOption(space: Space, options: WriteOptions, id: Id) {
 function readIncrementOption(space: Space, options: WriteOptions, id: Id): Input {
   const amounts = withPresentProperties(space, options.increment ?? {});
   const fieldNames = listIncrementableFields(space).map(({ graphqlName }) => graphqlName);
+  assertNoDerivedField(space, amounts);
   assertKnownKeys(amounts, fieldNames, `numeric field of ${space.name}`);
   return checkValuesForRow(space, amounts, id);
 }

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { getErrorMessage } from '../../base/errors.js';
-import type { Space } from '../../records/model/space.js';
+import type { Space, SpaceField } from '../../records/model/space.js';
 import type { QueueLimits } from '../../records/query/tasks.js';
+import { parseDerivedOption } from '../database/derived-values.js';
 import {
   buildChoiceSchema,
   buildFunctionSchema,
@@ -25,6 +26,7 @@ const changeKinds = ['ADDED', 'UPDATED', 'REMOVED'] as const;
 export interface EachOption {
   readonly space: Space;
   readonly filter?: ProjectFunction | undefined;
+  readonly derived: readonly SpaceField[];
   /** For how long a row is retried after an error of its own. */
   readonly retryForMs: number;
 }
@@ -87,17 +89,36 @@ const buildOptionsSchema = <Shape extends z.ZodRawShape>(shape: Shape) =>
         : undefined,
   });
 
+function buildEachSchema(spaces: readonly Space[]) {
+  return buildOptionsSchema({
+    space: buildSpaceSchema(spaces),
+    filter: buildFunctionSchema('must be a function that returns a filter').optional(),
+    derived: z.unknown().optional(),
+  }).transform((each, { issues }) => {
+    try {
+      return { ...each, derived: parseDerivedOption(each.space, each.derived) };
+    } catch (error) {
+      issues.push({ code: 'custom', message: getErrorMessage(error), input: each.derived });
+      return z.NEVER;
+    }
+  });
+}
+
 function buildTaskSchema(spaces: readonly Space[]) {
   const kinds = z.array(buildChoiceSchema(changeKinds)).min(1, 'must not be empty');
-  const on = z.strictObject({ space: buildSpaceSchema(spaces), kinds: kinds.default([...changeKinds]) });
+  const on = z.strictObject({
+    space: buildSpaceSchema(spaces),
+    kinds: kinds.default([...changeKinds]),
+    derived: z
+      .never('cannot be computed for past versions of a row: read the present values with get')
+      .optional(),
+  });
   const args = z.record(nameSchema, buildShapeSchema('input', spaces));
-  const filter = buildFunctionSchema('must be a function that returns a filter');
-  const each = buildOptionsSchema({ space: buildSpaceSchema(spaces), filter: filter.optional() });
   return buildOptionsSchema({
     ...buildSharedOptions(spaces),
     args: args.optional(),
     on: on.optional(),
-    each: each.optional(),
+    each: buildEachSchema(spaces).optional(),
   })
     .refine((options) => options.each === undefined || options.on === undefined, {
       path: ['each'],

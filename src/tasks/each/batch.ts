@@ -9,7 +9,7 @@ import { getNewRowValues, maxSequenceSteps, type WriteStep } from '../../records
 import { findBucketForRead, findBucketForStep } from '../../records/store/sharded/row-buckets.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
 import { createReadOfRow } from './row-call.js';
-import type { KeyedRow } from './row-source.js';
+import type { KeyedRow, RowSource } from './row-source.js';
 import { WrittenRows } from './written-rows.js';
 
 /** What the function has asked for, for one row. */
@@ -68,27 +68,32 @@ export class Batch {
   }
 }
 
+interface BatchOrigin {
+  readonly kind: TaskKind;
+  readonly source: RowSource;
+}
+
 /** Returns one read that verifies all rows, in place of the first read of each (row-call.ts). Null if there is no such read. */
-function joinReadsOfRows(rows: readonly RowWork[], { each, isolation }: TaskKind): SeenRead | null {
-  if (each === undefined || isolation !== 'serializable') return null;
-  const { space } = each;
+function joinReadsOfRows(rows: readonly RowWork[], { kind, source }: BatchOrigin): SeenRead | null {
+  if (kind.isolation !== 'serializable') return null;
+  const { space } = source;
   // A read is verified in one bucket.
   if (space.key.length > 1 || space.shardingKey !== null) return null;
 
   const [field] = space.key;
   const filter = { [field.name]: { in: rows.map(({ row }) => Row.idPart(row, field)) } };
-  const read = createFirstRowsRead({ space, filter, mode: leaderMode }, rows.length);
+  const read = source.completeRead(createFirstRowsRead({ space, filter, mode: leaderMode }, rows.length));
   return { read, stepCount: 0, result: rows.map(({ row }) => digestReadResult(row)).join('') };
 }
 
 /** Joins the work of rows into one transaction, in which the reads of each row follow the steps of the rows before it. */
-export function joinWork(rows: readonly RowWork[], kind: TaskKind): QueuedWork {
+export function joinWork(rows: readonly RowWork[], origin: BatchOrigin): QueuedWork {
   const [first] = rows;
   if (first === undefined) throw new RangeError('A batch without rows');
   if (rows.length === 1) return first.work;
 
   const steps: WriteStep[] = [];
-  const readOfRows = joinReadsOfRows(rows, kind);
+  const readOfRows = joinReadsOfRows(rows, origin);
   const reads: PlacedRead[] = readOfRows === null ? [] : [readOfRows];
   const idIssuers = new Map<number, string>();
   let nowMs: number | undefined;

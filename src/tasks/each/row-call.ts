@@ -1,8 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { QueuedWork } from '../../extensions/database/database.js';
-import { createLostFieldGuard } from '../../extensions/database/lost-fields.js';
-import { addFormerProperties } from '../../extensions/database/plain-rows.js';
-import { toPlainRow } from '../../extensions/values.js';
+import { createRowConverter } from '../../extensions/database/plain-rows.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import { digestReadResult } from '../../records/protocol/repeated-reads.js';
@@ -40,15 +38,18 @@ export function createReadOfRow(space: Space, row: Row): Read {
 /** Like `callTask`, for one row. In a serializable task, the row counts as the first read. */
 export function callForRow(
   context: AttemptContext,
-  { source: { space, args }, row, run, beforeRead = () => undefined }: RowCall,
+  { source, row, run, beforeRead = () => undefined }: RowCall,
 ): Promise<QueuedWork> {
+  const { space, args, derived } = source;
   const log: ReadLog = { reads: [], before: beforeRead };
-  if (context.kind.isolation === 'serializable')
-    log.reads.push({ read: createReadOfRow(space, row), stepCount: 0, result: digestReadResult(row) });
+  if (context.kind.isolation === 'serializable') {
+    const read = source.completeRead(createReadOfRow(space, row));
+    log.reads.push({ read, stepCount: 0, result: digestReadResult(row) });
+  }
 
   const buildInput = (store: Store) => {
-    const guard = createLostFieldGuard(space, store);
-    return { row: guard(addFormerProperties(space, toPlainRow(space, row))), args };
+    const convert = createRowConverter(space, { store, derived });
+    return { row: convert(row), args };
   };
   return callTask(context, { buildInput, run, log });
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { isObject } from '../../base/json.js';
+import { projectWithDerived } from '../../extensions/database/derived-values.js';
 import { checkFilter } from '../../extensions/database/inputs.js';
 import type { EachOption } from '../../extensions/tasks/task-kind.js';
 import {
@@ -9,7 +10,8 @@ import {
   TooManyRelatedRowsError,
 } from '../../records/model/errors.js';
 import { Row } from '../../records/model/row.js';
-import type { Space } from '../../records/model/space.js';
+import type { Space, SpaceField } from '../../records/model/space.js';
+import type { Viewpoint } from '../../records/query/derived-definitions.js';
 import { createIdFilter, everyRow, intersectFilters, type RowFilter } from '../../records/query/filter.js';
 import type { Input } from '../../records/query/inputs.js';
 import {
@@ -19,6 +21,7 @@ import {
   type RowSortKey,
 } from '../../records/query/order.js';
 import { parseFilter } from '../../records/query/parse-filter.js';
+import type { Projection } from '../../records/query/projection.js';
 import { leaderMode, repeatableMode } from '../../records/query/read-mode.js';
 import { createFirstRowsRead, type Read } from '../../records/query/read.js';
 import type { Store } from '../../records/store/store.js';
@@ -56,10 +59,20 @@ const isTooExpensive = (error: unknown): boolean =>
   error instanceof ScanUnfinishedError ||
   error instanceof TooManyRelatedRowsError;
 
+/** No rule applies to a task. */
+const createTaskViewpoint = (spaces: readonly Space[]): Viewpoint => ({
+  spaces,
+  getRuleFilter: () => everyRow,
+  assertVisible: () => {},
+  maskField: (_space, field) => field,
+});
+
 /** Reads the rows of a task with `each` from the leaders. All methods reject like `Store.read`. */
 export class RowSource {
   readonly space: Space;
   readonly args: Input;
+  readonly derived: readonly SpaceField[];
+  readonly #fields: Projection;
   readonly #context: AttemptContext;
   readonly #filter: RowFilter;
   #pageRows = maxPageRows;
@@ -67,7 +80,7 @@ export class RowSource {
   #needsWindows = false;
 
   /** Calls the project's `filter`. Throws its error, or like `db.find` for an invalid filter. */
-  constructor(context: AttemptContext, { space, filter }: EachOption, args: Input) {
+  constructor(context: AttemptContext, { space, filter, derived }: EachOption, args: Input) {
     const given = filter === undefined ? {} : filter(args);
     // A promise has no keys, and so would match all rows.
     if (!isObject(given) || given instanceof Promise)
@@ -75,8 +88,18 @@ export class RowSource {
 
     this.space = space;
     this.args = args;
+    this.derived = derived;
+    this.#fields = projectWithDerived(space, derived);
     this.#context = context;
     this.#filter = parseFilter(space, checkFilter(space, given, context.spaces), context.spaces);
+  }
+
+  /** Adds the rule and the derived fields to a read that passes no store, such as the read by which a commit verifies a row. */
+  completeRead(read: Read): Read {
+    // Nodes refuse a page without a rule if its space has rules.
+    const withRule = this.space.hasRules ? { ...read, rule: everyRow } : read;
+    if (this.#fields === undefined) return withRule;
+    return { ...withRule, fields: this.#fields, viewpoint: createTaskViewpoint(this.#context.spaces) };
   }
 
   /** Resolves to the highest key of the space, or to null if it has no rows. */
@@ -111,7 +134,8 @@ export class RowSource {
     try {
       return await this.#readFirstRows(this.#needsWindows ? await this.#findWindow(range) : range);
     } catch (error) {
-      if (error instanceof BytesExceededError && this.#pageRows > 1)
+      const hasCostlyRows = this.derived.length > 0 && this.#needsWindows && isTooExpensive(error);
+      if ((error instanceof BytesExceededError || hasCostlyRows) && this.#pageRows > 1)
         this.#pageRows = Math.ceil(this.#pageRows / 8);
       else if (isTooExpensive(error) && !this.#needsWindows) this.#needsWindows = true;
       else throw error;
@@ -149,7 +173,12 @@ export class RowSource {
     const needsDigests = this.#context.kind.isolation === 'serializable' && parts.fields === undefined;
     const mode = needsDigests ? repeatableMode : leaderMode;
     const firstRow = createFirstRowsRead({ space: this.space, filter: everyRow, mode }, 1);
-    const page = await this.#openStore().read<'page'>({ ...firstRow, omitsPosition: true, ...parts });
+    const page = await this.#openStore().read<'page'>({
+      ...firstRow,
+      fields: this.#fields,
+      omitsPosition: true,
+      ...parts,
+    });
     return page.rows;
   }
 

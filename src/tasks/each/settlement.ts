@@ -110,12 +110,13 @@ export class Settlement {
 
   /** Halves a refused batch until the refusal is that of one row. That needs no further call of the function. */
   async #commit(rows: readonly RowWork[]): Promise<void> {
-    const { context, position, writer } = this.#scope;
+    const { context, source, position, writer } = this.#scope;
     const [first] = rows;
     if (first === undefined) return;
 
     const settled = { done: rows.map(({ key }) => key) };
-    const refusal = await writer.commit(joinWork(rows, context.kind), position.encodeWith(settled));
+    const work = joinWork(rows, { kind: context.kind, source });
+    const refusal = await writer.commit(work, position.encodeWith(settled));
     if (refusal === null) return position.settle(settled);
     if (rows.length === 1) return this.#handleRefusal({ ...first, ...refusal });
 

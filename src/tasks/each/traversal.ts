@@ -91,7 +91,7 @@ class Slice {
       position.after = entry.key;
       position.open.add(entry.key);
       const isStale = writtenSinceRead.canAffect(
-        createRowRead(space, readRowId(space, entry.row), leaderMode),
+        source.completeRead(createRowRead(space, readRowId(space, entry.row), leaderMode)),
       );
       const work = await (isStale ? this.#readAndVisit(entry.key) : this.#visit(entry));
       writtenSinceRead.add(work?.steps ?? []);

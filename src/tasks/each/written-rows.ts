@@ -30,6 +30,7 @@ export class WrittenRows {
 
   canAffect(read: Read): boolean {
     const count = this.#steps.steps.length;
+    if (read.viewpoint !== undefined && this.#steps.canChangeRelatedRows(read, count)) return true;
     if (read.kind === 'row') return this.#steps.chooseForRow(read.space, read.id, count) !== null;
     const canHaveUpdatedRows = read.kind === 'page' && this.#updatedSpaces.has(getPresentName(read.space));
     return canHaveUpdatedRows || this.#steps.canChangeList(read, count);

@@ -86,6 +86,23 @@ task({ each: { space: 'members', filter: () => ({ status: { eq: 'ACTIVE' } }) } 
 task({ each: { space: 'users', filter: () => ({ status: { eq: 'ACTIVE' } }) } }, () => {});
 // @ts-expect-error
 task({ each: { space: 'users' } }, ({ row }) => row.title);
+export const twice: Promise<Row<'members', 'twice'> | null> = none.members.get(1, { derived: ['twice'] });
+export const several: Promise<Row<'members'> | null>[] = [1].map(none.members.get);
+none.members.find({ derived: ['twice'], orderBy: 'twice', filter: { twice: { gt: '1' } } }).then(([row]) => row?.twice?.length);
+none.members.groups({ by: ['twice'], sum: ['twice'] }).then(([group]) => group?.by.twice?.length);
+task({ each: { space: 'members', derived: ['twice'] } }, ({ row }) => row.twice);
+export const findAny = <Name extends 'users' | 'members'>(table: Database[Name]): Promise<readonly { id: number }[]> => table.find();
+export const findEither = (name: 'users' | 'members') => [none[name].find({ first: 1 }), none[name].get(1), none[name].count()];
+// @ts-expect-error
+export const unasked: Promise<Row<'members', 'twice'>[]> = none.members.find();
+// @ts-expect-error
+none.members.get(1, { derived: ['name'] });
+// @ts-expect-error
+none.members.find({ derived: ['name'] });
+// @ts-expect-error
+task({ writes: ['members'] }, (_args, db) => db.members.update(1, { twice: '2' }));
+// @ts-expect-error
+task({ on: { space: 'members' } }, ({ after }) => after?.twice);
 task({ on: { space: 'users' } }, (_change, _db, { subject, operation }): string | null => subject ?? operation);
 task({ writes: ['users'] }, (_args, db): AddedByDefault => db.users.add({ name: '' }));
 route({ method: 'POST', path: '/', writes: ['users'] }, (_request, db) => Response.json(db.users.add({ name: '' }) satisfies AddedByDefault));
@@ -108,7 +125,14 @@ test.each([false, true])(
       { name: 'name', type: 'string' },
       { name: 'born_on', type: 'date', is_nullable: true },
     ];
-    const members = { fields: [...fields, { name: 'status', type: 'string', values: ['ACTIVE', 'LEFT'] }] };
+    const members = {
+      fields: [
+        ...fields,
+        { name: 'score', type: 'integer' },
+        { name: 'status', type: 'string', values: ['ACTIVE', 'LEFT'] },
+      ],
+      derived: { twice: { multiply: ['score', 2] } },
+    };
     const declared = declare({ users: { fields }, teams: { fields }, members });
     await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared, readOwnWrites });
     const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, ['-p', 'operations'], { cwd: folder });

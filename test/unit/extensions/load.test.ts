@@ -210,6 +210,20 @@ test('a file that waits forever is a mistake', async () => {
   );
 });
 
+test.each(['level', 'ancestors'])('a computed field cannot take the name %s of a tree', async (name) => {
+  const fields = [
+    { name: 'id', type: 'unsigned' },
+    { name: 'parent_id', type: 'unsigned', is_nullable: true, references: 'units', tree: true },
+  ];
+  const declared = declare({ units: { fields, derived: { level: { count: 'ancestors' } } } });
+  save({
+    'a.ts': `import { field, t } from 'employee-gateway'; export const ${name} = field('units', { returns: t.int }, () => []);`,
+  });
+  await expect(loadProject({ ...project(), spaces: declared })).rejects.toThrow(
+    `Unit.${name} is already defined`,
+  );
+});
+
 const printWith = async (values: readonly string[]) => {
   const declared = declare({ tasks: { fields: [{ name: 'status', type: 'string', values }] } });
   const { operations } = await loadProject({ ...project(), spaces: declared });

@@ -8,7 +8,7 @@ export type Values = Readonly<Record<string, unknown>>;
 export type PlainRow = Values & { readonly id: Id };
 
 export interface Table {
-  get(id: Id): Promise<PlainRow | null>;
+  get(id: Id, options?: Values): Promise<PlainRow | null>;
   find(options?: Values): Promise<PlainRow[]>;
   count(filter?: Values): Promise<number>;
   groups(options: Values): Promise<readonly Values[]>;

@@ -13,6 +13,7 @@ const spaces = {
       { name: 'id', type: 'unsigned' },
       { name: 'total', type: 'integer', default: 0 },
     ],
+    derived: { item_total: { sum: 'items.price' } },
     rows: [
       [1, 0],
       [21, 0],
@@ -70,6 +71,21 @@ test('a read of all shards that depends on a write is refused with the reason', 
     /^NOT_AVAILABLE: This code reads after it has written, but its read of orders needs a different shard/,
   );
 });
+
+test.each([1, 21])(
+  'a derived value of the order %i has the own writes, and is verified by the commit',
+  async (orderId) => {
+    const totals: unknown[] = [];
+    await run(async ({ orders, items }) => {
+      const readTotal = async () => (await orders.get(orderId, { derived: ['itemTotal'] }))?.['itemTotal'];
+      totals.push(await readTotal());
+      await items.add({ orderId, number: 1, price: 3 });
+      totals.push(await readTotal());
+      if (totals.length === 2) await run((db) => db.items.add({ orderId, number: 2, price: 4 }));
+    });
+    expect(totals).toEqual(['0', '3', '4', '7']);
+  },
+);
 
 test('a bucket can move while the code runs', async () => {
   const result = await run(async ({ orders }) => {
