@@ -24,18 +24,11 @@ beforeAll(async () => {
 });
 afterAll(() => project.stop());
 
-async function signInWith(tokenCommand: string) {
-  const options = tokenCommand.replace('npx employee-gateway ', '').split(' ');
-  const run = project.launch(options);
-  expect(await run.exit(), run.output).toBe(0);
-  return callerOf(project.url, /^eyJ\S+/m.exec(run.output)?.[0]);
-}
-
 test('the example has the cluster of a new project, and current types', () => project.expectCurrentFiles());
 
 test('the requests of the README lead from a new organization to a paid booking, and to its removal', async () => {
   const [forAnn = '', forBob = ''] = tokenCommands.split('\n');
-  const [ann, bob] = await Promise.all([signInWith(forAnn), signInWith(forBob)]);
+  const [ann, bob] = await Promise.all([project.signIn(forAnn), project.signIn(forBob)]);
   expect(await ann.post(found)).toEqual({ data: { foundOrganization: { id: '1' } } });
   expect(await ann.codesOf(furnish)).toEqual([]);
   const { data: joined } = await bob.post<{ book: { id: string } }>(joinAndBook);

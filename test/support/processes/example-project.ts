@@ -5,6 +5,7 @@ import { expect } from 'vitest';
 import { parse } from 'yaml';
 import { getDefaultClusterConfigPath, packageRoot } from '../../../src/base/package-root.js';
 import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
+import { callerOf, type Caller } from '../callers.js';
 import { Launched, Place } from './launched.js';
 
 const program = [process.execPath, bundledProgram];
@@ -63,6 +64,13 @@ export class ExampleProject {
   /** Starts a command of `employee-gateway` in the project. */
   launch(args: readonly string[]): Launched {
     return new Launched([...program, ...args], this.#place.environment, this.#place.directory);
+  }
+
+  /** Resolves to a client with the token that a command of the README prints. */
+  async signIn(tokenCommand: string): Promise<Caller> {
+    const run = this.launch(tokenCommand.replace('npx employee-gateway ', '').split(' '));
+    expect(await run.exit(), run.output).toBe(0);
+    return callerOf(this.url, /^eyJ\S+/m.exec(run.output)?.[0]);
   }
 
   /** Starts the example's own tests, which report in TAP. */

@@ -18,7 +18,11 @@ const withSettings = (settings: object) => ({ roles_cfg: { 'roles.records': sett
 const withSpace = (keys: object) => withSettings({ spaces: { rooms: { fields: [], ...keys } } });
 const withField = (keys: object) => withSpace({ fields: [{ name: 'title', type: 'string', ...keys }] });
 
-const exampleFiles = ['examples/blog/config.yaml', 'examples/bookings/config.yaml'];
+const exampleFiles = [
+  'examples/blog/config.yaml',
+  'examples/bookings/config.yaml',
+  'examples/hr/config.yaml',
+];
 
 test.each([
   ...exampleFiles,
