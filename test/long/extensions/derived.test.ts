@@ -95,12 +95,15 @@ beforeEach(async () => {
 
 describe.each(['serializable', 'unisolated'])('%s code', (mutation) => {
   test('gets the derived fields that it asks for, under the rules but not the permissions of its caller', async () => {
-    const script: OwnScript = ({ workers }) =>
-      Promise.all([
-        workers.get(1, { derived: ['teamBudget', 'yearly'] }),
-        workers.find({ derived: ['yearly'], offset: 2, first: 1 }),
-      ]);
-    expect(await run(script, { mutation })).toEqual([
+    const result = await run(
+      ({ workers }) =>
+        Promise.all([
+          workers.get(1, { derived: ['teamBudget', 'yearly'] }),
+          workers.find({ derived: ['yearly'], offset: 2, first: 1 }),
+        ]),
+      { mutation },
+    );
+    expect(result).toEqual([
       { id: 1, login: 'ann', teamId: 1, bossId: null, pay: null, teamBudget: 100, yearly: null },
       [{ id: 3, login: 'cid', teamId: 1, bossId: 2, pay: 5, yearly: '60' }],
     ]);
@@ -136,16 +139,19 @@ describe.each(['serializable', 'unisolated'])('%s code', (mutation) => {
   });
 
   test('sees its own writes in derived and masked values', async () => {
-    const script: OwnScript = async ({ teams, workers }) => {
-      await teams.update(1, { title: 'Art' });
-      const renamed = [
-        await workers.get(3, { derived: ['teamTitle'] }),
-        await workers.count({ teamTitle: { eq: 'Art' } }),
-      ];
-      await workers.update(4, { bossId: 3, teamId: 1 });
-      return [...renamed, await teams.find({ orderBy: 'size' }), await workers.groups({ sum: ['pay'] })];
-    };
-    expect(await run(script, { mutation })).toMatchObject([
+    const result = await run(
+      async ({ teams, workers }) => {
+        await teams.update(1, { title: 'Art' });
+        const renamed = [
+          await workers.get(3, { derived: ['teamTitle'] }),
+          await workers.count({ teamTitle: { eq: 'Art' } }),
+        ];
+        await workers.update(4, { bossId: 3, teamId: 1 });
+        return [...renamed, await teams.find({ orderBy: 'size' }), await workers.groups({ sum: ['pay'] })];
+      },
+      { mutation },
+    );
+    expect(result).toMatchObject([
       { teamTitle: 'Art' },
       2,
       [{ size: 1 }, { size: 3 }],
