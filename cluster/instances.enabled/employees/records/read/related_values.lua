@@ -43,8 +43,9 @@ local function read_integers(block, selection, field)
     for i = 1, selection.count do
         local position = selection.positions[i]
         local integer = columns.numbers[position]
-        values[position] = integer
-        if not (math.abs(integer) < columns.MAX_NUMERIC_KEY) then
+        if math.abs(integer) < columns.MAX_NUMERIC_KEY then
+            values[position] = integer
+        else
             blocks.select(other_rows, position)
         end
     end
