@@ -77,10 +77,11 @@ function parseColumn(job: FileJob, name: string): ExportColumn {
   const { space } = job;
   const derivedField = space.derived.find((field) => field.graphqlName === name || field.name === name);
   const field = derivedField ?? findFieldByAnyName(space, name);
+  const advice = name.includes('.') ? ': for a related value, declare a derived field' : '';
   if (field === undefined)
     throw new BadInputError(
       'columns',
-      `has ${JSON.stringify(name)}, which is no field of ${space.names.type}`,
+      `has ${JSON.stringify(name)}, which is no field of ${space.names.type}${advice}`,
     );
   job.require(formatCoordinate(job, field));
 

@@ -93,7 +93,7 @@ export function defineGroupTypes(space: Space, keys: readonly NamedGroupKey[], a
   };
 
   const enums = defineArgumentEnums(space, keys, defineType);
-  const keyFields = keys.flatMap((key) => buildKeyFields(key, api));
+  const keyFields = keys.flatMap((key) => buildKeyFields(key, keys, api));
   const resultTypes = defineResultTypes(space, keyFields, defineType);
   const groupType = defineType({
     keyword: 'type',
@@ -278,7 +278,11 @@ function readKeyValue(key: NamedGroupKey, { group, grouping }: GroupSource): unk
 }
 
 /** Builds the field for the value of a key. A reference gets a second field, for the row that it refers to. */
-function buildKeyFields(key: NamedGroupKey, { spaces }: FeatureContext): readonly MemberSpec[] {
+function buildKeyFields(
+  key: NamedGroupKey,
+  keys: readonly NamedGroupKey[],
+  { spaces }: FeatureContext,
+): readonly MemberSpec[] {
   const { field, period } = key;
   const common = {
     name: key.graphqlName,
@@ -299,7 +303,11 @@ function buildKeyFields(key: NamedGroupKey, { spaces }: FeatureContext): readonl
     type: getFieldType(field).scalar,
     resolve: (source: GroupSource) => toOutputValue(field, readKeyValue(key, source)),
   };
-  if (field.references === null || isDerived(field)) return [valueField];
+  // Only a derived field can lack the suffix, or meet another field with the name of its relation.
+  const canNameRelation =
+    field.graphqlName.endsWith('Id') &&
+    keys.every(({ graphqlName }) => graphqlName !== getRelationName(field));
+  if (field.references === null || (isDerived(field) && !canNameRelation)) return [valueField];
   return [valueField, buildRelatedRowField(key, findSpace(field.references, spaces))];
 }
 

@@ -171,7 +171,8 @@ function parseRule(rule: unknown, context: RuleContext): Rule {
   if (isInheritanceWord(rule)) return parseInheritance(rule, context);
   if (!isNonEmptyMap(rule)) {
     const words = context.relationDepth > 0 ? 'readable, writable, true, false' : 'true, false';
-    return recordMistake(context, `must be ${words}, or a filter such as { author: { claim: sub } }`);
+    const example = isInRule(context) ? '{ author: { claim: sub } }' : '{ status: { eq: OPEN } }';
+    return recordMistake(context, `must be ${words}, or a filter such as ${example}`);
   }
   if (context.depth > filterLimits.depth)
     return recordMistake(context, `must be nested ${filterLimits.depth} levels deep at most`);
@@ -216,8 +217,16 @@ function parseKey(name: string, value: unknown, context: RuleContext): Rule {
   if (key?.kind === 'relation') return parseRelation(value, key, context);
   if (key?.kind === 'not') return { kind: 'not', rule: parseRule(value, context) };
   if (key?.kind === 'and' || key?.kind === 'or') return parseRuleList(key.kind, value, context);
-  return recordMistake(context, `is unknown; use ${listAllowedKeys(filterKeys).join(', ')}, permission`);
+  if (isTreeRelation(name)) return recordMistake(context, treeAdvice);
+  const allowedKeys = [...listAllowedKeys(filterKeys), ...(isInRule(context) ? ['permission'] : [])];
+  return recordMistake(context, `is unknown; use ${allowedKeys.join(', ')}`);
 }
+
+export const isTreeRelation = (name: string): boolean => name === 'ancestors' || name === 'descendants';
+export const treeAdvice = 'needs tree: true on a reference of the space to itself';
+
+/** False in the filter of a derived field, which cannot test the caller. */
+const isInRule = ({ inheritable }: RuleContext): boolean => inheritable !== null;
 
 /** True if `name` denotes the key. A relation can also be written in snake case. */
 const matchesName = (key: FilterKey, name: string): boolean =>
@@ -277,12 +286,15 @@ function parseConditions(conditions: unknown, field: SpaceField, context: RuleCo
     );
   }
   if (!isNonEmptyMap(conditions))
-    return recordMistake(context, 'must be a condition, such as { eq: … } or { claim: sub }');
+    return recordMistake(
+      context,
+      `must be a condition, such as { eq: … }${isInRule(context) ? ' or { claim: sub }' : ''}`,
+    );
 
   const operators = listFieldOperators(field);
   const allowsClaim = getFieldType(field).operators.includes('equality');
   const allowedNames: string[] = operators.map(({ name }) => name);
-  if (allowsClaim) allowedNames.push('claim');
+  if (allowsClaim && isInRule(context)) allowedNames.push('claim');
 
   const rules = Object.entries(conditions).map(([name, value]) => {
     const nested = extendPath(context, `.${name}`);

@@ -26,6 +26,11 @@ export const derivedKeys = {
     shape: terms,
     description: 'The sum of numbers of the row, such as `[salary, bonus]`.',
   },
+  collation: {
+    type: 'string',
+    shape: oneOf(['unicode_ci']),
+    description: 'For a string in a JSON field: [ignores case and accents](collation.md).',
+  },
   count: { type: 'string', description: 'The number of rows in a list, such as `reports`.' },
   description: { type: 'string', description: 'The documentation of the field in the GraphQL schema.' },
   filter: {

@@ -15,7 +15,7 @@ import { filterLimits } from '../query/parse-filter.js';
 import { isExactNumber } from '../values/exact-number.js';
 import { fieldTypes, getFieldType, type TypeName } from '../values/field-types.js';
 import type { CheckedMap } from './declared-entries.js';
-import { parseDerivedFilter } from './declared-rules.js';
+import { parseDerivedFilter, isTreeRelation, treeAdvice } from './declared-rules.js';
 import { type derivedKeys, jsonPartTypes } from './derived-keys.js';
 
 /* Parses what one derived field computes. Each function throws a FormulaError for the first mistake. */
@@ -44,6 +44,11 @@ export function parseFormula(keys: Keys, context: FormulaContext): Formula {
   if (operation === undefined || others.length > 0)
     throw createError(context, `must have exactly one of ${operations.join(', ')}`);
   if ('type' in keys && operation !== 'from') throw createError(context, 'can have a type only with from');
+  if ('collation' in keys && (keys.collation !== 'unicode_ci' || keys.type !== 'string'))
+    throw createError(
+      context,
+      'can have only the collation unicode_ci, and only for a key in a JSON field with type: string',
+    );
 
   if (operation === 'count' || operation === 'sum' || operation === 'min' || operation === 'max')
     return parseTotal(operation, keys, context);
@@ -71,12 +76,15 @@ function requireField(name: string, context: FormulaContext): SpaceField {
   const { space } = context;
   const field = context.findField(space, name);
   if (field !== undefined) return field;
+  const renamed = space.fields.find(({ renamedFrom }) => renamedFrom === name);
+  if (renamed !== undefined) throw createError(context, `${name} was renamed; use ${renamed.name}`);
   const names = space.fields.map((candidate) => candidate.name).join(', ');
   throw createError(context, `${space.name} has no field "${name}"; use ${names}, or a derived field`);
 }
 
 interface PathOptions {
   readonly type?: string;
+  readonly collation?: string;
   /** The number of relations before the rest of the path. */
   readonly depth: number;
 }
@@ -107,7 +115,7 @@ function parseFrom(
   if (rest.length > 1) {
     const formula = parseFrom(rest, { ...options, depth: options.depth + 1 }, related);
     // The same key of a JSON field can be read with several types.
-    const operandName = `${rest.join('.')} as ${formula.valueType.type}`;
+    const operandName = `${rest.join('.')} as ${options.collation ?? formula.valueType.type}`;
     return createLookup(relation, createDerivedField(formula, { name: operandName, index: notInRows }));
   }
   const operand = requireField(rest.join(), related);
@@ -116,6 +124,8 @@ function parseFrom(
       context,
       `has the type ${operand.type} of ${operand.name}; remove type, which is for JSON`,
     );
+  if (options.collation !== undefined)
+    throw createError(context, `compares like ${operand.name}; give that field the collation`);
   return createLookup(relation, operand);
 }
 
@@ -130,10 +140,11 @@ function parseJsonPart(
   if (type === undefined)
     throw createError(context, `needs the type of its JSON value: ${jsonPartTypes.join(', ')}`);
 
+  const collation = options.collation === undefined ? null : 'unicode_ci';
   const isInteger = fieldTypes[type].numberKind === 'integer';
   return {
     // Like the values of another program, those inside JSON were never checked or normalized.
-    valueType: { type, isExisting: true, ...(isInteger && intLimits) },
+    valueType: { type, collation, isExisting: true, ...(isInteger && intLimits) },
     derivation: { kind: 'json', operand, keys, permissions: listPermissionsToSelect(operand) },
   };
 }
@@ -145,6 +156,7 @@ function parseTotal(take: 'count' | 'sum' | 'min' | 'max', keys: Keys, context: 
   const [listName = '', ...rest] = String(keys[take]).split('.');
   const relation = findRelation(context.space, listName);
   if (relation?.hasMany !== true) {
+    if (isTreeRelation(listName)) throw createError(context, `${listName} ${treeAdvice}`);
     const names = listRelationNames(context.space, { hasMany: true });
     throw createError(context, `"${listName}" must be a list of ${context.space.name}: ${names}`);
   }
@@ -160,12 +172,18 @@ function parseTotal(take: 'count' | 'sum' | 'min' | 'max', keys: Keys, context: 
   }
 
   if (rest.length !== 1)
-    throw createError(context, `${take} must name a list and a field, such as ${listName}.amount`);
+    throw createError(
+      context,
+      `${take} must name a list and one field of its rows; to reach further, declare a derived field in ${relation.space}`,
+    );
   const operand = requireField(rest.join(), related);
   permissions.push(...listPermissionsToSelect(operand));
   if (take === 'sum' && !isQuantity(operand)) throw createError(context, `${operand.name} must be a number`);
   if (!getFieldType(operand).operators.includes('range'))
-    throw createError(context, `${operand.name} must be a number, a string, a date or a time`);
+    throw createError(
+      context,
+      `${operand.name} must be a number, a string, a date or a time, and neither an id nor an enum`,
+    );
 
   const sumType = { type: widenNumberTypes([operand.type]), isNullable: false };
   const valueType = take === 'sum' ? sumType : copyValueType(operand, relation.space);

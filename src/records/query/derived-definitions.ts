@@ -36,7 +36,12 @@ type Computation =
       readonly field?: string;
     }
   | { readonly kind: 'visible'; readonly field: string; readonly rule: RowFilter }
-  | { readonly kind: 'json'; readonly field: string; readonly keys: readonly string[] }
+  | {
+      readonly kind: 'json';
+      readonly field: string;
+      readonly keys: readonly string[];
+      readonly collation?: string;
+    }
   | { readonly kind: 'add' | 'subtract' | 'multiply'; readonly terms: readonly Term[] };
 
 export type DerivedDefinition = Computation & {
@@ -73,7 +78,7 @@ export class DerivedDefinitions {
   add(space: Space, field: SpaceField): void {
     const { name, type, derivation } = field;
     if (derivation === undefined || this.find(space.name, name) !== undefined) return;
-    const computation = this.#translate(derivation, { space, type });
+    const computation = this.#translate(derivation, space, field);
 
     // A hidden reference leads to no row. A list needs a visible reference, as it does in a query.
     const isLookup = derivation.kind === 'related' && !derivation.relation.isList;
@@ -94,13 +99,18 @@ export class DerivedDefinitions {
     return seenField.name;
   }
 
-  #translate(derivation: Derivation, { space, type }: { space: Space; type: TypeName }): Computation {
+  #translate(derivation: Derivation, space: Space, { type, collation }: SpaceField): Computation {
     if (derivation.kind === 'masked') {
       const { name, readRule } = derivation.operand;
       return { kind: 'visible', field: name, rule: this.#viewpoint.getRuleFilter(space, readRule) };
     }
     if (derivation.kind === 'json')
-      return { kind: 'json', field: this.#addOperand(space, derivation.operand), keys: derivation.keys };
+      return {
+        kind: 'json',
+        field: this.#addOperand(space, derivation.operand),
+        keys: derivation.keys,
+        ...(collation && { collation }),
+      };
     if (derivation.kind === 'related') return this.#translateRelated(derivation, space);
 
     const terms = derivation.terms.map((term) => {

@@ -1,5 +1,5 @@
 import { BadInputError } from '../../base/errors.js';
-import { getOrderName, type Space, type SpaceField } from '../model/space.js';
+import { getOrderName, type Space, type SpaceField, listReadableFields } from '../model/space.js';
 import { compareBytes } from '../values/collation.js';
 import { compareExactly } from '../values/exact-number.js';
 import { getStoredFieldType } from '../values/field-types.js';
@@ -66,7 +66,7 @@ function parseStep(
   if (kind === 'count') return { kind, sign };
 
   if (kind !== 'by') {
-    const field = space.fields.find((candidate) => getOrderName(candidate) === given[kind]);
+    const field = listReadableFields(space).find((candidate) => getOrderName(candidate) === given[kind]);
     if (field !== undefined) return { kind, field, sign };
   }
 

@@ -22,15 +22,16 @@ export const toEnumMemberName = (value: string): string =>
 export const findEnumValueProblem = (value: unknown, values: readonly unknown[]): string | null =>
   values.includes(value) ? null : `must be one of ${values.join(', ')}`;
 
-const enumTypes = new WeakMap<EnumField, FieldType>();
+/** By the `values` of a stored field. The derived fields that show that field have the same array, and so the same GraphQL type. */
+const enumTypes = new WeakMap<readonly string[], FieldType>();
 
-/** Returns the type of an enum field, which is created once per field. Null if the field is not an enum. */
+/** Returns the type of an enum field. Null if the field is not an enum. */
 export function getEnumFieldType(field: EnumField): FieldType | null {
   const { enumName, values } = field;
   if (enumName === null || values === null) return null;
-  if (!enumTypes.has(field))
-    enumTypes.set(field, createEnumType(enumName, values, getStringFieldType(field)));
-  return enumTypes.get(field) ?? null;
+  if (!enumTypes.has(values))
+    enumTypes.set(values, createEnumType(enumName, values, getStringFieldType(field)));
+  return enumTypes.get(values) ?? null;
 }
 
 /** Builds the field type of an enum. Its values are compared like those of the underlying `stringType`. */

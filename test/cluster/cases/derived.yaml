@@ -92,8 +92,72 @@ spaces:
     derived:
       volume: { multiply: [side, side, side] }
     rows: [[1, ann, 2000001], [2, bob, 2000000000], [3, ann, 0]]
+  specimens:
+    singular: specimen
+    fields:
+      - { name: id, type: unsigned }
+      - { name: stage, type: string, values: [in-use, LOST] }
+      - { name: is_dry, type: boolean }
+      - { name: token, type: uuid }
+      - { name: found_on, type: date }
+      - { name: mass, type: double }
+      - { name: photo, type: varbinary }
+      - { name: notes, type: map }
+    rows:
+      - [1, in-use, false, f0000000-0000-4000-8000-000000000000, '2026-05-01', 1.0e+22, aGk=, '{"by":"ÅSA"}']
+      - [2, LOST, true, 10000000-0000-4000-8000-000000000000, '2026-01-01', 0.5, YQ==, '{"by":"bo"}']
+  vials:
+    fields:
+      - { name: id, type: unsigned }
+      - { name: specimen_id, type: unsigned, is_nullable: true, references: specimens }
+    derived:
+      stage: { from: specimen.stage }
+      is_dry: { from: specimen.is_dry }
+      token: { from: specimen.token }
+      found_on: { from: specimen.found_on }
+      mass: { from: specimen.mass }
+      photo: { from: specimen.photo }
+      notes: { from: specimen.notes }
+      finder: { from: specimen.notes.by, type: string, collation: unicode_ci }
+      source_id: { from: specimen.id }
+    rows: [[1, 1], [2, 2], [3, null], [4, 1]]
 
 cases:
+  a derived field has the type of the field that it shows:
+    - request: '{ vial(id: 1) { stage isDry token foundOn mass photo notes finder sourceId } }'
+      data:
+        vial:
+          stage: in_use
+          isDry: false
+          token: f0000000-0000-4000-8000-000000000000
+          foundOn: '2026-05-01'
+          mass: 1.0e+22
+          photo: aGk=
+          notes: { by: ÅSA }
+          finder: ÅSA
+          sourceId: '1'
+    - list: vials
+      ids: [1, 2, 3, 4]
+      orderedBy:
+        STAGE: &secondFirst [3, 2, 1, 4]
+        TOKEN: *secondFirst
+        FOUND_ON: *secondFirst
+        MASS: *secondFirst
+        PHOTO: *secondFirst
+        IS_DRY: &firstFirst [3, 1, 4, 2]
+        FINDER: *firstFirst
+        SOURCE_ID: *firstFirst
+    - list: 'vials(filter: { stage: { ne: LOST }, isDry: { eq: false }, finder: { eq: "asa" }, sourceId: { in: [1] } })'
+      ids: [1, 4]
+    - request: |
+        { vials {
+          a: groups(by: [STAGE, IS_DRY, FOUND_ON_QUARTER], orderBy: { sum: MASS, direction: DESC }, first: 1) { by { stage isDry foundOnQuarter } }
+          b: groups(by: [SOURCE_ID, TOKEN], orderBy: { max: FOUND_ON, direction: DESC }, first: 1) { by { source { id } } sum { mass } }
+        } }
+      data:
+        vials:
+          a: [{ by: { stage: in_use, isDry: false, foundOnQuarter: 2026-Q2 } }]
+          b: [{ by: { source: { id: '1' } }, sum: { mass: 2.0e+22 } }]
   a derived field has what the caller would get by following the relation:
     claims: &bob { sub: bob }
     request: '{ staffers { nodes { city bossPay keycardCode reportCount teamSize level yearly } } }'

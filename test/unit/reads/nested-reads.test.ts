@@ -57,7 +57,11 @@ function prepare(query: string, served = schema) {
       reads.push(requested);
       return answer(requested);
     };
-    const contextValue = { spaces, readModes: new Map(), store: { read, ruleOf: () => everyRow } };
+    const contextValue = {
+      spaces,
+      readModes: new Map(),
+      store: { read, ruleOf: () => everyRow, maskOrder: (_space: unknown, order: unknown) => order },
+    };
     const input = { schema: served, document, contextValue, variableValues };
     const { errors } = await (plan ? executePlan(plan, input) : execute(input));
     expect(errors).toBeUndefined();

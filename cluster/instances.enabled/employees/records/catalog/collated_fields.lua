@@ -11,10 +11,17 @@ local collated_fields = {}
 -- The declared fields that this node has seen stored as declared.
 local was_applied = setmetatable({}, {__mode = 'k'})
 
+-- Gives a single field a collation, which can be nil, and the type that sorts by it.
+function collated_fields.set_collation(field, name)
+    field.collation = name
+    if name ~= nil then
+        field.type = setmetatable({less = collation.less}, {__index = field.type})
+    end
+end
+
 local function copy_of(declared, collation_of)
     return declared_space.copy(declared, function(copy, field)
-        copy.collation = collation_of(field)
-        copy.type = copy.collation and setmetatable({less = collation.less}, {__index = field.type}) or field.type
+        collated_fields.set_collation(copy, collation_of(field))
     end)
 end
 

@@ -4,6 +4,7 @@ local arithmetic = require('records.values.arithmetic')
 local bit = require('bit')
 local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
+local collated_fields = require('records.catalog.collated_fields')
 local columns = require('records.blocks.columns')
 local derived_columns = require('records.blocks.derived_columns')
 local ffi = require('ffi')
@@ -149,6 +150,7 @@ function derivations.json(field, definition, space)
         field.type = field.type.as_text
     end
     field.type = field.type.verbatim or field.type
+    collated_fields.set_collation(field, definition.collation)
 
     function field.derivation.compute(row)
         scope.meter:pause()

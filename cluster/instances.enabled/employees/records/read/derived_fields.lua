@@ -6,7 +6,7 @@ local validation = require('records.values.validation')
 
 local derived_fields = {}
 
-local DEFINITION_KEYS = validation.set({'space', 'name', 'kind', 'type', 'field', 'relation', 'take', 'rule', 'keys', 'terms'})
+local DEFINITION_KEYS = validation.set({'space', 'name', 'kind', 'type', 'field', 'relation', 'take', 'rule', 'keys', 'collation', 'terms'})
 
 ---@class DerivedScope
 ---@field catalog table

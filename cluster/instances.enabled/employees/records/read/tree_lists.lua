@@ -100,7 +100,8 @@ end
 local function add_levels(list, walk)
     local follow = walk.edges and follow_edges or follow_index
     local position = 1
-    local depth = 0
+    -- The list begins with the ids of the matching rows, or with those of their parents.
+    local depth = walk.relation.is_list and 1 or 0
     while position <= list.count and list.count <= walk.max do
         tree_depth.check(walk.relation.space, depth)
         local last_of_level = list.count
