@@ -37,8 +37,19 @@ async function readTotals(read: Read<'groups'>, source: RowReadable): Promise<Re
   const { grouping, ...selection } = read;
   const fields = [...new Set(listGroupingFields(grouping))];
   const hasValue = uniteFilters(fields.map(({ name }) => ({ [name]: { is_null: false } })));
+  // If there is only one field, that filter leaves no row with a hidden value.
+  const unmask = (field: SpaceField) => (fields.length === 1 ? (findStoredField(field) ?? field) : field);
+  const totals = {
+    sum: grouping.sum.map(unmask),
+    min: grouping.min.map(unmask),
+    max: grouping.max.map(unmask),
+  };
   const [groups, count] = await Promise.all([
-    source.read({ ...read, filter: intersectFilters([read.filter, hasValue]) }),
+    source.read({
+      ...read,
+      filter: intersectFilters([read.filter, hasValue]),
+      grouping: { ...grouping, ...totals },
+    }),
     source.read({ ...selection, kind: 'count' }),
   ]);
   return groups.map((group) => {

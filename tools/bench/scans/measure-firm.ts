@@ -20,7 +20,7 @@ import { type Run, startGatewayWithTokens } from './site.js';
 
 const emptyRequest: Question = { name: 'empty request', list: '', selection: '', sql: 'select where false' };
 /** The questions of a lead take about a millisecond, so they need more rounds for a steady median. */
-const leadRoundsFactor = 50;
+const leadRoundsFactor = 100;
 /** The target for ten times the rows. */
 const maxGrowth = 1.2;
 

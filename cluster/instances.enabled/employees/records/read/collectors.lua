@@ -15,7 +15,6 @@
 -- A 'bounded' read must be complete in one call.
 local cursors = require('records.read.cursors')
 local hot_loops = require('records.values.hot_loops')
-local orders = require('records.read.orders')
 local rules = require('records.read.rules')
 local selections = require('records.read.selections')
 
@@ -32,7 +31,6 @@ local count = {}
 
 -- Converting this many rows takes about a millisecond.
 local ROWS_PER_REPLY = 500
-local NOTHING_COMPUTED = {}
 
 function page.new(query, meter)
     local max_rows = meter.kind == 'bounded' and query.limit or math.min(query.limit, ROWS_PER_REPLY)
@@ -57,12 +55,12 @@ function page.add_block(collection, block, _, meter)
 end
 
 -- Converts the first rows, until they have `query.max_bytes`.
-local function encode_rows(rows, query, meter, computed)
+local function encode_rows(rows, query, meter)
     local encoded = table.new(#rows, 0)
     local bytes = 0
     for i = 1, #rows do
         local row_bytes
-        encoded[i], row_bytes = selections.encode(query, rows[i], meter, computed[rows[i]])
+        encoded[i], row_bytes = selections.encode(query, rows[i], meter)
         bytes = bytes + row_bytes
         if bytes >= query.max_bytes then
             break
@@ -73,57 +71,66 @@ local function encode_rows(rows, query, meter, computed)
     return encoded, bytes
 end
 
--- Maps the first rows of a page to their results of selections.compute(), until they fill a reply. Also returns these rows.
-local function compute_rows(collection, query, meter)
-    local computed = {}
-    local rows = {}
-    local bytes = 0
-    for i, row in ipairs(collection.rows) do
-        local key = collection.keys and collection.keys[i] or orders.read_key(query.order, row)
-        computed[row] = selections.compute(query, row, key)
-        rows[i] = row
-        bytes = bytes + select(2, selections.encode(query, row, meter, computed[row]))
-        if bytes >= query.max_bytes then
-            break
-        end
+-- Returns the rows that may be sent, although the read can have yielded.
+local function confirm_rows(rows, query, meter)
+    rules.confirm(query.filter, rows, meter)
+    if query.coverage then
+        return query.coverage:finish_rows(rows)
     end
-    return computed, rows
+    return rows
 end
 
 -- Confirms the rule of each selected field that has one, for the rows in which that field has a value.
-local function confirm_values(query, computed, meter)
+local function confirm_values(values_by_row, query, meter)
     for _, field in ipairs(query.selection or {}) do
         if field.derivation ~= nil and field.derivation.rule ~= nil then
             local rows = {}
-            for row, values in pairs(computed) do
-                rows[#rows + 1] = values[field.number] ~= nil and row or nil
+            for row, values in pairs(values_by_row) do
+                if values[field.number] ~= nil then
+                    table.insert(rows, row)
+                end
             end
             rules.confirm(field.derivation.rule, rows, meter)
         end
     end
 end
 
-function page.finish(collection, query, meter, last_row)
-    local rows = collection.rows
-    local computed = NOTHING_COMPUTED
-    -- Computing can yield, so it comes before the last look at the rules and the buckets.
-    if query.derived ~= nil then
-        computed, rows = compute_rows(collection, query, meter)
-        confirm_values(query, computed, meter)
-        if #rows < #collection.rows then
+-- Computing derived fields can yield, so here the rows are converted first, and confirmed last.
+local function finish_with_derived(collection, query, meter, last_row)
+    local rows = {}
+    local values_by_row = {}
+    local encoded_by_row = {}
+    local bytes = 0
+    for i, row in ipairs(collection.rows) do
+        if i > 1 and bytes >= query.max_bytes then
             last_row = rows[#rows]
+            break
         end
-    end
-    rules.confirm(query.filter, rows, meter)
-    if query.coverage then
-        rows = query.coverage:finish_rows(rows)
+        rows[i] = row
+        values_by_row[row] = selections.compute(query, row, collection.keys and collection.keys[i])
+        local encoded, row_bytes = selections.encode(query, row, meter, values_by_row[row])
+        encoded_by_row[row] = encoded
+        bytes = bytes + row_bytes
     end
 
-    local encoded, bytes = encode_rows(rows, query, meter, computed)
+    confirm_values(values_by_row, query, meter)
+    local result = {}
+    for i, row in ipairs(confirm_rows(rows, query, meter)) do
+        result[i] = encoded_by_row[row]
+    end
+    return {result = result, bytes = bytes, last_row = query.order.has_derived and values_by_row[last_row] or last_row}
+end
+
+function page.finish(collection, query, meter, last_row)
+    if query.derived ~= nil then
+        return finish_with_derived(collection, query, meter, last_row)
+    end
+    local rows = confirm_rows(collection.rows, query, meter)
+    local encoded, bytes = encode_rows(rows, query, meter)
     if #encoded < #rows then
         last_row = rows[#encoded]
     end
-    return {result = encoded, bytes = bytes, last_row = computed[last_row] or last_row}
+    return {result = encoded, bytes = bytes, last_row = last_row}
 end
 
 -- With sharding, each bucket has its own count, so that finish() can leave out the buckets that have moved during a yield.

@@ -22,6 +22,7 @@ hot_loops.add_module()
 ---@field compute fun(row: cdata): any Returns nil for null. Can yield.
 ---@field compute_block fun(block: Block, selection: Selection, field: table)? A faster way for blocks/derived_columns.lua.
 ---@field restate (fun(operands: table): table)? Returns a filter that indexes can serve, for conditions that null does not match.
+---@field drops_invalid_values boolean? True if that filter can match NaN or a value of another type, which are null here.
 ---@field rule table? A compiled filter that rows must match in addition to the result of restate().
 
 ---@type table<string, fun(field: table, definition: table, space: table)>
@@ -36,7 +37,8 @@ local function set_type(field, name)
     field.type = types[name] or validation.refuse('the type %s', tostring(name))
 end
 
-local function copy_type(field, operand)
+local function copy_type(field, operand, operand_space)
+    field.derivation.drops_invalid_values = operand.type.number_kind == 'float' or row_values.can_have_other_types(operand_space, operand)
     field.type_name = operand.type_name
     field.type = operand.type
     field.collation = operand.collation
@@ -62,7 +64,7 @@ function derivations.related(field, definition, space)
         set_type(field, definition.type)
         total.without_rows = arithmetic.apply(field, 'add', 0, 0)
     else
-        copy_type(field, total.operand)
+        copy_type(field, total.operand, relation.space)
     end
 
     -- A query runs again with another meter if its short read is deferred.
@@ -97,7 +99,7 @@ function derivations.visible(field, definition, space)
     local operand = find_operand(space, definition.field)
     local rule = filter.compile(space, nil, definition.rule)
     table.insert(scope.filters, rule)
-    copy_type(field, operand)
+    copy_type(field, operand, space)
 
     field.derivation.rule = rule
     function field.derivation.restate(operands)

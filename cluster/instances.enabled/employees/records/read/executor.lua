@@ -13,7 +13,9 @@ local cursors = require('records.read.cursors')
 local filter = require('records.read.filter')
 local groups = require('records.read.groups')
 local indexes = require('records.catalog.indexes')
+local meters = require('records.read.meters')
 local orders = require('records.read.orders')
+local paths = require('records.read.paths')
 local planner = require('records.read.planner')
 local ranks = require('records.read.ranks')
 local residuals = require('records.read.residuals')
@@ -29,6 +31,8 @@ local COLLECTORS = {page = collectors.page, count = collectors.count, groups = g
 local MAX_BUCKET_ROWS = 500
 -- A scan reads rows one by one for this many steps, and then blocks. Most scans end before preparing a filter for blocks would pay off.
 local SINGLE_STEPS = 128
+-- No short read has the time to sort this many rows.
+local MAX_SHORT_SORT_ROWS = 50000
 
 ---@class Run The state of a plan that is being executed. It is also the Scan (read/ranges.lua) for its paths.
 ---@field query Query
@@ -261,6 +265,15 @@ local function count_single_steps(run, plan, kind)
     return SINGLE_STEPS
 end
 
+-- True if a short read would only lose its time on a scan, because that cannot stop before the end of a large space.
+local function is_too_long(run, plan)
+    local path = plan.path
+    if run.meter.kind ~= 'short' or plan.max_steps ~= nil or path.depth > 0 or paths.count_restricted_columns(path) > 0 then
+        return false
+    end
+    return row_versions.estimate_length(path.index.handle) > MAX_SHORT_SORT_ROWS
+end
+
 local function open_scan(run, path)
     run.cursor = scans.open(run, path, run.value)
     if run.after ~= nil and run.query.each == nil then
@@ -280,6 +293,9 @@ end
 
 function METHODS.scan(run, plan)
     local path = plan.path
+    if is_too_long(run, plan) then
+        meters.defer()
+    end
     if not run.cursor then
         open_scan(run, path)
     end

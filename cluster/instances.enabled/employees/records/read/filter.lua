@@ -146,8 +146,7 @@ local function add_derived_field(compiled, field, operands)
     if is_restated then
         add(compiled, derivation.restate(operands))
     end
-    -- A stored value of another type is null in a derived field.
-    if not is_restated or field_filter.matches_other then
+    if not is_restated or (field_filter.matches_other and derivation.drops_invalid_values) then
         add_clause(compiled, {kind = 'derived', space = compiled.space, field_filter = field_filter}, {})
         compiled.has_derived = true
         compiled.size = compiled.size + 1

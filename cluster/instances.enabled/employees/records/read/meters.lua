@@ -126,7 +126,7 @@ end
 ---@field lookup_steps integer The steps that blocks have spent on lookups for lack of the list.
 ---@field rows_read integer The rows of a one-to-many relation that were read for single values.
 ---@field next_listing_at integer? The `lookup_steps` at which a scan tries to make the list.
----@field is_large_subtree boolean? See read/tree_lists.lua.
+---@field walk TreeWalk? The unfinished list of a recursive relation.
 ---@field tree_test function? See read/relations.lua.
 ---@field path Path|false|nil The path to the matching rows of one value, once it is chosen.
 

@@ -46,7 +46,7 @@ local NO_VALUES = {}
 local MAX_BYTES = 32 * 2 ^ 20
 local ENTRY_BYTES = 64
 local JSON_BYTES = 2 ^ 16
-local SCANNED_ROWS_PER_STEP = 100
+local SCANNED_ROWS_PER_STEP = 300
 local MIN_STEPS_BEFORE_SCAN = 200
 
 ---@class Reducer
@@ -213,6 +213,16 @@ local function list_onward_values(edges, key)
     return values
 end
 
+local function visit_row(total, found, row, meter)
+    local relation = total.relation
+    if filter.matches(relation.filters[1], row, meter) then
+        found.result = add_row(total, found.result, row)
+    end
+    if relation.is_recursive then
+        table.insert(found.onward, relations.value_of(relation.near, row) or box.NULL)
+    end
+end
+
 -- Returns the total of the rows whose field `far` has a value. In a tree, also returns the values with which the walk goes on.
 local function look_up(total, state, value)
     local relation = total.relation
@@ -222,19 +232,20 @@ local function look_up(total, state, value)
         return sizes.count(state.counting_path, value, meter), NO_VALUES
     end
 
-    local result
-    local onward = {}
-    local cursor = relations.open_related(relation, value, meter)
-    for row in cursor.next, cursor do
-        meter:step()
-        if filter.matches(relation.filters[1], row, meter) then
-            result = add_row(total, result, row)
+    local found = {onward = {}}
+    if relations.is_lookup(relation, value, meter) then
+        local row = relations.look_up(relation, value, meter)
+        if row then
+            visit_row(total, found, row, meter)
         end
-        if relation.is_recursive then
-            table.insert(onward, relations.value_of(relation.near, row) or box.NULL)
+    else
+        local cursor = relations.open_related(relation, value, meter)
+        for row in cursor.next, cursor do
+            meter:step()
+            visit_row(total, found, row, meter)
         end
     end
-    return result, onward
+    return found.result, found.onward
 end
 
 -- Returns the same as look_up(), in the way that is cheaper by now.

@@ -149,21 +149,29 @@ local function is_settled_by_listing(relation, meter)
     return known.list ~= nil or meter.list_if_cheaper(relation, known.rows_read, meter)
 end
 
+-- True if the related row is found by its id, which needs no cursor.
+function relations.is_lookup(relation, value, meter)
+    local is_by_id = not relation.is_list and relation.index.handle.id == 0 and type(value) == 'number'
+    return is_by_id and (meter.can_borrow or not relation.space.is_existing)
+end
+
+-- Returns the related row, or nil. Only if is_lookup() is true.
+function relations.look_up(relation, value, meter)
+    if meter.can_borrow then
+        return (indexes.peek(relation.index.handle, value))
+    end
+    local target = indexes.lookup(relation.index.handle, value)
+    if target then
+        meter:step()
+    end
+    return target
+end
+
 local function find_match(relation, value, meter, examine)
     meter:step()
-    local handle = relation.index.handle
-    -- A lookup by id needs no cursor.
-    local is_lookup = not relation.is_list and handle.id == 0 and type(value) == 'number'
-    if is_lookup and meter.can_borrow then
-        local target = indexes.peek(handle, value)
+    if relations.is_lookup(relation, value, meter) then
+        local target = relations.look_up(relation, value, meter)
         return target and examine(relation.filters[1], target, meter) or false
-    elseif is_lookup and not relation.space.is_existing then
-        local target = indexes.lookup(handle, value)
-        if not target then
-            return false
-        end
-        meter:step()
-        return examine(relation.filters[1], target, meter)
     end
 
     local cursor = relations.open_related(relation, value, meter)

@@ -79,6 +79,7 @@ end
 
 local function find_by_branches(compiled, clause, max, search)
     local union = {size = 0, residual = compiled}
+    local is_enforced = true
     for _, branch in ipairs(clause.filters) do
         local found = sources.find(branch, {meter = search.meter, max = max - union.size})
         if found == nil then
@@ -86,6 +87,10 @@ local function find_by_branches(compiled, clause, max, search)
         end
         table.move(found, 1, #found, #union + 1, union)
         union.size = union.size + found.size
+        is_enforced = is_enforced and residuals.is_empty(found.residual)
+    end
+    if is_enforced then
+        union.residual = residuals.derive(compiled, compiled.fields, residuals.copy_clauses(compiled, clause))
     end
     return union
 end
@@ -331,21 +336,10 @@ local function list_by_blocks(list, relation, found, meter)
     meter:give_back(block)
 end
 
---- Returns the distinct values that the field `near` of a row can have to match a relation, such as the ids of the caller's
---- organizations. Returns nil if that needs more than `max` related rows. The meter caches the result for the rest of the read.
----@param meter Meter
----@return any[]?
-function sources.find_related_values(relation, max, meter)
-    local state = meter:state_of(relation)
-    if state.list ~= nil then
-        return state.list.values
-    elseif max <= (state.exceeded_max or -1) then
-        return nil
-    end
-
+---@return RelatedValues?
+local function list_matches(relation, max, meter)
     local found = find_related_rows(relation, max, meter)
     if found == nil then
-        state.exceeded_max = max
         return nil
     end
 
@@ -359,7 +353,35 @@ function sources.find_related_values(relation, max, meter)
         list_by_rows(list, relation, found, meter)
     end
     list.is_complete = meter.can_borrow or has_stable_order(relation, found)
-    if relation.is_recursive and not tree_lists.complete(list, relation, max, meter) then
+    return list
+end
+
+---@return RelatedValues?
+local function list_all_levels(relation, max, meter)
+    local state = meter:state_of(relation)
+    if state.walk == nil then
+        local matches = list_matches(relation, max, meter)
+        state.walk = matches and tree_lists.begin(matches, relation, meter)
+    end
+    return state.walk and tree_lists.complete(state.walk, max)
+end
+
+--- Returns the distinct values that the field `near` of a row can have to match a relation, such as the ids of the caller's
+--- organizations. Returns nil if that needs more than `max` related rows. The meter caches the result for the rest of the read.
+---@param meter Meter
+---@return any[]?
+function sources.find_related_values(relation, max, meter)
+    local state = meter:state_of(relation)
+    if state.list ~= nil then
+        return state.list.values
+    elseif max <= (state.exceeded_max or -1) then
+        return nil
+    end
+
+    local list_values = relation.is_recursive and list_all_levels or list_matches
+    local list = list_values(relation, max, meter)
+    if list == nil then
+        state.exceeded_max = max
         return nil
     end
     state.list = list

@@ -18,10 +18,16 @@ local tree_lists = {}
 local SMALL_SUBTREE = 500
 local SMALL_SHARE = 0.01
 
----@class TreeWalk
+---@class TreeWalk A walk that has reached its `max` goes on when the read can afford more.
+---@field list RelatedValues
+---@field position integer Of the next value of the list to follow.
+---@field level_end integer The position of the last value with the same depth.
+---@field depth integer
+---@field is_large boolean? True if only a scan may complete the walk.
 ---@field relation table
 ---@field meter Meter
 ---@field max number The most values of the list.
+---@field used_values any[] The values for which the index has had rows.
 ---@field edges Edges? Set if the space was scanned.
 
 ---@class Edges The rows of a tree, numbered from 1, and chained by their value in one field.
@@ -71,6 +77,9 @@ local function follow_index(list, walk, value)
     walk.meter:step()
     local cursor = cursors.open(relation.near_index, {value}, relation.near_index.equal, walk.meter)
     local row = cursor:next()
+    if row and not rawequal(walk.used_values[#walk.used_values], value) then
+        table.insert(walk.used_values, value)
+    end
     while row and list.count <= walk.max do
         walk.meter:step()
         local next_value = relations.value_of(relation.far, row)
@@ -97,51 +106,78 @@ end
 
 -- Returns false if the list would have too many values.
 ---@param walk TreeWalk
-local function add_levels(list, walk)
+local function advance(walk)
+    local list = walk.list
     local follow = walk.edges and follow_edges or follow_index
-    local position = 1
-    -- The list begins with the ids of the matching rows, or with those of their parents.
-    local depth = walk.relation.is_list and 1 or 0
-    while position <= list.count and list.count <= walk.max do
-        tree_depth.check(walk.relation.space, depth)
-        local last_of_level = list.count
-        while position <= last_of_level and list.count <= walk.max do
-            follow(list, walk, list.values[position])
-            position = position + 1
+    while walk.position <= list.count do
+        if walk.position > walk.level_end then
+            walk.level_end = list.count
+            walk.depth = walk.depth + 1
+            tree_depth.check(walk.relation.space, walk.depth)
         end
-        depth = depth + 1
+        follow(list, walk, list.values[walk.position])
+        if list.count > walk.max then
+            break
+        end
+        walk.position = walk.position + 1
     end
-    return list.count <= walk.max
+    return walk.position > list.count
 end
 
---- Completes a list by reading up to `max` rows. Returns false if that is not enough.
----@param list RelatedValues
----@param meter Meter
-function tree_lists.complete(list, relation, max, meter)
-    local walk = {relation = relation, meter = meter, max = max}
+local function rewind(walk)
+    walk.position = 1
+    walk.level_end = walk.list.count
+    -- The list begins with the ids of the matching rows, or with those of their parents.
+    walk.depth = walk.relation.is_list and 1 or 0
+end
+
+---@param list RelatedValues The values of the matching rows.
+---@return TreeWalk
+function tree_lists.begin(list, relation, meter)
+    local walk = {list = list, relation = relation, meter = meter, used_values = {}}
+    rewind(walk)
+    return walk
+end
+
+--- Completes a walk by reading up to `max` rows. Returns its list, or nil if that is not enough.
+---@param walk TreeWalk
+---@return RelatedValues?
+function tree_lists.complete(walk, max)
+    local relation = walk.relation
     local length = row_versions.estimate_length(relation.index.handle)
-    local small_size = math.max(SMALL_SUBTREE, SMALL_SHARE * length)
-    local state = meter:state_of(relation)
-    local can_scan = relations.can_scan(relation, meter)
+    local largest_subtree = math.huge
+    if relations.can_scan(relation, walk.meter) then
+        largest_subtree = math.max(SMALL_SUBTREE, SMALL_SHARE * length)
+    end
 
     if relation.is_list then
         -- The walk goes up, and a row has few ancestors.
         walk.max = math.huge
-    elseif state.is_large_subtree then
-        walk.edges = tree_lists.scan_edges(relation, {from = relation.near, to = relation.far}, meter)
-    elseif can_scan then
-        walk.max = math.min(max, small_size)
+    elseif not walk.is_large then
+        walk.max = math.min(max, largest_subtree)
+    elseif max < length then
+        return nil
+    else
+        walk.max = math.huge
+        walk.edges = tree_lists.scan_edges(relation, {from = relation.near, to = relation.far}, walk.meter)
+        rewind(walk)
     end
-    -- During a yield, a row can move to a parent whose children were looked up already.
-    list.is_complete = list.is_complete and (meter.can_borrow or walk.edges ~= nil)
+    if not advance(walk) then
+        walk.is_large = max >= largest_subtree
+        return nil
+    end
 
-    if add_levels(list, walk) then
-        return true
+    local list = walk.list
+    if walk.edges == nil then
+        -- During a yield, a row can move to a parent whose children were looked up already.
+        list.is_complete = walk.meter.can_borrow
     end
-    state.is_large_subtree = can_scan and max >= small_size
-    -- A large subtree waits until the read can afford the scan.
-    state.exceeded_max = state.is_large_subtree and length - 1 or max
-    return false
+    if walk.edges == nil and not relation.is_list then
+        -- Most rows of a subtree are leaves, whose children need not be looked up again.
+        list.values = walk.used_values
+        list.count = #list.values
+    end
+    return list
 end
 
 return tree_lists
