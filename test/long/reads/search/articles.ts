@@ -29,12 +29,17 @@ export async function expectExactIndex(cluster: TestCluster, node: string, numbe
     node,
     `local name, numbers = ...
     local entries, differences = {}, {}
-    for _, row in box.space.articles:pairs() do
+    local rows = box.space.articles:select({}, {limit = 1e6})
+    local stored_entries = box.space[name]:select({}, {limit = 1e6})
+    local yield_if_due = require('records.storage.garbage').pacer()
+    for _, row in ipairs(rows) do
+        yield_if_due()
         for _, number in ipairs(numbers) do
             for word in (row[number] ~= nil and row[number] or 'blank page'):lower():gmatch('%w+') do entries[word .. ' ' .. row[1]] = true end
         end
     end
-    for _, entry in box.space[name]:pairs() do
+    for _, entry in ipairs(stored_entries) do
+        yield_if_due()
         local text = entry[1] .. ' ' .. entry[2]
         differences[#differences + 1], entries[text] = not entries[text] and 'surplus ' .. text or nil, nil
     end
