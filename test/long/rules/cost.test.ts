@@ -112,8 +112,9 @@ test('1,000 tenants that ask at once share calls', async () => {
     });
   };
   const askAll = async () => void (await Promise.all(callers.map(ask)));
-  // New connections arrive one by one.
-  await askAll();
+  // New connections arrive one by one, so they are opened in advance: in steps that fit into the backlog of the listening socket.
+  for (let count = 250; count <= callers.length; count += 250)
+    await Promise.all(callers.slice(0, count).map(ask));
   const { calls, examined } = await workOf(askAll);
   // A request has two reads, which examine a row each. On a busy machine, the gateway can repeat them all.
   expect(calls).toBeLessThan(examined / 4);
