@@ -78,7 +78,7 @@ export class Store {
   readonly #caller: StoreCaller;
   /** The rules of the caller. Null if the declaration has neither rules nor fields that a claim fills. */
   readonly #access: Access | null;
-  /** The same as `#access`, but created for the first derived field if that is null. */
+  /** The rules with which derived fields are computed. In a declaration without rules, null until a read has such a field. */
   #viewpoint: Access | null;
   readonly #operation: StoreOperation;
 

@@ -23,7 +23,9 @@ local NO_ESTIMATE = 0 / 0
 local function estimate(query, row)
     local part = query.parts[1]
     local kind = part.field.type.number_kind
-    if (kind ~= 'decimal' and kind ~= 'float') or part.ordering ~= indexes.DECLARED_ORDERING or part.field.derivation ~= nil then
+    local has_fractions = kind == 'decimal' or kind == 'float'
+    local is_stored = part.field.derivation == nil
+    if not has_fractions or not is_stored or part.ordering ~= indexes.DECLARED_ORDERING then
         return NO_ESTIMATE
     end
     local number = columns.read_number(row, part.field)

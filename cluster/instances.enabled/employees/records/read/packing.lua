@@ -28,7 +28,8 @@ local output = buffer.ibuf()
 ---@param meter Meter
 function packing.can_pack(query, meter)
     local has_rows = query.kind == 'rows' or (query.kind == 'page' and query.limit <= MAX_ARRAY_16_LENGTH)
-    return has_rows and meter.can_borrow and msgpack.object_from_raw ~= nil and not query.space.is_existing and query.derived == nil
+    local can_copy_bytes = meter.can_borrow and not query.space.is_existing and query.derived == nil
+    return has_rows and can_copy_bytes and msgpack.object_from_raw ~= nil
 end
 
 local function write_list_header(length)
