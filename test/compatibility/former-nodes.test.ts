@@ -1,10 +1,14 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { waitForSchema } from '../../tools/testkit/wait-for-schema.js';
+import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
 import { needs } from '../support/needs.js';
 import { waitForReplication } from '../support/replication.js';
 import { withConfigOf } from './releases.js';
 
 /* During an upgrade, nodes of version 0.1 call functions that have other names and replies today. Tarantool 2.6 elects by others. */
+
+const measureLog = `return require('replicaset.candidate_backoff').log_length()`;
 
 describe('a node of version 0.1', needs('Tarantool 3'), () => {
   const cluster = useCluster({ adjust: withConfigOf('0.1.0', 'tarantool3') });
@@ -13,7 +17,7 @@ describe('a node of version 0.1', needs('Tarantool 3'), () => {
   let followers: readonly string[];
   beforeAll(async () => {
     leader = await cluster().waitForLeader();
-    // As a leader does before a transfer: a node that is behind gets no votes.
+    await waitForSchema(cluster());
     await waitForReplication(cluster());
     ({ term } = await cluster().status(leader));
     followers = cluster().names.filter((name) => name !== leader);
@@ -46,6 +50,11 @@ describe('a node of version 0.1', needs('Tarantool 3'), () => {
     expect(await call('stand_for_election', request)).toEqual({ status: 'ok', is_elected: false });
     const isHandingOver = 'replicaset.is_handing_over = function() return {is_wanted = true} end';
     await cluster().evaluate(leader, isHandingOver);
+    // As a leader does before a transfer: a node that is behind gets no votes.
+    await waitFor('all nodes have the same log', async () => {
+      const lengths = cluster().names.map((name) => cluster().evaluate(name, measureLog));
+      return new Set(await Promise.all(lengths)).size === 1;
+    });
     expect(await call('stand_for_election', request)).toEqual({ status: 'ok', is_elected: true });
     expect(await cluster().waitForLeader({ not: leader })).toBe(followers[0]);
   });
