@@ -1,3 +1,4 @@
+import { NodeLimitError } from '../../model/errors.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import {
@@ -86,6 +87,7 @@ export class TwoSidedScan {
   readonly #relations: ReadonlyMap<RelationFilter, RelationMatches>;
   /** True once a read of candidates has exceeded a limit of the nodes. */
   #wasRefused = false;
+  #maxInlinedValues = maxInlinedValues;
 
   /** `list.limit` is the size of the first batch. */
   constructor(list: Read<'page'>, scope: TwoSidedScanScope, wantedRows: WantedRows) {
@@ -120,7 +122,8 @@ export class TwoSidedScan {
       const isTentative = isFirstTry || this.#list.isTentative === true;
       batch = await this.#candidates.peek({ ...this.#buildNodeFilters(), isTentative });
     } catch (error) {
-      if (!isReadLimitError(error) || this.#wasRefused) throw error;
+      if (this.#mayBeCausedByHiddenRow(error)) this.#maxInlinedValues = Number.MAX_SAFE_INTEGER;
+      else if (!isReadLimitError(error) || this.#wasRefused) throw error;
       // Only the join values can narrow this list enough, so list them before the second try.
       this.#wasRefused = true;
       this.#allowScansOfRelations();
@@ -139,6 +142,15 @@ export class TwoSidedScan {
     let { rows } = batch;
     for (const clause of this.#clauses) rows = await this.#filterByClause(rows, clause);
     return { rows, isLast: batch.isLast };
+  }
+
+  /**
+   * True if a node has failed on one row, as at the overflow of a derived field, while it had only a part of the rule. A hidden row must
+   * not fail a read, so the nodes then get all join values, however many there are.
+   */
+  #mayBeCausedByHiddenRow(error: unknown): boolean {
+    const hasPartialRule = this.#list.rule !== undefined && this.#maxInlinedValues === maxInlinedValues;
+    return hasPartialRule && error instanceof NodeLimitError;
   }
 
   #allowScansOfRelations(): void {
@@ -188,7 +200,9 @@ export class TwoSidedScan {
   #planPushdown(): PushdownPlan | null {
     const rest = { ...this.#list, after: this.#candidates.after };
     // A relation whose listing is incomplete has an infinite size.
-    const largeRelations = [...this.#relations].filter(([, matches]) => matches.size > maxInlinedValues);
+    const largeRelations = [...this.#relations].filter(
+      ([, matches]) => matches.size > this.#maxInlinedValues,
+    );
     const [largeRelation] = largeRelations;
     if (largeRelation === undefined)
       return { parts: [[]], buildRead: () => ({ ...rest, ...this.#buildNodeFilters() }) };
@@ -233,7 +247,7 @@ export class TwoSidedScan {
       // A relation that the nodes can evaluate stays in the filter.
       if (matches === undefined) return createCompoundFilter({ $related: [related] });
       if (related === override?.related) return buildValuesFilter(matches.link.near, override.values);
-      if (matches.size <= maxInlinedValues) return buildValuesFilter(matches.link.near, matches.values);
+      if (matches.size <= this.#maxInlinedValues) return buildValuesFilter(matches.link.near, matches.values);
       // The relation is left out: it becomes the constant with which the whole filter excludes no candidate.
       return isNegated ? noRow : everyRow;
     };
