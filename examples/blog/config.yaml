@@ -28,7 +28,7 @@ roles_cfg:
         fields:
           - { name: id, type: unsigned }
           - { name: username, type: string, unique: true, collation: unicode_ci, max: 40 }
-          - { name: bio, type: string, is_nullable: true, multiline: true, max: 1000 }
+          - { name: bio, type: text, is_nullable: true, max: 1000 }
       accounts:
         # Only the operations of accounts.ts use it.
         read: false
@@ -47,7 +47,7 @@ roles_cfg:
           - { name: author_id, type: unsigned, references: users, default: { claim: sub } }
           - { name: status, type: string, values: [DRAFT, PUBLISHED], default: DRAFT, index: true }
           - { name: title, type: string }
-          - { name: body, type: string, multiline: true, trim: false, max: 20000 }
+          - { name: body, type: text, min: 1, max: 20000 }
           - { name: created_at, type: datetime, default: now, write: false }
           - { name: updated_at, type: datetime, default: now, on_update: now }
       tags:
@@ -66,7 +66,7 @@ roles_cfg:
           - { name: id, type: unsigned }
           - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
           - { name: author_id, type: unsigned, references: users, default: { claim: sub } }
-          - { name: body, type: string, multiline: true, max: 2000 }
+          - { name: body, type: text, min: 1, max: 2000 }
           - { name: created_at, type: datetime, default: now, write: false }
       favorites:
         read: { or: [{ user_id: { claim: sub } }, { article: *visible }] }

@@ -145,7 +145,7 @@ roles_cfg:
           - { name: id, type: unsigned }
           - { name: booking_id, type: unsigned, references: bookings, on_remove: cascade, immutable: true }
           - { name: author, type: string, default: { claim: sub } }
-          - { name: text, type: string, multiline: true, max: 2000 }
+          - { name: text, type: text, min: 1, max: 2000 }
           - { name: created_at, type: datetime, default: now, write: false }
 
       attachments:

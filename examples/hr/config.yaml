@@ -45,6 +45,7 @@ roles_cfg:
             tree: true
           - name: salary
             type: decimal
+            scale: 2
             min: 0
             description: For one month.
             write: *hr
@@ -90,7 +91,7 @@ roles_cfg:
           - { name: id, type: unsigned }
           - &employee { name: employee_id, type: unsigned, references: employees, immutable: true }
           - { name: title, type: string }
-          - { name: amount, type: decimal, min: 0 }
+          - { name: amount, type: decimal, scale: 2, min: 0 }
         rows: [[1, 5, Travel, '150.50']]
 
       payslips:
@@ -100,7 +101,7 @@ roles_cfg:
         fields:
           - { name: employee_id, type: unsigned, references: employees }
           - { name: month, type: string, index: true, pattern: '^\d{4}-(0[1-9]|1[0-2])$' }
-          - { name: gross, type: decimal }
+          - { name: gross, type: decimal, scale: 2 }
 
       audits:
         read: *hr

@@ -7,7 +7,7 @@ import {
   type DeclaredMap,
 } from '../../records/declaration/declared-entries.js';
 import { snakeCase } from '../../records/model/names.js';
-import { ruleKinds } from '../../records/model/space.js';
+import { listDeclaredSpaces, ruleKinds, type Space } from '../../records/model/space.js';
 import { filterOperators } from '../../records/values/filter-operators.js';
 
 /* What each version after 0.5.0 has added to config.yaml and to custom code. A new key or option needs an entry in `additions`. */
@@ -22,6 +22,7 @@ export interface ReleasedCode {
 
 export interface ReleasedProject extends Pick<ClusterDefinition, 'readOwnWrites'>, Partial<ReleasedCode> {
   readonly declaration: Pick<ClusterDefinition['declaration'], 'given' | 'givenAccess'>;
+  readonly spaces?: readonly Space[];
 }
 
 export interface NewerKey {
@@ -53,11 +54,18 @@ const additions: readonly Additions[] = [
   },
   {
     version: '0.7.0',
-    inSettings: ({ readOwnWrites }) => (readOwnWrites === undefined ? [] : ['read_own_writes']),
+    inSettings: ({ readOwnWrites, spaces = [] }) => [
+      ...(readOwnWrites === undefined ? [] : ['read_own_writes']),
+      ...listDeclaredSpaces(spaces)
+        .filter(({ updateCases }) => updateCases !== null)
+        .map(({ name }) => `spaces.${name}.update`),
+    ],
     inSpace: (space) => findKeys(space, ['derived']),
     inField: (field) => [
       ...(isNonEmptyMap(field['on_update']) ? ['on_update.claim'] : []),
-      ...findKeys(field, ['tree', 'inverse_row']),
+      ...findKeys(field, ['tree', 'inverse_row', 'scale']),
+      ...(field['type'] === 'text' ? ['type'] : []),
+      ...(hasInitialValue(field) ? ['default'] : []),
     ],
     inCode({ operations = [], tasks = [], routes = [], readOwnWrites }) {
       const withOneFunction = operations.filter(
@@ -97,6 +105,9 @@ function* findUses(project: ReleasedProject, added: Additions): Iterable<string>
 
 const findKeys = (entry: DeclaredMap, keys: readonly string[]): readonly string[] =>
   keys.filter((key) => key in entry);
+
+const hasInitialValue = (field: DeclaredMap): boolean =>
+  field['is_nullable'] === true && field['default'] != null && !isNonEmptyMap(field['default']);
 
 const describeUses = (users: readonly NamedCode[], feature: string): readonly string[] =>
   users.map(({ place, name }) => `${place}: ${name} has ${feature}`);

@@ -57,7 +57,7 @@ export async function planRelease(
   { testsAllConstraints = false, code }: PlanOptions = {},
 ): Promise<ReleasePlan> {
   assertNodesSupportReleases(nodes);
-  const project = { ...code, declaration, readOwnWrites };
+  const project = { ...code, declaration, spaces, readOwnWrites };
   const versionWarnings = checkVersionsKnowKeys(project, listObservedNodes(nodes));
 
   const replies = await Promise.all(

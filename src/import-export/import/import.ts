@@ -64,7 +64,7 @@ export class Importer {
     this.#findings = new Findings({ listener, onWarning: operator?.onWarning, clock: job.context.clock });
     this.#commandHooks = operator;
     this.options = parseImportOptions(job);
-    this.#forbidden = authorizeImport(job, this.options);
+    this.#forbidden = authorizeImport(job, this.options, { isByOperator: operator !== undefined });
   }
 
   /** Hashes the file and the options that affect the written rows. An attempt can resume an earlier one only with an equal digest. */

@@ -81,7 +81,7 @@ function omitRedundantForbiddenValues(
 /** True if a new row gets the same value without this cell, from the field's default or from the caller's token. */
 function equalsFallback(plan: ImportPlan, { values }: FileRow, field: SpaceField): boolean {
   const value = values[field.index];
-  if (value == null) return true;
+  if (value == null) return field.initial === null;
 
   const fallback = plan.getFallback(field);
   return fallback !== null && toEqualityKey(value, field) === toEqualityKey(fallback, field);

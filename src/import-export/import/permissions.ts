@@ -28,15 +28,24 @@ export const findForbiddenFields = (
  * of that mutation that the caller may not use, so that each row can be checked against them.
  * @throws GraphQLHttpError with the code FORBIDDEN
  */
-export function authorizeImport(job: FileJob, options: ImportOptions): ForbiddenFields {
+export function authorizeImport(
+  job: FileJob,
+  options: ImportOptions,
+  { isByOperator }: { readonly isByOperator: boolean },
+): ForbiddenFields {
   const { space, schema } = job;
+  // `mutations: false` closes a space only to clients.
+  if (isByOperator && !space.hasMutations && !space.isReadOnly) return { forValues: [], forNulls: [] };
+
   const verb = options.upsertKey === null ? 'add' : 'upsert';
   const mutations = Object.values(schema.getMutationType()?.getFields() ?? {});
   // `wantedName` is the regular name of a mutation, such as `addEmployee`. The actual name differs if the regular name was taken.
   const mutation = mutations.find(({ extensions }) => extensions.wantedName === `${verb}${space.names.type}`);
   const inputType = getNamedType(mutation?.args[0]?.type);
   if (mutation === undefined || inputType === undefined) {
-    const setting = space.isReadOnly ? 'read_only: true' : 'mutations: false';
+    const setting = space.isReadOnly
+      ? 'read_only: true'
+      : 'mutations: false; only the command import can load it';
     const message = `${space.name} does not allow imports, because it has ${setting}`;
     throw new GraphQLHttpError(message, { code: 'FORBIDDEN' }, { status: 403, headers: {} });
   }

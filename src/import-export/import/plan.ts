@@ -1,5 +1,6 @@
 import { findOwnConstraint } from '../../records/model/constraints.js';
 import type { Id } from '../../records/model/ids.js';
+import { fillInitialValues, getConstantDefault } from '../../records/model/initial-values.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import {
   canBeGenerated,
@@ -31,7 +32,7 @@ interface PlanOptions {
  * stored rows, so a resumed import has the same batches.
  *
  * In `row.values`, null is an empty cell, and undefined is a value that the file does not give. A new row then gets the field's
- * "fallback": its preset, or else its default.
+ * "fallback": its preset, or else its default. The default of a nullable field does not replace an empty cell.
  */
 export class ImportPlan {
   readonly space: Space;
@@ -67,7 +68,7 @@ export class ImportPlan {
 
     const presets = space.fields.map((field) => context.store.presetOf(field));
     this.requiredFields = listRequiredFields(space, presets);
-    this.#fallbacks = space.fields.map((field) => presets[field.index] ?? field.default);
+    this.#fallbacks = space.fields.map((field) => presets[field.index] ?? getConstantDefault(field));
 
     this.order = new RowOrder({ isSharded: space.shardingKey !== null });
     this.idIndex = new KeyIndex(space.key);
@@ -89,7 +90,9 @@ export class ImportPlan {
 
   /** Returns the value that the field gets if the row is added. Null if there is neither a value nor a fallback. */
   getValueOrFallback({ values }: FileRow, field: SpaceField): StoredValue {
-    return values[field.index] ?? this.getFallback(field);
+    const value = values[field.index];
+    if (value === null && field.initial !== null) return null;
+    return value ?? this.getFallback(field);
   }
 
   /** Returns the preset or the default of a field, or null if it has neither. */
@@ -193,17 +196,21 @@ export class ImportPlan {
 
     const values = space.fields.map(({ index }) => row.values[index] ?? null);
     const deferredFields = this.listDeferredReferences(row);
-    for (const field of this.listPlaceholders(row)) {
+    const placeholders = this.listPlaceholders(row);
+    for (const field of placeholders) {
       // A reference that cannot be null points to the row itself for now.
       values[field.index] = field.isNullable ? null : this.getValueOrFallback(row, space.key[0]);
     }
 
-    if (upsertKey === null || this.isAlwaysAdded(row)) return { kind: 'add', space, path, values };
+    const isOmitted = (field: SpaceField) =>
+      row.values[field.index] === undefined && !placeholders.includes(field);
+    const newRow = fillInitialValues(space, values, isOmitted);
+    if (upsertKey === null || this.isAlwaysAdded(row)) return { kind: 'add', space, path, ...newRow };
     const step = {
       kind: 'upsert',
       space,
       path,
-      values,
+      ...newRow,
       by: upsertKey,
       changes: this.collectChanges(row),
     } as const;

@@ -26,7 +26,8 @@ export function createSameCheck(plan: ImportPlan, constraint: Constraint) {
   const readSharedValues = ({ values }: FileRow, space: Space) =>
     sharedFields.map(({ name }, position) => {
       const field = findField(name, space);
-      const value = values[field.index] ?? null;
+      const given = values[field.index];
+      const value = given === undefined ? field.initial : given;
       const isUnknown =
         value === null && (plan.upsertKey !== null || field.preset !== null || isRequired(space, field));
       return isUnknown ? undefined : normalizers[position]?.([value ?? field.default]);

@@ -1,5 +1,6 @@
 import type { SpaceField } from '../../records/model/space.js';
 import type { TypeName } from '../../records/values/field-types.js';
+import { exceedsScale } from '../../records/values/scale.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow } from '../read/row-file.js';
 import type { ImportPlan } from './plan.js';
@@ -50,8 +51,8 @@ export class TrialSelection {
   constructor(plan: ImportPlan, { isEmpty }: { readonly isEmpty: boolean }) {
     const { space } = plan;
     this.#plan = plan;
-    // In an empty space, the file alone decides whether its rows form a tree.
-    const hasConstraints = space.constraints.some(({ kind }) => kind !== 'tree');
+    // In an empty space, the file alone decides whether its rows form a tree. A scale concerns one value.
+    const hasConstraints = space.constraints.some(({ kind }) => kind !== 'tree' && kind !== 'scale');
     this.#triesAllRows = !isEmpty || space.isExisting || space.hasRules || hasConstraints;
     this.#columns = space.fields
       .filter(({ type, references }) => references !== null || !portableTypes.has(type))
@@ -85,6 +86,7 @@ export class TrialSelection {
     if (value === null || (field.references !== null && knownIds.has(value))) return false;
     if (field.references !== null && !this.#plan.writesReferencedRow(row, field)) return true;
     if (portableTypes.has(field.type)) return false;
+    if (exceedsScale(value, field)) return true;
     return !(hasPassed && ordinaryValues[field.type]?.test(String(value)));
   }
 }

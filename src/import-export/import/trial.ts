@@ -105,7 +105,7 @@ function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext):
 
   if (refusal.code === 'FORBIDDEN') {
     // A row-level rule that reads the imported space may depend on other rows of the file.
-    const rules = [store.ruleOfStep(step, 'add'), store.ruleOfStep(step, 'update')];
+    const rules = store.listRulesOfStep(step);
     const rulesReadImportedSpace = rules
       .flatMap(listRelationFilters)
       .some(({ space }) => space === plan.space.name);

@@ -1,5 +1,6 @@
 import { quoteForShell } from '../../base/shell-words.js';
 import { hasDefault, type SpaceField } from '../../records/model/space.js';
+import { longerStringAdvice } from '../../records/model/values.js';
 import { idLimits } from '../../records/values/number-types.js';
 import { askUnlessSkipped, type CellSettings } from './cell-settings.js';
 import { doubtfulMarkers, listNamedMarkers } from './null-markers.js';
@@ -63,8 +64,10 @@ export function reconsiderInvalidString(
   if (!isTooLong) return mistake;
   // A reference has the limits of the key that it refers to.
   if (field.references !== null) return explainLabel(column);
+  const requirement = mistake.reason.replace(longerStringAdvice, '');
+  const alternative = requirement === mistake.reason ? '' : ', or give it type: text';
   return new CellMistake(
-    `${mistake.reason}, and has ${length}: shorten it, or raise max of the field ${field.name} in config.yaml`,
+    `${requirement}, and has ${length}: shorten it, or raise max of the field ${field.name} in config.yaml${alternative}`,
   );
 }
 

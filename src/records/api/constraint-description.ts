@@ -9,7 +9,7 @@ export type ConstraintDescription = {
   /** The name that an error has in `constraint`. */
   readonly name: string;
 } & (
-  | { readonly kind: 'immutable' | 'tree' }
+  | { readonly kind: 'immutable' | 'scale' | 'tree' }
   /** A value without next values is final. */
   | { readonly kind: 'transitions'; readonly changes: readonly AllowedChanges[] }
   /** The row that `reference` leads to has the same values in `sharedFields`. */
@@ -31,6 +31,7 @@ function describeConstraint(constraint: Constraint): ConstraintDescription {
   const { name } = constraint;
   switch (constraint.kind) {
     case 'immutable':
+    case 'scale':
     case 'tree':
       return { name, kind: constraint.kind };
     case 'transitions': {

@@ -1,5 +1,6 @@
 import { findOwnConstraint } from '../model/constraints.js';
 import { isFormerSpace } from '../model/former-names.js';
+import { getConstantDefault, startsAtNow } from '../model/initial-values.js';
 import { chooseLabelFields } from '../model/label.js';
 import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
@@ -289,7 +290,7 @@ function describeField(
   const isSortable = order !== null && (isIndexed || canSortWithoutIndex);
   const canOrder = isSortable && allowsOrder(space, order, view);
   const operators = canFilter(space, graphqlName, view) ? listFieldOperators(field) : [];
-  const declaredDefault = field.defaultsToNow ? 'now' : field.default;
+  const declaredDefault = startsAtNow(field) ? 'now' : getConstantDefault(field);
   const constraints = describeConstraints(space, field);
 
   return {

@@ -13,7 +13,7 @@ import {
 import { findDerivedNameProblem } from './stored-fields.js';
 
 /*
- * Parses the constraints of a space in config.yaml: `immutable`, `transitions`, `same` and `tree` of its fields, and its `checks`. The
+ * Parses the constraints of a space in config.yaml: `immutable`, `transitions`, `same`, `scale` and `tree` of its fields, and its `checks`. The
  * nodes build the same constraints in constraints/compilation.lua, and rely on the validation here.
  */
 
@@ -57,6 +57,8 @@ export function parseConstraints(context: ConstraintContext): readonly Constrain
       addIfValid(`${path}.transitions`, parsed);
     }
     if (field.isTree) constraints.push({ kind: 'tree', name: `${field.name}.tree`, fields: [field] });
+    if (field.scale !== null)
+      constraints.push({ kind: 'scale', name: `${field.name}.scale`, fields: [field] });
     // Any other type of `same` has been reported already.
     if (Array.isArray(same)) addIfValid(`${path}.same`, parseSame(same, field, context));
   }

@@ -1,3 +1,4 @@
+import { startsAtNow } from '../model/initial-values.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { ReportProblem } from './declared-entries.js';
 
@@ -22,7 +23,7 @@ export function parseExpiry(
 
 function findProblem({ isReadOnly }: PartialSpace, field: SpaceField | null): string | null {
   if (field?.type !== 'datetime') return 'must be the name of a field of type datetime';
-  if (field.defaultsToNow || field.isSetOnUpdate)
+  if (startsAtNow(field) || field.isSetOnUpdate)
     return `${field.name} is set to now, so rows would be removed at once; use a field that has the time of the removal`;
   return isReadOnly ? 'is not for a space with read_only: true' : null;
 }

@@ -1,4 +1,5 @@
 import { asObject } from '../../base/json.js';
+import { isNow } from '../model/initial-values.js';
 import { avoidTakenNames, camelCase } from '../model/names.js';
 import type { SpaceField } from '../model/space.js';
 import { findPatternMismatch, normalizeFieldValue } from '../model/values.js';
@@ -7,7 +8,9 @@ import { noLimits } from '../values/field-type.js';
 import { fieldTypes, isTypeName, getStoredFieldType, typeNames } from '../values/field-types.js';
 import { idLimits } from '../values/number-types.js';
 import { findPatternProblem } from '../values/patterns.js';
+import { describeScale, exceedsScale, isScale } from '../values/scale.js';
 import { isStoredValue, type FieldLimits, type StoredValue } from '../values/stored-value.js';
+import { longTextLimits } from '../values/text-type.js';
 import {
   identifierRule,
   isIdentifier,
@@ -16,6 +19,7 @@ import {
   type ReportProblem,
 } from './declared-entries.js';
 import { findEnumProblems } from './declared-values.js';
+import { declarableTypes } from './field-key-definitions.js';
 import {
   checkFieldKeys,
   checkKeysSuitField,
@@ -43,7 +47,7 @@ export function parseField(entry: unknown, context: FieldContext, report: Report
     return null;
   }
 
-  const keys = checkFieldKeys(entry, context, report);
+  const keys = expandText(checkFieldKeys(entry, context, report), context);
   const { type, permission } = keys;
   const name = isIdentifier(keys.name) ? keys.name : null;
   if (name === null) report(`${path}.name`, identifierRule);
@@ -62,7 +66,19 @@ export function parseField(entry: unknown, context: FieldContext, report: Report
   checkKeysSuitField(keys, field, context, report);
   if (field.isKey || field.isIndexed) report(path, findIndexProblem(field));
   const defaultValue = parseDefault(keys.default, field, `${path}.default`, report);
-  return name === null ? null : { ...field, default: defaultValue };
+  if (name === null) return null;
+  if (field.isNullable) return { ...field, initial: defaultValue };
+  return { ...field, default: field.defaultsToNow ? null : normalizeFieldValue(defaultValue, field) };
+}
+
+/** Replaces `type: text` by the keys that it stands for, except in a field that holds ids or the values of an enum. */
+function expandText(keys: DeclaredFieldKeys, { index, space }: FieldContext): DeclaredFieldKeys {
+  const isFreeText =
+    !space.keyPositions.includes(index) && keys.references === undefined && keys.values === undefined;
+  if (keys.type !== 'text' || !isFreeText) return keys;
+
+  const limits = space.isExisting ? {} : longTextLimits;
+  return { ...limits, multiline: true, trim: false, ...keys, type: 'string' };
 }
 
 /** Returns why a field cannot be indexed, or null if it can. */
@@ -125,7 +141,9 @@ function buildBaseField(
     ...parseAccess(keys, path),
     description,
     default: null,
-    defaultsToNow: keys.default === 'now' && isTimeType(type),
+    defaultsToNow: isNow(keys.default, keys) && keys.is_nullable !== true,
+    initial: null,
+    scale: type === 'decimal' && isScale(keys.scale) ? keys.scale : null,
     isSetOnUpdate: keys.on_update !== undefined,
     updateClaim: parseClaimName(keys.on_update),
     onRemove: onRemove === 'cascade' || onRemove === 'set_null' ? onRemove : 'restrict',
@@ -183,21 +201,19 @@ function findTypeProblem(
   if (isTypeName(type)) return null;
 
   const intendedType = typeNames.find((name) => type !== undefined && fieldTypes[name].alias === type);
-  if (intendedType === undefined) return `must be one of ${typeNames.join(', ')}`;
+  if (intendedType === undefined) return `must be one of ${declarableTypes.join(', ')}`;
   return `must be ${intendedType}, not ${String(type)}`;
 }
 
-/** Returns the constant default of a field. Returns null if the default is absent, invalid, `now`, or `{ claim: … }`. */
+/** Returns the default of a field as it is declared. Returns null if the default is absent, invalid, or `{ claim: … }`. */
 function parseDefault(value: unknown, field: SpaceField, path: string, report: ReportProblem): StoredValue {
   if (value == null || isNonEmptyMap(value)) return null;
 
   if (field.isKey) report(path, 'can only name a claim in a key: { claim: sub }');
-  const problem = field.defaultsToNow ? null : findDeclaredValueProblem(value, field);
+  const problem = isNow(value, field) ? null : findDeclaredValueProblem(value, field);
   if (problem !== null) report(path, isTimeType(field.type) ? `${problem}, or now` : problem);
-  if (field.isNullable || field.isUnique) report(path, 'is not for a nullable or unique field');
-
-  if (problem !== null || field.defaultsToNow) return null;
-  return isStoredValue(value) ? normalizeFieldValue(value, field) : null;
+  if (field.isUnique) report(path, 'is not for a unique field');
+  return problem === null && isStoredValue(value) ? value : null;
 }
 
 /** Returns the declared `min` and `max` of a field, or the defaults of its type. Null means unlimited. */
@@ -253,6 +269,7 @@ export function findDeclaredValueProblem(value: unknown, field: SpaceField): str
     return `must be of type ${field.type}${example}`;
   }
   if (field.values !== null) return findEnumValueProblem(value, field.values);
+  if (exceedsScale(value, field)) return describeScale(field);
 
   const problem = type.check?.(value, field) ?? findPatternMismatch(value, field);
   const isNumeric = type.limits?.of === 'value';

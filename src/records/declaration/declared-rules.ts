@@ -24,6 +24,7 @@ import {
   type InheritanceWord,
   type ParsedRule,
 } from './inherited-rules.js';
+import { isRowState, parseUpdateCases, summarizeCases } from './update-cases.js';
 
 /*
  * Parses the row-level security rules of a space in config.yaml. A rule is true, false, or a filter that can refer to the permissions and
@@ -104,10 +105,21 @@ function addRulesToSpace(
   const parseAndAddRule = (path: string, value: unknown): void =>
     addRule(path, parseWholeRule(value, { space, path }, scope));
 
+  const updateCases = parseUpdateCases(entry['update'], `spaces.${space.name}.update`, {
+    space,
+    parseRule(value, path) {
+      const parsed = parseWholeRule(value, { space, path }, scope);
+      mistakes.push(...parsed.mistakes);
+      return parsed.rule;
+    },
+    report: (path, problem) => recordMistake({ path, mistakes }, problem),
+  });
+
   for (const kind of ruleKinds) {
     if (!(kind in entry)) continue;
     const path = `spaces.${space.name}.${kind}`;
     if (kind === 'read' || kind === 'write') addRule(path, scope.inheritable.get(space, kind));
+    else if (kind === 'update' && updateCases !== null) rules.set(path, summarizeCases(updateCases));
     else parseAndAddRule(path, entry[kind]);
   }
 
@@ -123,7 +135,7 @@ function addRulesToSpace(
   }
 
   const hasRules = declaresRule(entry) || fieldEntries.some(declaresRule);
-  return { ...space, rules, hasRules, ruleMistakes: [...new Set(mistakes)] };
+  return { ...space, rules, updateCases, hasRules, ruleMistakes: [...new Set(mistakes)] };
 }
 
 /** Parses the rule at a path of config.yaml, with the rules that it inherits in place of `readable` and `writable`. */
@@ -218,6 +230,11 @@ function parseKey(name: string, value: unknown, context: RuleContext): Rule {
   if (key?.kind === 'not') return { kind: 'not', rule: parseRule(value, context) };
   if (key?.kind === 'and' || key?.kind === 'or') return parseRuleList(key.kind, value, context);
   if (isTreeRelation(name)) return recordMistake(context, treeAdvice);
+  if (isRowState(name))
+    return recordMistake(
+      context,
+      'is only for the rule update of a space, and can be nested only in `and` and `or`',
+    );
   const allowedKeys = [...listAllowedKeys(filterKeys), ...(isInRule(context) ? ['permission'] : [])];
   return recordMistake(context, `is unknown; use ${allowedKeys.join(', ')}`);
 }

@@ -1,4 +1,5 @@
 import { asObject } from '../../base/json.js';
+import { getConstantDefault } from '../model/initial-values.js';
 import { avoidTakenNames, deriveSpaceNames, snakeCase, type SpaceNames } from '../model/names.js';
 import { hasCertainSingular, pluralize, singularize } from '../model/plurals.js';
 import type { NonEmptyFields, Space, SpaceField } from '../model/space.js';
@@ -113,6 +114,7 @@ export function parseSpace(
     rules: new Map(),
     hasRules: false,
     ruleMistakes: [],
+    updateCases: null,
     constraints: [],
 
     renamedFrom: keys.renamed_from ?? null,
@@ -332,7 +334,10 @@ function parseRows({ keys, path, fields, report }: SpaceContext): FirstRows {
       return null;
     }
 
-    const values = fields.map((field) => row[field.index] ?? field.default);
+    const values = fields.map((field) => {
+      const value = row[field.index];
+      return value === undefined ? getConstantDefault(field) : (value ?? field.default);
+    });
     const problems = fields.map((field) => findDeclaredValueProblem(values[field.index], field));
     for (const [fieldIndex, problem] of problems.entries()) report(`${rowPath}[${fieldIndex}]`, problem);
     return problems.every((problem) => problem === null) ? values : null;

@@ -1,6 +1,9 @@
 import { typeNames } from '../values/field-types.js';
 import { type KeyDefinitions, oneOf, shapes } from './key-definition.js';
 
+/** `text` is short for a `string` with other defaults. */
+export const declarableTypes = [...typeNames, 'text'].toSorted();
+
 /** All YAML keys of a field. field-keys.ts decides which keys suit which field. */
 export const fieldKeys = {
   collation: {
@@ -11,7 +14,7 @@ export const fieldKeys = {
   default: {
     type: 'any',
     description:
-      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. If the field is nullable, unique or in the primary key, its default must be a claim. Rows that are older than the field show a constant default.',
+      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. If the field is unique or in the primary key, its default must be a claim. Older rows show a constant default, unless the field is nullable. In a nullable field, only a claim replaces an explicit null.',
   },
   deprecated: {
     type: 'any',
@@ -127,6 +130,11 @@ export const fieldKeys = {
     description:
       'For a reference: the fields in which both rows must have [the same values](constraints.md#references-within-a-tenant), such as `[tenant]`.',
   },
+  scale: {
+    type: 'number',
+    description:
+      'The most decimal places of a `decimal`. More are refused as a [constraint](constraints.md), and never rounded.',
+  },
   transitions: {
     type: 'any',
     shape: shapes.map,
@@ -147,7 +155,7 @@ export const fieldKeys = {
   },
   type: {
     type: 'any',
-    shape: oneOf(typeNames),
+    shape: oneOf(declarableTypes),
     isRequired: true,
     description:
       'The [type](spaces.md#types) of the values. A reference has the type of the primary key that it refers to.',

@@ -1,5 +1,6 @@
 import type { SpaceField } from '../model/space.js';
 import { findPatternProblem } from '../values/patterns.js';
+import { maxScale } from '../values/scale.js';
 import {
   checkDeclaredKeys,
   identifierRule,
@@ -89,6 +90,10 @@ type KeyCheck = (field: SpaceField, keys: DeclaredFieldKeys, space: SpaceOutline
 const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
   multiline: ({ isMultiline, type }) => (isMultiline && type !== 'string' ? 'is for strings only' : null),
   trim: ({ type }) => (type === 'string' ? null : 'is for strings only'),
+  scale({ type, scale }) {
+    if (type !== 'decimal') return 'is for decimals only';
+    return scale === null ? `must be a whole number from 0 to ${maxScale}` : null;
+  },
   lowercase({ type, references, isKey, isExisting }, { lowercase }) {
     if (lowercase !== true) return null;
     if (type !== 'string') return 'is for strings only';

@@ -27,10 +27,17 @@ function encode(value: unknown): string {
   return `n${Buffer.from(double.buffer).toString('hex')}`;
 }
 
+/** A key without a value is skipped. Tarantool 2.6 reads such a value as '' instead of null. */
+function isHashed(key: string, item: unknown, collection: unknown): boolean {
+  if (item !== '') return item != null;
+  // In any other field, `default: ''` must keep the hash that it has in version 0.6.
+  const { type, is_nullable: isNullable } = asObject(collection);
+  return key === 'default' && (type === 'text' || isNullable === true);
+}
+
 /** Encodes a map or list, independently of the order in which its keys were written. */
 function encodeCollection(collection: unknown): string {
-  // A key without a value is skipped. Tarantool 2.6 reads such a value as '' instead of null.
-  const entries = listEntries(collection).filter(([, item]) => item != null && item !== '');
+  const entries = listEntries(collection).filter(([key, item]) => isHashed(key, item, collection));
   const entryHashes = entries.map(([key, item]) => hash('sha1', encode(key) + encode(item)));
   return `{${entryHashes.toSorted().join('')}}`;
 }

@@ -69,7 +69,7 @@ export const spaceKeys = {
     type: 'boolean',
     default: '`true`',
     description:
-      'With `false`, no mutations are generated. [Custom operations](own-operations.md) can still write the space.',
+      'With `false`, no mutations are generated. [Custom operations](own-operations.md) and the command `import` can still write the space.',
   },
   plural: {
     type: 'string',
@@ -132,7 +132,7 @@ export const spaceKeys = {
     type: 'any',
     shape: shapes.rule,
     description:
-      'A [row-level rule](row-rules.md) that a row must match before and after an update, in addition to `write`.',
+      'A [row-level rule](row-rules.md) for updates, in addition to `write`. It can have [`before` and `after`](row-rules.md#writes).',
   },
   write: {
     type: 'any',

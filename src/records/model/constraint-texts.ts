@@ -1,6 +1,8 @@
 import { toEnumMemberName } from '../values/enum-type.js';
+import { describeScale } from '../values/scale.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { listFieldConstraints } from './constraints.js';
+import { getConstantDefault } from './initial-values.js';
 import { getRelationName, type Check, type Constraint, type Space, type SpaceField } from './space.js';
 import { treeViolation } from './tree.js';
 
@@ -52,7 +54,7 @@ export function explainViolation(constraint: Constraint, field: SpaceField, row:
     case 'immutable':
       return 'cannot be changed';
     case 'transitions':
-      if (row === 'new') return `must be ${printValue(field.default, field)} in a new row`;
+      if (row === 'new') return `must be ${printValue(getConstantDefault(field), field)} in a new row`;
       return `cannot get this value. ${describeTransitions(constraint)}`;
     case 'same': {
       const [reference, ...sharedFields] = constraint.fields;
@@ -61,6 +63,8 @@ export function explainViolation(constraint: Constraint, field: SpaceField, row:
     }
     case 'tree':
       return treeViolation;
+    case 'scale':
+      return describeScale(field);
     case 'check':
       return `must meet the condition ${printCheck(constraint.check)}`;
     default:
@@ -78,7 +82,8 @@ function describeTransitions({
       ([value, nextValues]) =>
         `${toEnumMemberName(value)} to ${nextValues.map(toEnumMemberName).join(' or ')}`,
     );
-  const start = field.default === null ? '' : `A new row has ${printValue(field.default, field)}. `;
+  const firstValue = getConstantDefault(field);
+  const start = firstValue === null ? '' : `A new row has ${printValue(firstValue, field)}. `;
   return `${start}The value can change from ${changes.join(', and from ')}`;
 }
 
@@ -89,6 +94,7 @@ function describeConstraint(constraint: Constraint, field: SpaceField): string {
     case 'transitions':
       return `${describeTransitions(constraint)}.`;
     case 'same':
+    case 'scale':
       return `It ${explainViolation(constraint, field, 'stored')}.`;
     case 'tree':
       return 'The rows form a tree: the parent cannot be the row itself, or one of its descendants.';

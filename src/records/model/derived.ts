@@ -47,6 +47,8 @@ const withoutOptions = {
   preset: null,
   default: null,
   defaultsToNow: false,
+  initial: null,
+  scale: null,
   isSetOnUpdate: false,
   updateClaim: null,
 } as const;

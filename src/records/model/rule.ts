@@ -41,6 +41,12 @@ export interface RelationRule {
   readonly rule: Rule;
 }
 
+/** One way to be allowed an update: the stored row matches `before`, and the changed row matches `after`. */
+export interface UpdateCase<Condition = Rule> {
+  readonly before: Condition;
+  readonly after: Condition;
+}
+
 /** Returns a rule and all rules nested in it, except for the constants true and false. */
 export function flattenRule(rule: Rule): readonly Exclude<Rule, boolean>[] {
   if (typeof rule === 'boolean') return [];

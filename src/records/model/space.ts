@@ -1,7 +1,7 @@
 import { isIntegerType, fieldTypes, type TypeName } from '../values/field-types.js';
 import type { FieldLimits, StoredValue } from '../values/stored-value.js';
 import { avoidTakenNames, snakeCase, type SpaceNames } from './names.js';
-import type { RelationRule, Rule } from './rule.js';
+import type { RelationRule, Rule, UpdateCase } from './rule.js';
 
 /* The model of the spaces that config.yaml declares. A row-level rule is identified by its path in config.yaml. */
 
@@ -58,9 +58,13 @@ export interface SpaceField extends Required<FieldLimits> {
   /** The claim of the caller's token that fills the field of a new row if the input has no value. */
   readonly preset: string | null;
   readonly description: string | null;
-  /** The constant default value. Null if there is no default, or with `defaultsToNow`. */
+  /** The constant that a required field shows if its row has no value. Null if there is no default, or with `defaultsToNow`. */
   readonly default: StoredValue;
   readonly defaultsToNow: boolean;
+  /** The default of a nullable field, a constant or `now`: see initial-values.ts. `default` and `defaultsToNow` are then unset. */
+  readonly initial: StoredValue;
+  /** The most decimal places of a decimal. */
+  readonly scale: number | null;
   /** True if each update sets the field: to `updateClaim`, or else to the current time on the leader node. No client can set it. */
   readonly isSetOnUpdate: boolean;
   /** The claim of the caller's token that each update stores in the field. An update without that claim stores null. */
@@ -154,6 +158,8 @@ export interface Space {
   readonly hasRules: boolean;
   /** Messages about invalid rules, each beginning with the rule's path. If there are any, access to the space is refused. */
   readonly ruleMistakes: readonly string[];
+  /** Set if the rule `update` has `before` or `after`. Its entry in `rules` then only tells which conditions the cases have. */
+  readonly updateCases: readonly UpdateCase[] | null;
   /** The constraints that the leader tests, apart from unique keys and references. */
   readonly constraints: readonly Constraint[];
   /** False if writes are acknowledged before a majority of the nodes has them. */
@@ -228,6 +234,7 @@ export type Constraint = NamedConstraint &
     /** The first field is a reference. The row that it leads to has the same values in the other fields. */
     | { readonly kind: 'same' }
     | { readonly kind: 'tree' }
+    | { readonly kind: 'scale' }
     | { readonly kind: 'check'; readonly check: Check }
   );
 
@@ -276,6 +283,23 @@ export type RuleKind = (typeof ruleKinds)[number];
 export function findRulePath({ name, rules }: Space, kind: RuleKind): string | null {
   const path = `spaces.${name}.${kind}`;
   return rules.has(path) ? path : null;
+}
+
+/** Returns the rule that a row must match for all of these kinds. */
+export const combineSpaceRules = (space: Space, kinds: readonly RuleKind[]): Rule => ({
+  kind: 'and',
+  rules: kinds.map((kind) => space.rules.get(findRulePath(space, kind) ?? '') ?? true),
+});
+
+/** Returns the ways in which the rules `read`, `write` and `update` together allow an update. */
+export function listUpdateCases(space: Space): readonly UpdateCase[] {
+  const plainRule = combineSpaceRules(space, ['update']);
+  const cases = space.updateCases ?? [{ before: plainRule, after: plainRule }];
+  const sharedRule = combineSpaceRules(space, ['read', 'write']);
+  return cases.map(({ before, after }) => ({
+    before: { kind: 'and', rules: [sharedRule, before] },
+    after: { kind: 'and', rules: [sharedRule, after] },
+  }));
 }
 
 /** True if the field is named `id` in GraphQL. Such a field is the whole primary key. */

@@ -5,6 +5,7 @@ import { jsonScalar } from '../values/json.js';
 import { toLowercase } from '../values/lowercase.js';
 import { matchesPattern } from '../values/patterns.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
+import { defaultMaxLength } from '../values/text-type.js';
 import type { SpaceField } from './space.js';
 
 /*
@@ -42,8 +43,23 @@ export function createValueParser(field: SpaceField, path: string): (given: unkn
     // more than `problem`, a message about the range of ids.
     if (value === '' && field.references !== null)
       throw new BadInputError(path, problem, [{ field: path, code: 'INVALID', reason: 'must not be blank' }]);
+    // The advice is for the developer who reads the message, and not for the user of a form.
+    if (exceedsDefaultLength(value, field))
+      throw new BadInputError(path, problem + longerStringAdvice, [
+        { field: path, code: 'INVALID', reason: problem },
+      ]);
     throw new BadInputError(path, problem + suggestNullForBlank(value, field));
   };
+}
+
+export const longerStringAdvice = ': a longer string needs a field with type: text, or a higher max';
+
+function exceedsDefaultLength(
+  value: StoredValue,
+  { type, max, isKey, isMultiline, values }: SpaceField,
+): boolean {
+  const isPlainString = type === 'string' && !isKey && !isMultiline && values === null;
+  return isPlainString && max === defaultMaxLength && String(value).length > max;
 }
 
 /** Returns why a value does not match the pattern of its field, or null. The pattern applies to the stored form. */

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Permissions } from '../model/permissions.js';
 import { parseRows, type StoredColumnNumbers, type Row } from '../model/row.js';
+import type { UpdateCase } from '../model/rule.js';
 import type { Space } from '../model/space.js';
 import { encodeBookmark } from '../query/bookmark.js';
 import type { Author } from '../query/history.js';
@@ -181,6 +182,8 @@ interface EncodedAccess {
   readonly write: readonly RowFilter[];
   /** The number of each step's rule in `write`, from 1. An upsert has two numbers: for an update, and for a new row. */
   readonly rows: readonly (number | readonly number[] | undefined)[];
+  /** For each step, its cases as numbers in `write`. Absent if no step has cases, because older nodes refuse the key. */
+  readonly cases?: readonly (readonly UpdateCase<number>[])[];
 }
 
 /** Encodes the rules of a write so that equal rules are sent only once. */
@@ -201,7 +204,11 @@ export function encodeAccess(access: NonNullable<Write['access']>): EncodedAcces
     const numbers = stepRules.map(registerRule);
     return numbers.length > 1 ? numbers : numbers[0];
   });
-  return { read: access.read, write: distinctRules, rows };
+  const cases = access.cases.map((stepCases) =>
+    stepCases.map(({ before, after }) => ({ before: registerRule(before), after: registerRule(after) })),
+  );
+  const hasCases = cases.some((stepCases) => stepCases.length > 0);
+  return { read: access.read, write: distinctRules, rows, ...(hasCases && { cases }) };
 }
 
 const writeReplySchema = z.compile(

@@ -2,6 +2,7 @@ import { GraphQLID } from 'graphql';
 import { BadInputError, parseBoth, parseEach, createRequiredInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { toCanonicalIdKey, parseId } from '../model/ids.js';
+import { fillInitialValues } from '../model/initial-values.js';
 import {
   listChangeableFields,
   isRequired,
@@ -65,7 +66,10 @@ function fillRow(space: Space, input: Input, { values, path, parentReference }: 
       throw new BadInputError(fieldPath, 'is required', [createRequiredInputError(fieldPath)]);
     values[index] = parseValueToStore(value, field, fieldPath);
   });
-  return { kind: 'add', space, path, values };
+
+  const takesDefault = (field: SpaceField) =>
+    field !== parentReference && (field.isSetOnUpdate || input[field.graphqlName] === undefined);
+  return { kind: 'add', space, path, ...fillInitialValues(space, values, takesDefault) };
 }
 
 /** Parses a list of new rows, and checks that no two of them have the same values in a unique key. */

@@ -1,4 +1,5 @@
 import { BadInputError, parseBoth, parseEach, createRequiredInputError } from '../../base/errors.js';
+import { getConstantDefault } from '../model/initial-values.js';
 import {
   listChangeableFields,
   hasDefault,
@@ -42,19 +43,19 @@ export function parseUpserts(
   const [rows] = parseBoth(parseRows, requireKeys);
 
   return rows.map((row, index) => {
-    const { space, path, values } = row;
     const changes = collectChanges(row, given[index]?.input, by);
-    return { kind: 'upsert', space, path, by, values, changes };
+    return { ...row, kind: 'upsert', by, changes };
   });
 }
 
 /** Returns the values to set if the row exists: the changeable fields that the input gives, except for the key `by`. */
 function collectChanges(row: WriteStep<'add'>, input: Input | undefined, by: NonEmptyFields): FieldValues {
+  const givenValues = row.given ?? row.values;
   const changedFields = listChangeableFields(row.space).filter((field) => {
     if (by.includes(field)) return false;
-    // An omitted field is null in `row.values` too, so only the input shows an explicit null.
+    // An omitted field is null in `givenValues` too, so only the input shows an explicit null.
     const isSetToNull = field.isNullable && input?.[field.graphqlName] === null;
-    return isSetToNull || row.values[field.index] != null;
+    return isSetToNull || givenValues[field.index] != null;
   });
   return Object.fromEntries(changedFields.map(({ name, index }) => [name, row.values[index] ?? null]));
 }
@@ -63,6 +64,7 @@ function collectChanges(row: WriteStep<'add'>, input: Input | undefined, by: Non
 function requireKey(by: NonEmptyFields, input: Input, path: string): void {
   parseEach(by, (field) => {
     if (input[field.graphqlName] != null || field.preset !== null || hasDefault(field)) return;
+    if (input[field.graphqlName] === undefined && getConstantDefault(field) !== null) return;
     const fieldPath = `${path}.${field.graphqlName}`;
     throw new BadInputError(
       fieldPath,

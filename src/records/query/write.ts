@@ -1,5 +1,7 @@
 import type { Id } from '../model/ids.js';
+import { isNow } from '../model/initial-values.js';
 import type { Row } from '../model/row.js';
+import type { UpdateCase } from '../model/rule.js';
 import { findRulePath, type NonEmptyFields, type Space, type SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { RowFilter } from './filter.js';
@@ -25,7 +27,7 @@ interface ArgumentsByKind {
   add: {
     /** The values in the order of the fields. If the id is null, the cluster generates it. */
     readonly values: readonly StoredValue[];
-    /** The values before presets were filled in. If absent, `values` is what the caller gave. */
+    /** The values before presets and initial values were filled in. If absent, `values` is what the caller gave. */
     readonly given?: readonly StoredValue[];
   };
   /** `increment` has amounts that the node adds to the stored values. */
@@ -173,6 +175,8 @@ export interface Write {
      * and for a new row.
      */
     readonly write: readonly (readonly RowFilter[])[];
+    /** For each step, the cases of which its update must match one. Empty unless the rule `update` has `before` or `after`. */
+    readonly cases: readonly (readonly UpdateCase<RowFilter>[])[];
   };
 }
 
@@ -233,8 +237,9 @@ export function linkToParent(
 
   // If the parent's id is already known, it is filled in now, because this foreign key can determine the shard of the child.
   const parentIdParts = [getStepRowId(parentStep)].flat();
-  const values = step.values.with(field.index, parentIdParts[0] ?? null);
-  return { ...step, parent, values };
+  const withParentId = (values: readonly StoredValue[]) => values.with(field.index, parentIdParts[0] ?? null);
+  const linked = { ...step, parent, values: withParentId(step.values) };
+  return step.given === undefined ? linked : { ...linked, given: withParentId(step.given) };
 }
 
 /** Joins lists of steps into one write. */
@@ -250,19 +255,20 @@ export function createSequenceWrite(lists: readonly StepList[]): Write {
   };
 }
 
-/** Returns the value that a step stores in a field. Null if it stores no value there. */
+/** Returns the value that a step stores in a field. Null if it stores no value there, or the leader's time. */
 export function getNewValue(step: WriteStep, field: SpaceField): StoredValue {
   if (step.kind === 'update') return step.changes[field.name] ?? null;
   const row = getNewRowValues(step);
-  if (row === null) return null;
+  if (row === null || isNow(row[field.index], field)) return null;
   return row[field.index] ?? field.default;
 }
 
-function isSetByCaller(step: WriteStep, { name, index }: SpaceField): boolean {
+function isSetByCaller(step: WriteStep, { name, index, initial }: SpaceField): boolean {
   if ('values' in step) {
     const givenValues = step.given ?? step.values;
     const refersToParent = step.parent?.field.name === name;
-    if (givenValues[index] != null || refersToParent) return true;
+    const declinesDefault = initial !== null && step.values[index] === null;
+    if (givenValues[index] != null || refersToParent || declinesDefault) return true;
   }
   if ('changes' in step && name in step.changes) return true;
   return 'increment' in step && name in (step.increment ?? {});

@@ -5,6 +5,7 @@ import { NotAvailableError } from '../../replicaset/errors.js';
 import { listFieldsRevealedByUpdate } from '../model/constraints.js';
 import { findMaskedField } from '../model/derived.js';
 import { toAllRowsPermissions, describeMissingPermission, type Permissions } from '../model/permissions.js';
+import type { Rule, UpdateCase } from '../model/rule.js';
 import {
   canBeGenerated,
   findField,
@@ -74,6 +75,7 @@ export class Access implements Viewpoint {
   readonly #caller: StoreCaller;
   readonly #isRestricted: boolean;
   readonly #filtersByRulePath = new Map<string, RowFilter>();
+  readonly #updateCases = new Map<Space, readonly UpdateCase<RowFilter>[]>();
   readonly #masks = new Map<Space, FieldMask>();
   readonly #restrictions = new Map<Space, ReadRestriction>();
   /** Caches `#restrictFilter` for the filter of a nested list, which is the same object for all parent rows. */
@@ -110,15 +112,24 @@ export class Access implements Viewpoint {
       throw new NotAvailableError({ message });
     }
 
-    const { permissions, claims } = this.#caller;
-    if (path === null || claims === null || !this.#isRestricted) return everyRow;
+    if (path === null || !this.#isRestricted) return everyRow;
     const rule = space.rules.get(path);
     if (rule === undefined) return everyRow;
 
-    const scope = { permissions, claims, spaces: this.spaces, isSelectOnly: this.#isSelectOnly };
-    const filter = this.#filtersByRulePath.get(path) ?? buildRuleFilter(rule, space, scope);
+    const filter = this.#filtersByRulePath.get(path) ?? this.#buildFilter(rule, space);
     this.#filtersByRulePath.set(path, filter);
     return filter;
+  }
+
+  #buildFilter(rule: Rule, space: Space): RowFilter {
+    const { permissions, claims } = this.#caller;
+    if (claims === null) return everyRow;
+    return buildRuleFilter(rule, space, {
+      permissions,
+      claims,
+      spaces: this.spaces,
+      isSelectOnly: this.#isSelectOnly,
+    });
   }
 
   /** Returns the filter of the rows that the caller can see. */
@@ -239,7 +250,8 @@ export class Access implements Viewpoint {
     const authors = this.#listAuthors(steps);
     const filled = authors.length === 0 ? { ...write, steps } : { ...write, steps, authors };
     if (Object.keys(readFilters).length === 0) return filled;
-    return { ...filled, access: { read: readFilters, write: writeFilters } };
+    const cases = steps.map((step) => this.#getUpdateCases(step));
+    return { ...filled, access: { read: readFilters, write: writeFilters, cases } };
   }
 
   /** Throws what `restrictWrite` would throw for this step. */
@@ -277,15 +289,10 @@ export class Access implements Viewpoint {
     return parseValueToStore(value, field, inputPath);
   }
 
-  /**
-   * Builds the filter that the row of a step (the change of one row) must match before and after the change. For an
-   * upsert, `kind` says whether it adds or updates the row.
-   */
-  buildStepFilter(step: WriteStep, kind: 'add' | 'update'): RowFilter {
-    const readFilter = this.getReadFilter(step.space);
-    // Only an upsert has a second filter, for its new row.
-    const [mainFilter = everyRow, newRowFilter = mainFilter] = this.#buildWriteFilters(step);
-    return intersectFilters([readFilter, kind === 'add' ? newRowFilter : mainFilter]);
+  /** Lists the filters of all rules that can apply to a step (the change of one row). */
+  listStepFilters(step: WriteStep): readonly RowFilter[] {
+    const caseFilters = this.#getUpdateCases(step).flatMap(({ before, after }) => [before, after]);
+    return [this.getReadFilter(step.space), ...this.#buildWriteFilters(step), ...caseFilters];
   }
 
   /**
@@ -363,10 +370,25 @@ export class Access implements Viewpoint {
    */
   #buildWriteFilters(step: WriteStep): readonly RowFilter[] {
     this.assertVisible(step.space, listComparedFields(step));
+    const pathWithCases = step.space.updateCases === null ? null : findRulePath(step.space, 'update');
     return listWriteRulePaths(step).map((paths) => {
-      const filters = paths.map((path) => this.getRuleFilter(step.space, path));
-      return intersectFilters(filters);
+      const plainPaths = paths.filter((path) => path !== pathWithCases);
+      return intersectFilters(plainPaths.map((path) => this.getRuleFilter(step.space, path)));
     });
+  }
+
+  #getUpdateCases(step: WriteStep): readonly UpdateCase<RowFilter>[] {
+    const { space } = step;
+    if (space.updateCases === null || !this.#isRestricted || !('changes' in step)) return [];
+
+    const known = this.#updateCases.get(space);
+    if (known !== undefined) return known;
+    const cases = space.updateCases.map(({ before, after }) => ({
+      before: this.#buildFilter(before, space),
+      after: this.#buildFilter(after, space),
+    }));
+    this.#updateCases.set(space, cases);
+    return cases;
   }
 
   /** Returns the step with presets in the omitted fields of its new row. `given` keeps the original values. */
@@ -386,7 +408,7 @@ export class Access implements Viewpoint {
       const reason = `is required, unless the token has exactly one valid value for the claim ${field.preset}`;
       throw new BadInputError(inputPath, reason, [createRequiredInputError(inputPath)]);
     });
-    return { ...step, values, given: step.values };
+    return { ...step, values, given: step.given ?? step.values };
   }
 }
 

@@ -299,12 +299,9 @@ export class Store {
     return this.#access?.getPreset(field, field.graphqlName) ?? null;
   }
 
-  /**
-   * Builds the filter that the row of a step (the change of one row) must match before and after the change. For an
-   * upsert, `kind` says whether it adds or updates the row.
-   */
-  ruleOfStep(step: WriteStep, kind: 'add' | 'update'): RowFilter {
-    return this.#access?.buildStepFilter(step, kind) ?? everyRow;
+  /** Lists the filters of all row-level rules that can apply to a step. */
+  listRulesOfStep(step: WriteStep): readonly RowFilter[] {
+    return this.#access?.listStepFilters(step) ?? [];
   }
 
   /** True if a row, which need not be stored, matches a rule. Returns a promise only if a node must be asked. */

@@ -25,6 +25,12 @@ function describeLimits({ min, max, isMultiline }: FieldLimits): string {
   return `${min} to ${max} characters${blankRule}, no control characters${exceptions}.`;
 }
 
+/** Enough for a name, a title or an address. */
+export const defaultMaxLength = 200;
+
+/** The limits of `type: text`: about 15,000 words. */
+export const longTextLimits = { min: 0, max: 100_000 } as const;
+
 /** The default: strings are trimmed, and normalized to Unicode NFC. */
 export const textType: FieldType = {
   scalar: GraphQLString,
@@ -37,7 +43,7 @@ export const textType: FieldType = {
   accepts: (value) => typeof value === 'string' && !loneSurrogate.test(value),
   limits: {
     of: 'length',
-    defaults: { min: 1, max: 200 },
+    defaults: { min: 1, max: defaultMaxLength },
     check: checkNatural,
     describe: describeLimits,
   },

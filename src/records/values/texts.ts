@@ -102,7 +102,7 @@ function findControlCharacterProblem(text: string): string | null {
 
   if (char === '\n' || char === '\t') {
     const name = char === '\n' ? 'a line break' : 'a tab';
-    return `must not contain ${name}: that needs a field with multiline: true`;
+    return `must not contain ${name}: that needs a field with type: text`;
   }
   const code = char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
   return `must not contain the control character U+${code}`;

@@ -95,7 +95,7 @@ end
 local function create_space(name, declared)
     local format = {}
     for i, field in ipairs(declared.fields) do
-        local stored_type = field.type == 'date' and 'string' or field.type
+        local stored_type = (field.type == 'date' or field.type == 'text') and 'string' or field.type
         format[i] = {name = field.name, type = stored_type, is_nullable = field.is_nullable}
     end
     local space = box.schema.space.create(name, {engine = given.engine, format = format})

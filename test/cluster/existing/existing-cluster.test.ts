@@ -147,12 +147,12 @@ test.each<[string, Adjust]>([
 );
 
 test('a node starts with an invalid declaration and serves the rest; a reload cannot add a mistake', async () => {
-  const rooms = { fields: fieldsOf('id:unsigned title:text') };
+  const rooms = { fields: fieldsOf('id:unsigned title:int') };
   const { add, cluster, edit, problems, run } = await startNode(
     withSettings({ spaces: { rooms, notes: spaces.notes } }),
   );
   await waitForSchema(cluster);
-  const message = 'spaces.rooms.fields[1].type: must be string, not text';
+  const message = 'spaces.rooms.fields[1].type: must be integer, not int';
   expect(await problems()).toEqual([message]);
   await expect(add('rooms', [1, 'Blue'])).rejects.toMatchObject({ message });
   await run(`require('config'):reload()`);

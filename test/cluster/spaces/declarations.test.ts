@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
-import { typeNames } from '../../../src/records/values/field-types.js';
+import { declarableTypes } from '../../../src/records/declaration/field-key-definitions.js';
 import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
@@ -16,7 +16,7 @@ import { findTestTarantool } from '../../support/tarantool.js';
 
 /* The nodes and the gateway read the same declaration. Both must report every problem of it at once, in the same words. */
 
-const type = typeNames.join(', ');
+const type = declarableTypes.join(', ');
 const nameRule = 'must have letters, digits and single underscores, and begin with a letter';
 const id = '{name: id, type: unsigned}';
 const title = '{name: title, type: string}';
@@ -178,7 +178,7 @@ const declarations: readonly Story[] = [
     changes: {fields: [${id}, ${title}]}
     requests: {fields: [${id}, ${title}]}
     bookmarks: {fields: [${id}, ${title}]}
-    sheep: {plural: sheep, fields: [${id}, {name: title, type: text}]}
+    sheep: {plural: sheep, fields: [${id}, {name: title, type: text, values: [a]}]}
     wolves: {fields: [${id}, {name: sheep_id, type: unsigned, references: sheep}]}
     `,
     [
@@ -345,7 +345,7 @@ const declarations: readonly Story[] = [
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, inverse_row, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, pattern, permission, read, references, renamed_from, same, transitions, tree, trim, type, unique, values, write',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, inverse_row, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, pattern, permission, read, references, renamed_from, same, scale, transitions, tree, trim, type, unique, values, write',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
     ],
   ],
@@ -398,7 +398,6 @@ const declarations: readonly Story[] = [
       'spaces.rooms.fields[3].on_remove: set_null needs is_nullable: true',
       'spaces.rooms.fields[5].on_update: must be now for a datetime, or name a claim: { claim: sub }',
       'spaces.rooms.fields[6].on_update: needs default: now, or is_nullable: true',
-      'spaces.rooms.fields[7].default: is not for a nullable or unique field',
       'spaces.rooms.fields[8].default: must be of type date, such as "2026-01-31", or now',
     ],
   ],
@@ -412,7 +411,7 @@ const declarations: readonly Story[] = [
         - {name: open, type: bool, default: true}
         - {name: size, type: float, min: 0.5, default: 1.5}
         - {name: floor, type: int, min: -1}
-        - {name: title, type: text, multiline: true}
+        - {name: title, type: text, values: [a]}
         - {name: since, type: timestamp, default: 2026-12-22}
         - {name: 5, type: [string]}
       rows:
@@ -458,7 +457,7 @@ const declarations: readonly Story[] = [
       'spaces.rooms.fields[3]: min and max are for strings, bytes and numbers only',
       'spaces.rooms.fields[4].default: is outside its limits',
       'spaces.rooms.fields[5].default: must be of type unsigned',
-      'spaces.rooms.fields[6].default: is not for a nullable or unique field',
+      'spaces.rooms.fields[6].default: is not for a unique field',
       'spaces.rooms.fields[7].default: must be of type double',
       'spaces.rooms.fields[8].default: must be of type uuid, such as "6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234"',
       'spaces.rooms.fields[9]: min and max must be whole numbers from 0 on',
@@ -547,17 +546,17 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.rooms.fields[5].multiline: is for strings only',
-      'spaces.rooms.rows[1][1]: must not contain a line break: that needs a field with multiline: true',
+      'spaces.rooms.rows[1][1]: must not contain a line break: that needs a field with type: text',
       'spaces.rooms.rows[1][2]: must not contain the control character U+0000',
       'spaces.rooms.rows[1][3]: must be of type decimal, such as "12.50"',
-      'spaces.rooms.rows[2][1]: must not contain a tab: that needs a field with multiline: true',
+      'spaces.rooms.rows[2][1]: must not contain a tab: that needs a field with type: text',
       'spaces.rooms.rows[2][2]: must not contain the control character U+009B',
       'spaces.rooms.rows[3][1]: must not be blank',
       'spaces.rooms.rows[3][3]: must be of type decimal, such as "12.50"',
       'spaces.rooms.rows[4][2]: must not be blank',
       'spaces.rooms.rows[4][4]: must be of type unsigned',
       'spaces.rooms.rows[6][3]: must be of type decimal, such as "12.50"',
-      'spaces.rooms.rows[7][1]: must not contain a line break: that needs a field with multiline: true',
+      'spaces.rooms.rows[7][1]: must not contain a line break: that needs a field with type: text',
       'spaces.walls.fields[1].default: must be 1 to 200 characters long',
     ],
   ],
@@ -736,7 +735,7 @@ describe('with an invalid declaration, a command exits and lists all problems', 
       addresses: { ports: new Map([[name, port]]) },
       adjust: (config) => {
         Object(config['roles_cfg'])['roles.records'].spaces.employees.fields.push(
-          { name: 'email', type: 'text' },
+          { name: 'email', type: 'text', values: ['a'] },
           { name: 'room_id', type: 'unsigned', references: 'rooms' },
         );
       },

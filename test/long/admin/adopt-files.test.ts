@@ -73,7 +73,7 @@ describe('types', () => {
     ['at', ['2026-01-31T00:00:00+01:00'], { type: 'datetime' }],
     ['at', ['2026-01-31', '2026-01-31 13:05'], { type: 'datetime' }],
     ['token', [crypto.randomUUID()], { type: 'uuid' }],
-    ['note', ['"a\nb"', 'x'.repeat(300)], { type: 'string', max: 1000, multiline: true }],
+    ['note', ['"a\nb"', 'x'.repeat(300)], { type: 'text' }],
     ['city', ['Edinburgh '], { type: 'string', trim: false }],
     ['city', ['""', '', 'Rome'], { type: 'string', is_nullable: true, min: 0 }],
     ['city', ['NULL', 'Rome'], { type: 'string', is_nullable: true }],

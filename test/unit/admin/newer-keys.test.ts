@@ -3,6 +3,7 @@ import { parse } from 'yaml';
 import { listNewerKeys } from '../../../src/admin/release/newer-keys.js';
 import { checkVersionsKnowKeys } from '../../../src/admin/release/required-versions.js';
 import { buildProjectConfigText } from '../../../src/cli/project-config-text.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 
 const declaring = (space: object) => ({ declaration: { given: { rooms: space }, givenAccess: undefined } });
 
@@ -98,4 +99,19 @@ test('a refusal names only what the oldest version does not know', () => {
 test('a new project has read_own_writes, with the example or with other spaces', async () => {
   for (const text of [await buildProjectConfigText(), await buildProjectConfigText(['rooms: {}'])])
     expect(parse(text).roles_cfg['roles.records'].read_own_writes).toBe(true);
+});
+
+test('text, scale, the default of a nullable field, and before need version 0.7.0', () => {
+  const given = parse(`
+    rooms:
+      update: { before: { id: { eq: 1 } } }
+      fields:
+        - { name: id, type: unsigned }
+        - { name: note, type: text }
+        - { name: price, type: decimal, scale: 2, is_nullable: true, default: '1' }
+        - { name: owner, type: string, is_nullable: true, default: { claim: sub } }`);
+  const { spaces } = parseDeclaration(given);
+  const keys = listNewerKeys({ declaration: { given, givenAccess: undefined }, spaces });
+  const places = ['update', 'fields[1].type', 'fields[2].scale', 'fields[2].default'];
+  expect(keys).toEqual(places.map((place) => ({ version: '0.7.0', place: `spaces.rooms.${place}` })));
 });

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
-import { typeNames } from '../../../src/records/values/field-types.js';
+import { declarableTypes } from '../../../src/records/declaration/field-key-definitions.js';
 
 const read = (path: string): Promise<string> => readFile(join(packageRoot, path), 'utf8');
 const page = await read('docs/spaces.md');
@@ -20,7 +20,7 @@ function namesIn(heading: string): readonly string[] {
 }
 
 test('docs/spaces.md lists exactly the types', () => {
-  expect(namesIn('Type')).toEqual(typeNames.toSorted());
+  expect(namesIn('Type')).toEqual(declarableTypes);
 });
 
 test('the declaration in docs/spaces.md is valid', () => {

@@ -165,7 +165,7 @@ test.each([upTo(6_000), { not: upTo(10) }])(
     const nodes = new Nodes();
     const step: WriteStep = { kind: 'remove', space: sales, path: 'input', id: 1, expected: {} };
     const rule: RowFilter = parseFilter(sales, given, spaces);
-    const { write } = await rewriteRulesForOneShard({ read: {}, write: [[rule]] }, [step], {
+    const { write } = await rewriteRulesForOneShard({ read: {}, cases: [], write: [[rule]] }, [step], {
       spaces,
       reach,
       join: nodes.join(),

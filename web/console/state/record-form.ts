@@ -152,8 +152,8 @@ function parseField(
 ): { readonly value: CellValue; readonly problem?: string } | null {
   const formerValue = form.edits[field.name]?.formerValue;
   if (formerValue !== undefined) {
-    // An explicit null can need a permission, and a new row has null anyway.
-    const isNullAnyway = formerValue === null && form.row === null;
+    // An explicit null can need a permission, and a new row without a default has null anyway.
+    const isNullAnyway = formerValue === null && form.row === null && field.default === null;
     return isNullAnyway ? null : { value: formerValue };
   }
 

@@ -1,5 +1,6 @@
 import { parseDeclaration, type ParsedDeclaration } from '../../../records/declaration/declaration.js';
 import type { TypeName } from '../../../records/values/field-types.js';
+import { longTextLimits } from '../../../records/values/text-type.js';
 import type { SurveyedColumn, TableSurvey } from './survey.js';
 
 /* A draft is the proposed declaration of one table. The steps of the proposal complete it: types, keys, references. */
@@ -53,8 +54,21 @@ export function buildSpaceOptions({ graphqlNames, key, label }: SpaceDraft): obj
 
 const listNames = (fields: readonly FieldDraft[]): readonly string[] => fields.map(({ entry }) => entry.name);
 
+/** Writes a multiline string as `type: text`. `min: 1` stays where `""` in the file means null. */
+function shortenText(entry: DraftFieldEntry): Omit<DraftFieldEntry, 'type'> & { type: string } {
+  const { multiline, trim: _trim, min, max = 0, ...otherKeys } = entry;
+  if (multiline !== true || entry.references !== undefined) return entry;
+  return {
+    ...otherKeys,
+    type: 'text',
+    min: entry.is_nullable === true && min === undefined ? 1 : undefined,
+    max: max > longTextLimits.max ? max : undefined,
+  };
+}
+
 export function buildFieldEntry({ entry }: FieldDraft): object {
-  const { name, type, generated, is_nullable, min, max, multiline, trim, references, inverse } = entry;
+  const { name, type, generated, is_nullable, min, max, multiline, trim, references, inverse } =
+    shortenText(entry);
   const orderedEntry = { name, type, generated, is_nullable, min, max, multiline, trim, references, inverse };
   return Object.fromEntries(Object.entries(orderedEntry).filter(([, value]) => value !== undefined));
 }

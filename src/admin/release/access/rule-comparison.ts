@@ -85,9 +85,12 @@ export class RuleFormulas {
    * there is no rule, and the formula is `true`.
    */
   build(space: Space, path: string | null): RuleFormula {
+    return this.buildFromRule(space, space.rules.get(path ?? '') ?? true);
+  }
+
+  buildFromRule(space: Space, rule: Rule): RuleFormula {
     const { before, spaces } = this.#matches;
     const declaration = before.includes(space) ? before : spaces.map((match) => match.space);
-    const rule = space.rules.get(path ?? '') ?? true;
     return this.#convert(rule, space, declaration);
   }
 

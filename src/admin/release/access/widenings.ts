@@ -3,7 +3,14 @@ import {
   toReadPermission,
   toWritePermission,
 } from '../../../records/model/permissions.js';
-import { findRulePath, type RuleKind, type Space, type SpaceField } from '../../../records/model/space.js';
+import type { UpdateCase } from '../../../records/model/rule.js';
+import {
+  findRulePath,
+  listUpdateCases,
+  type RuleKind,
+  type Space,
+  type SpaceField,
+} from '../../../records/model/space.js';
 import type { DeclarationMatches, FieldMatch, SpaceMatch } from './matches.js';
 import { buildPermissionFormula, implies, RuleFormulas, type RuleFormula } from './rule-comparison.js';
 
@@ -115,9 +122,10 @@ function* compareRowRules({ space, before, formulas }: SpacePair): Iterable<stri
     parts: kinds.map((kind) => formulas.build(owner, findRulePath(owner, kind))),
   });
   const possibleActions = actions.filter(({ label }) => label === 'read' || !space.isReadOnly);
-  const widenedActions = possibleActions.filter(
-    ({ kinds }) => !implies(combineRules(space, kinds), combineRules(before, kinds)),
-  );
+  const widenedActions = possibleActions.filter(({ label, kinds }) => {
+    if (label === 'updated') return allowsMoreUpdates({ space, before, formulas });
+    return !implies(combineRules(space, kinds), combineRules(before, kinds));
+  });
   if (widenedActions.length === 0) return;
 
   const labels = widenedActions.map(({ label }) => label).join(', ');
@@ -125,6 +133,23 @@ function* compareRowRules({ space, before, formulas }: SpacePair): Iterable<stri
   yield allowsEverything
     ? `it loses its rules, so all rows can be ${labels}`
     : `its rules can let more rows be ${labels}`;
+}
+
+/** True unless each case of the new rules is provably within one case of the running rules. */
+function allowsMoreUpdates({ space, before, formulas }: SpacePair): boolean {
+  const runningCases = buildUpdateCases(before, formulas);
+  const isAllowedAlready = (wanted: UpdateCase<RuleFormula>) =>
+    runningCases.some(
+      (running) => implies(wanted.before, running.before) && implies(wanted.after, running.after),
+    );
+  return !buildUpdateCases(space, formulas).every(isAllowedAlready);
+}
+
+function buildUpdateCases(space: Space, formulas: RuleFormulas): readonly UpdateCase<RuleFormula>[] {
+  return listUpdateCases(space).map(({ before, after }) => ({
+    before: formulas.buildFromRule(space, before),
+    after: formulas.buildFromRule(space, after),
+  }));
 }
 
 /** Compares who can read a field, and who can set it. */

@@ -1,4 +1,5 @@
 import { formatId } from '../../../records/model/ids.js';
+import { startsAtNow } from '../../../records/model/initial-values.js';
 import { readRowId, type Row } from '../../../records/model/row.js';
 import type { SpaceField } from '../../../records/model/space.js';
 import { everyRow } from '../../../records/query/filter.js';
@@ -62,7 +63,7 @@ function describeTwin(line: number, twinId: string): FileProblem {
 }
 
 function isComparable(field: SpaceField): boolean {
-  const isFilledByDatabase = field.isKey || field.defaultsToNow || field.isSetOnUpdate;
+  const isFilledByDatabase = field.isKey || startsAtNow(field) || field.isSetOnUpdate;
   // If hidden fields were compared, the caller could guess a hidden value, and learn from a reported twin that the guess is right.
   const canBeHidden = field.permission !== null || field.readRule !== null;
   return !isFilledByDatabase && !canBeHidden;

@@ -1,4 +1,5 @@
 import { describeFieldConstraints } from '../../model/constraint-texts.js';
+import { startsAtNow } from '../../model/initial-values.js';
 import { listDeclaredFieldPermissions, listPermissionsToReveal } from '../../model/permissions.js';
 import {
   canBeGenerated,
@@ -68,7 +69,8 @@ export function printNewRowField(space: Space, field: SpaceField): string {
     canBeGenerated(space, field) ? describeGeneratedId(field) : describeInputLimits(field),
     ...describeFieldConstraints(space, field),
     field.preset === null ? null : `The default is the claim \`${field.preset}\` of the token.`,
-    field.defaultsToNow ? "The default is the current time, by the leader's clock." : null,
+    startsAtNow(field) ? "The default is the current time, by the leader's clock." : null,
+    field.initial === null ? null : 'Gets its default if omitted. Null is stored as null.',
   );
   const nonNullMarker = isRequired(space, field) ? '!' : '';
   return `${description} ${printNameAndType(field)}${nonNullMarker}`;

@@ -241,10 +241,11 @@ export function buildInputMembers(
     // The id of a row reveals its primary key anyway, so a field of that key cannot have a permission or a rule.
     const fieldPermissions = field.isKey ? [] : [...listFieldPermissions(field), ...rulePermissions];
     const constraintPermissions = listConstraintPermissions(space, field, kind === 'add' ? 'new' : 'stored');
+    // Null can clear a value in a stored row. In a new row, it can only take the place of a default.
+    const nullHasEffect = kind !== 'add' || field.initial !== null;
     const member = {
       requires: [...fieldPermissions, ...constraintPermissions],
-      // Null overwrites nothing in a new row, but it can clear a value in a stored row.
-      nullRequires: kind === 'add' ? [] : [...rulePermissions, ...constraintPermissions],
+      nullRequires: nullHasEffect ? [...rulePermissions, ...constraintPermissions] : [],
       ...buildFieldDeprecation(field),
     };
     return [`${inputType}.${field.graphqlName}`, member];

@@ -62,7 +62,8 @@ export function hasCrossShardRules(
     if (!reach.coversFilter(findSpace(spaceName, spaces), rule)) return true;
   }
   return steps.some(({ space }, index) => {
-    const stepRules = access.write[index] ?? [];
+    const caseRules = (access.cases[index] ?? []).flatMap(({ before, after }) => [before, after]);
+    const stepRules = [...(access.write[index] ?? []), ...caseRules];
     return stepRules.some((rule) => !reach.coversFilter(space, rule));
   });
 }
@@ -85,12 +86,20 @@ export async function rewriteRulesForOneShard(
     const stepRules = rules.write[index] ?? [];
     return Promise.all(stepRules.map((rule) => rewriter.rewrite(space, rule)));
   });
+  const pendingCases = steps.map(({ space }, index) => {
+    const stepCases = (rules.cases[index] ?? []).map(async ({ before, after }) => ({
+      before: await rewriter.rewrite(space, before),
+      after: await rewriter.rewrite(space, after),
+    }));
+    return Promise.all(stepCases);
+  });
 
-  const [readRules, writeRules] = await Promise.all([
+  const [readRules, writeRules, cases] = await Promise.all([
     Promise.all(pendingReadRules),
     Promise.all(pendingWriteRules),
+    Promise.all(pendingCases),
   ]);
-  return { read: Object.fromEntries(readRules), write: writeRules };
+  return { read: Object.fromEntries(readRules), write: writeRules, cases };
 }
 
 /**

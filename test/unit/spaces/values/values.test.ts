@@ -7,7 +7,7 @@ import { fieldWith } from '../declared.js';
 const badInput = (field: string, reason: string) =>
   expect.objectContaining({ name: 'BadInputError', field, reason });
 
-const multilineOnly = 'that needs a field with multiline: true';
+const multilineOnly = 'that needs a field with type: text';
 const uuid = '6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234';
 const big = { type: 'unsigned', max: 2 ** 64 };
 const bigInteger = { type: 'integer', min: -(2 ** 63), max: 2 ** 63 };
@@ -76,7 +76,11 @@ test.each<[declared: object, given: unknown, stored?: StoredValue]>([
 test.each<[declared: object, given: unknown, reason: string]>([
   [{ type: 'string' }, null, 'must not be null: omit it to keep the stored value'],
   [{ type: 'string' }, '', 'must be 1 to 200 characters long'],
-  [{ type: 'string' }, 'x'.repeat(201), 'must be 1 to 200 characters long'],
+  [
+    { type: 'string' },
+    'x'.repeat(201),
+    'must be 1 to 200 characters long: a longer string needs a field with type: text, or a higher max',
+  ],
   [{ type: 'string', max: 2 }, '💼💼💼', 'must be 1 to 2 characters long'],
   [{ type: 'string' }, ' \u00a0\u3000 ', 'must not be blank'],
   [{ type: 'string' }, '\u200b\u200d', 'must not be blank'],

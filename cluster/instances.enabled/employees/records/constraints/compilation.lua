@@ -75,6 +75,9 @@ function compilation.compile(space, bound_spaces)
         if field.is_tree then
             add(entry.name .. '.tree', true, kinds.tree(space, field))
         end
+        if entry.scale ~= nil then
+            add(entry.name .. '.scale', entry.scale, kinds.scale(field, entry.scale))
+        end
         if entry.same ~= nil then
             add(entry.name .. '.same', entry.same, compile_same(space, field, entry.same, bound_spaces))
         end

@@ -2,6 +2,7 @@
 -- write/row_constraints.lua tests them all in the same way: `is_violated` is called only if the write changes one of `fields`.
 local binary = require('records.values.binary')
 local checks = require('records.constraints.checks')
+local decimal = require('decimal')
 local field_values = require('records.constraints.field_values')
 local indexes = require('records.catalog.indexes')
 local trees = require('records.constraints.trees')
@@ -17,6 +18,7 @@ local kinds = {}
 ---@field given any Its value in config.yaml.
 ---@field is_check boolean? True for an entry of `checks`.
 ---@field is_tree boolean?
+---@field is_scale boolean?
 ---@field tests_each_update boolean? True if an update is tested even if it changes none of the fields.
 ---@field reference table? For `same`: the field that refers to the other row.
 ---@field pairs_of_fields {own: table, target: table}[]? For `same`: the fields that must have the same values.
@@ -71,7 +73,8 @@ function kinds.transitions(field, given)
             end
             local value = field_values.get(row, field)
             if previous == nil then
-                return field.default ~= nil and value ~= field.default
+                local first_value = field.default or field.initial
+                return first_value ~= nil and value ~= first_value
             end
             -- Null, and a value of another program that the enum lacks, can change to any value.
             local next_values = allowed[field_values.get(previous, field)]
@@ -124,6 +127,20 @@ end
 ---@return Constraint
 function kinds.tree(space, reference)
     return {fields = {reference}, is_tree = true, is_violated = trees.new_write_test(space, reference)}
+end
+
+---@param scale integer The most decimal places, not counting zeros at the end.
+---@return Constraint
+function kinds.scale(field, scale)
+    local function is_violated(row)
+        local value = field_values.get(row, field)
+        -- A stored row can still have the former type of the field.
+        if value ~= nil and field.type.convert ~= nil then
+            value = field.type.convert(value)
+        end
+        return decimal.is_decimal(value) and decimal.scale(decimal.trim(value)) > scale
+    end
+    return {fields = {field}, is_scale = true, is_violated = is_violated}
 end
 
 ---@param find_field fun(name: string): table?

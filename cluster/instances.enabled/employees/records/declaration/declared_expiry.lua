@@ -5,7 +5,7 @@ local declared_expiry = {}
 local function find_problem(space, field)
     if field == nil or field.type_name ~= 'datetime' then
         return 'must be the name of a field of type datetime'
-    elseif field.defaults_to_now or field.is_update_time then
+    elseif field.defaults_to_now or field.initial == 'now' or field.is_update_time then
         return ('%s is set to now, so rows would be removed at once; use a field that has the time of the removal'):format(field.name)
     elseif space.is_read_only then
         return 'is not for a space with read_only: true'

@@ -1,11 +1,13 @@
 -- One field of a declaration (declaration/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
 -- is_indexed, is_unique, is_multiline, is_lowercase, min, max, collation, values, references, inverse, on_remove, default,
 -- defaults_to_now, has_default, given_default, is_update_time, is_author, is_tree, renamed_from}. `type` is an entry of values/types.lua.
+-- A nullable field has its declared default only in `initial`: the gateway fills it into new rows, and can send 'now' if `accepts_now`.
 -- A serial field has the ids of write/ids.lua. `has_value` is the set of `values`.
 -- `is_indexed` and `is_unique` ask for more than the primary index.
 local declared_values = require('records.declaration.declared_values')
 local entries = require('records.declaration.entries')
 local lowercase = require('records.values.lowercase')
+local stamps = require('records.values.stamps')
 local types = require('records.values.types')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
@@ -17,7 +19,7 @@ local FIELD_KEYS = {
     inverse = 'string', is_nullable = 'boolean', lowercase = 'boolean', max = 'number', min = 'number', multiline = 'boolean',
     name = 'any', on_remove = 'string', on_update = 'any', pattern = 'string', permission = 'string', read = 'any',
     references = 'string', renamed_from = 'string', same = 'list', transitions = 'any', trim = 'boolean', type = 'any',
-    unique = 'boolean', values = 'list', write = 'any', inverse_row = 'string', tree = 'boolean',
+    unique = 'boolean', values = 'list', write = 'any', inverse_row = 'string', tree = 'boolean', scale = 'number',
 }
 local SERIAL_KEYS = {description = 'string', generated = 'boolean', name = 'any', renamed_from = 'string', type = 'any'}
 local PRIMARY_KEY_KEYS = {
@@ -27,6 +29,8 @@ local PRIMARY_KEY_KEYS = {
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1
+local MAX_TEXT_LENGTH = 100000
+local MAX_SCALE = 38
 local IS_REASON = {boolean = true, string = true}
 local IS_AUTHOR_TYPE = {integer = true, string = true, unsigned = true, uuid = true}
 
@@ -42,7 +46,10 @@ local function problem_with_type(type_name, wanted, space)
             return ('must be %s, not %s'):format(name, type_name)
         end
     end
-    return 'must be one of ' .. table.concat(entries.sorted_keys(types), ', ')
+    local names = entries.sorted_keys(types)
+    table.insert(names, 'text')
+    table.sort(names)
+    return 'must be one of ' .. table.concat(names, ', ')
 end
 
 function declared_field.problem_with_index_on(field)
@@ -99,6 +106,14 @@ local function problem_with_pattern(field, pattern)
         return 'is for strings only'
     end
     return pattern == '' and 'must not be empty'
+end
+
+local function problem_with_scale(given)
+    if given.type ~= 'decimal' then
+        return 'is for decimals only'
+    end
+    local is_valid = given.scale >= 0 and given.scale <= MAX_SCALE and given.scale % 1 == 0
+    return not is_valid and ('must be a whole number from 0 to %d'):format(MAX_SCALE)
 end
 
 local function problem_with_inverse(field)
@@ -163,7 +178,8 @@ local function field_of(given, place)
         inverse = entries.is_name(given.inverse) and given.inverse or nil,
         on_remove = given.on_remove ~= 'restrict' and given.on_remove or nil,
         collation = given.collation,
-        defaults_to_now = given.default == 'now' and field_type.at ~= nil,
+        defaults_to_now = given.default == 'now' and field_type.at ~= nil and not given.is_nullable,
+        accepts_now = field_type.at ~= nil and given.is_nullable,
         is_update_time = given.on_update == 'now',
         is_author = entries.is_map(given.on_update),
         is_tree = given.tree == true,
@@ -178,11 +194,11 @@ local function parse_default(given, field, path, report)
     end
     report(path, field.is_key and 'can only name a claim in a key: { claim: sub }')
     local problem, default
-    if not field.defaults_to_now then
+    if given ~= 'now' or field.type.at == nil then
         problem, default = values.check_declared(field, given)
     end
     report(path, problem and field.type.at and problem .. ', or now' or problem)
-    report(path, (field.is_nullable or field.is_unique) and 'is not for a nullable or unique field')
+    report(path, field.is_unique and 'is not for a unique field')
     return default
 end
 
@@ -203,13 +219,29 @@ local function check_field_keys(given, place, report)
     return entries.check_keys(others, SERIAL_KEYS, place.path, report)
 end
 
+-- Replaces `type: text` by the keys that it stands for, except in a field that holds ids or the values of an enum.
+local function expand_text(given, place)
+    if given.type ~= 'text' or place.space.is_key[place.number] or given.references ~= nil or given.values ~= nil then
+        return given
+    end
+    local expanded = {min = 0, multiline = true, trim = false}
+    if not place.space.is_existing then
+        expanded.max = MAX_TEXT_LENGTH
+    end
+    for key, value in pairs(given) do
+        expanded[key] = value
+    end
+    expanded.type = 'string'
+    return expanded
+end
+
 -- Returns the field, or nil if it is invalid. `place` is {number, path, space, outline_of(name), has_text_times}.
 function declared_field.parse(given, place, report)
     local path, space = place.path, place.space
     if not entries.is_map(given) then
         return report(path, 'must be a map with name and type')
     end
-    given = check_field_keys(given, place, report)
+    given = expand_text(check_field_keys(given, place, report), place)
     report(path .. '.name', not entries.is_name(given.name) and entries.NAME_RULE)
     local wrong_type = problem_with_type(given.type, given.references and place.outline_of(given.references).key_type, space)
     report(path .. '.type', wrong_type)
@@ -229,6 +261,7 @@ function declared_field.parse(given, place, report)
     field.has_value = field.values and validation.set(field.values)
     report(path .. '.multiline', given.multiline and given.type ~= 'string' and 'is for strings only')
     report(path .. '.trim', given.trim ~= nil and given.type ~= 'string' and 'is for strings only')
+    report(path .. '.scale', given.scale and problem_with_scale(given))
     report(path .. '.lowercase', given.lowercase and problem_with_lowercase(field, space))
     report(path .. '.pattern', given.pattern and problem_with_pattern(field, given.pattern))
     report(path .. '.collation', field.collation and problem_with_collation(field))
@@ -239,7 +272,12 @@ function declared_field.parse(given, place, report)
     report(path .. '.generated', given.generated and not space.is_serial
         and 'is for a key of one unsigned field, and not in an existing space')
     report(path, (field.is_key or field.is_indexed) and declared_field.problem_with_index_on(field))
-    field.default = parse_default(given.default, field, path .. '.default', report)
+    local default = parse_default(given.default, field, path .. '.default', report)
+    if not field.is_nullable then
+        field.default = default
+    elseif default ~= nil or stamps.is_now(field, given.default) then
+        field.initial = given.default
+    end
     field.has_default = field.default ~= nil or field.defaults_to_now
     if field.default ~= nil then
         field.given_default = given.default

@@ -96,9 +96,20 @@ end
 local function list_of(fields, map)
     local list, rest = {}, table.copy(map)
     for number, field in ipairs(fields) do
-        list[number], rest[field.name] = map[field.name] == nil and box.NULL or map[field.name], nil
+        list[number], rest[field.name] = map[field.name], nil
     end
     return next(rest) == nil and list or nil
+end
+
+-- Returns a copy of a row in which each omitted nullable field has its default. An explicit null is box.NULL, and stays.
+local function with_initial_values(fields, row)
+    local filled = table.copy(row)
+    for number, field in ipairs(fields) do
+        if rawequal(row[number], nil) then
+            filled[number] = field.initial
+        end
+    end
+    return filled
 end
 
 -- Returns the rows, with false in place of each invalid one.
@@ -113,7 +124,7 @@ local function parse_rows(fields, given, path, report)
         if type(row_values) ~= 'table' or #row_values > #fields then
             report(row_path, ('must be a list of up to %d values, or a map with names of fields'):format(#fields))
         else
-            local row, row_problems = values.parse_row(fields, row_values, values.check_declared)
+            local row, row_problems = values.parse_row(fields, with_initial_values(fields, row_values), values.check_declared)
             row_problems = row_problems or {}
             for number = 1, #fields do
                 local problem = row_problems[number]
@@ -239,7 +250,7 @@ end
 local function has_constraints(given)
     for _, field in ipairs(given.fields) do
         local entry = entries.table_of(field)
-        if entry.immutable == true or entry.tree == true or entry.same ~= nil or entry.transitions ~= nil then
+        if entry.immutable == true or entry.tree == true or entry.same ~= nil or entry.transitions ~= nil or entry.scale ~= nil then
             return true
         end
     end

@@ -31,6 +31,15 @@ end
 -- In JIT-compiled code, tonumber() rounds integers above 2^63 differently.
 jit.off(encode_scalar)
 
+-- Skips null (box.NULL equals nil), and '', which Tarantool 2.6 reads for a key without a value.
+local function is_hashed(key, item, collection)
+    if item ~= '' then
+        return item ~= nil
+    end
+    -- In any other field, `default: ''` must keep the hash that it has in version 0.6.
+    return key == 'default' and (collection.type == 'text' or collection.is_nullable == true)
+end
+
 -- Returns a string for a YAML value that does not depend on the order of keys. A list is encoded as a map from its positions.
 local function encode(value)
     if type(value) ~= 'table' then
@@ -38,8 +47,7 @@ local function encode(value)
     end
     local pair_hashes = {}
     for key, item in pairs(value) do
-        -- Skips null (box.NULL equals nil), and '', which Tarantool 2.6 reads for a key without a value.
-        if item ~= nil and item ~= '' then
+        if is_hashed(key, item, value) then
             table.insert(pair_hashes, digest.sha1_hex(encode(tostring(key)) .. encode(item)))
         end
     end

@@ -84,7 +84,7 @@ local function warn_of_rows(plan, space, constraint_name, rows)
     end
 end
 
--- Warns of the stored rows that contradict a check or `same`, and of the rows that could not be tested.
+-- Warns of the stored rows that contradict a check, `scale` or `same`, and of the rows that could not be tested.
 local function test_stored_rows(plan, space, constraint)
     if box.space[space.name].engine == 'vinyl' then
         return warn(plan, space, ('the stored rows were not tested against %s, because they are in vinyl'):format(constraint.name))
@@ -170,7 +170,7 @@ function constraint_plan.add(plan, space, new_spaces, tests_all)
         if is_new then
             add_step('enforce the constraint ' .. constraint.name)
         end
-        local is_about_rows = constraint.is_check or constraint.reference ~= nil
+        local is_about_rows = constraint.is_check or constraint.is_scale or constraint.reference ~= nil
         if is_about_rows and (is_new or tests_all) then
             test_stored_rows(plan, space, constraint)
         elseif constraint.is_tree then

@@ -32,10 +32,16 @@ function stamps.choose_default(field)
     return field.default
 end
 
--- Sets each empty field with `default: now` in a new row to the current time. Changes `row`, and returns it.
+-- True if the value of a nullable field in a new row asks for the current time. Null cannot do that: it is stored as null.
+function stamps.is_now(field, value)
+    return field.accepts_now and rawequal(value, 'now')
+end
+
+-- Sets each omitted field with `default: now` in a new row to the current time. Changes `row`, and returns it.
 function stamps.complete(row, fields)
     for _, field in ipairs(fields) do
-        if field.defaults_to_now and row[field.number] == nil then
+        local value = row[field.number]
+        if (field.defaults_to_now and value == nil) or stamps.is_now(field, value) then
             -- A row must have no holes before the field.
             for number = #row + 1, field.number - 1 do
                 row[number] = box.NULL

@@ -281,7 +281,7 @@ function texts.problem(text, is_multiline)
         return nil
     end
     local name = MULTILINE_ONLY[char]
-    return name and ('must not contain %s: that needs a field with multiline: true'):format(name)
+    return name and ('must not contain %s: that needs a field with type: text'):format(name)
         or ('must not contain the control character U+%04X'):format(code_of(char))
 end
 

@@ -1,4 +1,6 @@
 -- Checks values from the gateway or config.yaml against their declared fields.
+local stamps = require('records.values.stamps')
+
 local values = {}
 
 local function type_problem(field)
@@ -57,6 +59,8 @@ function values.parse_row(fields, given, check)
         local problem, stored = nil, field.default
         if field.is_hidden and given[number] ~= nil then
             problem = 'is not declared, or not ready'
+        elseif stamps.is_now(field, given[number]) then
+            stored = given[number]
         elseif not field.has_default or given[number] ~= nil then
             problem, stored = check(field, given[number])
         end

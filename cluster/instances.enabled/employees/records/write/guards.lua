@@ -4,6 +4,7 @@
 --   write  a list of filters
 --   rows   for each target: the position in `write` of the filter that its row must match before and after the change. An upsert
 --          has a pair of positions: for an update, and for a new row
+--   cases  optional, for each target: a list of {before, after}, with positions in `write`. An update must also match one of these
 --
 -- A target (write/targets.lua) is one row of the write. Each target gets a Guard, which its step asks inside the transaction.
 --
@@ -20,7 +21,7 @@ local validation = require('records.values.validation')
 
 local guards = {}
 
-local ACCESS_KEYS = validation.set({'read', 'write', 'rows'})
+local ACCESS_KEYS = validation.set({'read', 'write', 'rows', 'cases'})
 local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = rules.MAX_ROWS}
 
 ---@class WriteRules The state that all guards of one write share.
@@ -36,6 +37,7 @@ local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = ru
 ---@field shared WriteRules
 ---@field rule table the write rule
 ---@field new_row_rule table? replaces `rule` if an upsert adds its row
+---@field cases {before: table, after: table}[] alternative rules for the stored and the changed row; empty if any change is allowed
 ---@field meter table? replaces the shared meter after solve_again()
 local Guard = {}
 Guard.__index = Guard
@@ -86,6 +88,21 @@ function Guard:check(space, row, id)
         return nil
     end
     -- The code begins with the singular of the space, as in EMPLOYEE_FORBIDDEN.
+    return rejections.of_row(space, '_FORBIDDEN', {id = id})
+end
+
+-- Like check(), for both states of an updated row.
+function Guard:check_update(space, stored, changed, id)
+    local rejection = self:check(space, stored, id) or self:check(space, changed, id)
+    if rejection ~= nil or #self.cases == 0 then
+        return rejection
+    end
+    local meter = self.meter or self.shared.meter
+    for _, case in ipairs(self.cases) do
+        if filter.matches(case.before, stored, meter) and filter.matches(case.after, changed, meter) then
+            return nil
+        end
+    end
     return rejections.of_row(space, '_FORBIDDEN', {id = id})
 end
 
@@ -291,14 +308,22 @@ local function register_write_rule(shared, space, write_filters, position)
     return shared.write_rules[key]
 end
 
----@param rows_entry integer|integer[] the entry of `access.rows` for the target
 ---@return Guard
-local function new_guard(shared, space, write_filters, rows_entry)
+local function new_guard(shared, space, access, target_number)
+    local function register(position)
+        return register_write_rule(shared, space, access.write, position)
+    end
+
+    local cases = {}
+    for i, case in ipairs(access.cases and access.cases[target_number] or {}) do
+        cases[i] = {before = register(case.before), after = register(case.after)}
+    end
+
     -- Only an upsert has a second position: that of the rule for a new row.
+    local rows_entry = access.rows[target_number]
     local positions = type(rows_entry) == 'table' and rows_entry or {rows_entry}
-    local new_row_rule = positions[2] and register_write_rule(shared, space, write_filters, positions[2])
-    local rule = register_write_rule(shared, space, write_filters, positions[1])
-    return setmetatable({shared = shared, rule = rule, new_row_rule = new_row_rule}, Guard)
+    local new_row_rule = positions[2] and register(positions[2])
+    return setmetatable({shared = shared, rule = register(positions[1]), new_row_rule = new_row_rule, cases = cases}, Guard)
 end
 
 -- Sets `write.guard` of each target; must be called before the transaction. `access` may be nil only if none of the spaces has rules.
@@ -314,7 +339,7 @@ function guards.parse(access, targets)
             register_read_rule(shared, space.catalog, field.references, access_or_empty.read)
         end
         if access ~= nil then
-            target.write.guard = new_guard(shared, space, access.write, access.rows[i])
+            target.write.guard = new_guard(shared, space, access, i)
         end
     end
     if access == nil then

@@ -179,7 +179,7 @@ end
 local function check_remaining(space, writes, rejection)
     local is_listed = {}
     for i, write in ipairs(writes) do
-        local row = write.row
+        local row = stamps.complete({unpack(write.row)}, space.timed_fields)
         local forbidden = i - 1 > rejection.place and write.guard and write.guard:check(space, row)
         if forbidden then
             rejections.join(rejection, forbidden, i - 1)

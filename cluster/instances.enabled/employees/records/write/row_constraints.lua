@@ -1,4 +1,4 @@
--- Tests a written row against the constraints that config.yaml declares: `immutable`, `transitions`, `same`, `tree` and `checks`. They
+-- Tests a written row against the constraints that config.yaml declares (constraints/kinds.lua). They
 -- hold for every caller, unlike the row-level rules of write/guards.lua.
 local compilation = require('records.constraints.compilation')
 local field_values = require('records.constraints.field_values')

@@ -139,8 +139,10 @@ local function check_rules(space, row, write, changes)
         return nil
     elseif row == nil then
         return rejections.of_row(space, '_NOT_FOUND', {id = write.id})
+    elseif changes ~= nil then
+        return write.guard:check_update(space, row, spaces.change(row, changes), write.id)
     end
-    return write.guard:check(space, row, write.id) or changes and write.guard:check(space, spaces.change(row, changes), write.id)
+    return write.guard:check(space, row, write.id)
 end
 
 local function check_expected(space, row, write)

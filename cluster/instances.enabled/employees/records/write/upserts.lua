@@ -119,7 +119,7 @@ local function upsert_row(space, write)
     end
 
     -- Nothing changes, but the row-level rules must still allow the write.
-    local rejection = write.guard and write.guard:check(space, stored_row, write.id)
+    local rejection = write.guard and write.guard:check_update(space, stored_row, stored_row, write.id)
     if rejection ~= nil then
         return nil, rejection
     end
