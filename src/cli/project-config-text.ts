@@ -6,6 +6,20 @@ const installedDocsFolder = 'node_modules/employee-gateway/docs/';
 /** Makes editors complete and check the file. */
 const schemaComment = '# yaml-language-server: $schema=node_modules/employee-gateway/config.schema.json\n';
 
+/** Shows the forms that most projects need. */
+const sampleSpaceLines = [
+  '# expenses:',
+  '#   write: { author: { claim: sub } }',
+  '#   update: { before: { status: { eq: OPEN } } }',
+  '#   fields:',
+  '#     - { name: id, type: unsigned }',
+  '#     - { name: amount, type: decimal, scale: 2 }',
+  '#     - { name: comment, type: text, is_nullable: true }',
+  '#     - { name: status, type: string, values: [OPEN, CLOSED], default: OPEN }',
+  '#     - { name: author, type: string, default: { claim: sub }, write: false }',
+  '#     - { name: created_at, type: datetime, default: now, write: false }',
+];
+
 /** Matches the lines below `spaces:`, and captures the indentation of that key. */
 const declaredSpaces = /(?<=^(?<indentation> +)spaces:\n).*?\n(?=\n)/ms;
 
@@ -17,11 +31,11 @@ export async function buildProjectConfigText(spaceLines?: readonly string[]): Pr
   const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
   const projectText = moveSpacesToTop(addNewerSettings(shippedText));
   const text = schemaComment + projectText.replaceAll('docs/', installedDocsFolder);
-  if (spaceLines === undefined) return text;
 
-  return text.replace(declaredSpaces, (_spaces, indentation: string) =>
-    spaceLines.map((line) => `${indentation}  ${line}\n`).join(''),
-  );
+  return text.replace(declaredSpaces, (shippedSpaces, indentation: string) => {
+    const indent = (lines: readonly string[]) => lines.map((line) => `${indentation}  ${line}\n`).join('');
+    return spaceLines === undefined ? shippedSpaces + indent(sampleSpaceLines) : indent(spaceLines);
+  });
 }
 
 /** Adds the settings that the package's own config.yaml must lack, because nodes of older versions read that file during an upgrade. */

@@ -13,6 +13,7 @@ import { writeSpaceTypes } from '../extensions/space-types.js';
 import { type ObservedShards, listReplicaSetViews } from '../shards/observed-shards.js';
 import type { Terminal } from '../base/terminal.js';
 import { NodeReloader } from './node-reloader.js';
+import { describeUnsafeDeclarations } from './unsafe-declarations.js';
 
 /** A saved file is reloaded within two intervals, because two polls in a row must see the same state. */
 const pollIntervalMs = 150;
@@ -157,7 +158,13 @@ export class ProjectWatcher {
   #printNewWarnings(cluster: ClusterDefinition): void {
     const { configuration, gateway } = this.#options;
     const permissionWarnings = warnOfPermissionSettings(configuration.settings, cluster);
-    const warnings = [...cluster.warnings, ...permissionWarnings, ...gateway.operationWarnings];
+    const unsafeDeclarations = describeUnsafeDeclarations({ ...configuration, cluster });
+    const warnings = [
+      ...cluster.warnings,
+      ...permissionWarnings,
+      ...unsafeDeclarations,
+      ...gateway.operationWarnings,
+    ];
     const newWarnings = warnings.filter((warning) => !this.#printedWarnings.includes(warning));
     for (const warning of newWarnings) this.#print('yellow', warning);
     this.#printedWarnings = warnings;

@@ -1,15 +1,9 @@
-import { toReadPermission, toWritePermission } from '../../records/model/permissions.js';
-import { decideRule } from '../../records/model/rule.js';
-import {
-  findRulePath,
-  listChangeableFields,
-  listDeclaredSpaces,
-  type Space,
-  type SpaceField,
-} from '../../records/model/space.js';
+import { toWritePermission } from '../../records/model/permissions.js';
+import { listDeclaredSpaces, type Space, type SpaceField } from '../../records/model/space.js';
 import type { ExpiryReport } from '../../tarantool/node-diagnosis.js';
 import { type ClusterFacts, listDiagnosedNodes } from './cluster-facts.js';
 import { type CheckVerdict, type DeploymentCheck, ok, warning } from './findings.js';
+import { listWaysToSet } from './settable-fields.js';
 
 /* The checks about the key `expires` of a space. A project without that key gets no finding. */
 
@@ -54,28 +48,10 @@ function checkExpiresField(space: Space, field: SpaceField): CheckVerdict {
   const name = `${space.name}.${field.name}`;
   const isIntended = field.writeRule !== null && space.rules.get(field.writeRule) === true;
   if (isIntended) return ok(`clients may write ${name}`);
-  if (!canClientsWrite(space, field))
+  if (listWaysToSet(space, field).length === 0)
     return ok(`${toWritePermission(space.name)} does not allow writing ${name}`);
   return warning(
     `clients can write ${name}, and so decide when a row is removed`,
     'give the field write: false, and set it in a custom mutation; or write: true if this is intended',
   );
-}
-
-/** True if the permissions of the space itself can be enough to set the field in a generated mutation. */
-function canClientsWrite(space: Space, field: SpaceField): boolean {
-  const permissions = new Set([toReadPermission(space.name), toWritePermission(space.name)]);
-  function canMatch(rulePath: string | null): boolean {
-    const rule = rulePath === null ? undefined : space.rules.get(rulePath);
-    return rule === undefined || decideRule(rule, permissions) !== false;
-  }
-
-  if (!space.hasMutations) return false;
-  if (!canMatch(field.writeRule) || !canMatch(findRulePath(space, 'write'))) return false;
-
-  const isImmutable = space.constraints.some(
-    ({ kind, fields }) => kind === 'immutable' && fields[0].name === field.name,
-  );
-  const isChangeable = listChangeableFields(space).includes(field) && !isImmutable;
-  return canMatch(findRulePath(space, 'add')) || (isChangeable && canMatch(findRulePath(space, 'update')));
 }

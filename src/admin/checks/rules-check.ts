@@ -1,5 +1,5 @@
 import { joinItemNames } from '../../config/instances.js';
-import { decideAccessMode, servesVisitors } from '../../config/access-mode.js';
+import { allowsLocalVisitors, decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { findOwnConstraint } from '../../records/model/constraints.js';
 import { flattenRule, type Rule } from '../../records/model/rule.js';
@@ -7,21 +7,21 @@ import {
   listDeclaredSpaces,
   findField,
   findSpace,
-  ruleKinds,
   findRulePath,
   type Space,
 } from '../../records/model/space.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 import { warnOfReadersThatWrite } from './reading-roles.js';
+import { warnOfUnguardedFields } from './settable-fields.js';
 
 /**
  * Checks the row-level access rules of the spaces. A rule can compare a field with a claim of the client's token.
  * A preset fills a field of a new row from a claim, unless the client gives a value.
  */
 export const rulesCheck: DeploymentCheck<Configuration> = {
-  rule: 'Row-level rules have no mistakes, apply to every client, and guard hidden fields and presets.',
+  rule: 'Row-level rules have no mistakes, apply to every client, and guard hidden fields, presets and times.',
   run: (configuration) => {
-    const { settings, cluster } = configuration;
+    const { cluster } = configuration;
     const { spaces } = cluster;
     const mistakes = spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
     if (mistakes.length > 0)
@@ -30,43 +30,38 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
       );
 
     const warnings = [
-      ...spaces.flatMap(warnOfUnguardedFields),
+      ...warnOfUnguardedFields(cluster),
       ...warnOfCollatedClaims(spaces),
       ...warnOfUnguardedTrees(spaces),
       ...warnOfReadersThatWrite(configuration),
+      ...warnOfBypassedRules(configuration),
     ];
-    const protectedSpaceNames = joinItemNames(spaces.filter(({ hasRules }) => hasRules));
-    const allowsUnrestrictedClients =
-      decideAccessMode(settings) !== 'token-required' && !servesVisitors(settings, cluster);
-    if (protectedSpaceNames !== '' && allowsUnrestrictedClients) {
-      const text = `the rules of ${protectedSpaceNames} do not apply to clients without a token`;
-      warnings.push(warning(text, 'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS'));
-    }
-
     if (warnings.length > 0) return warnings;
+
+    const protectedSpaceNames = joinItemNames(spaces.filter(({ hasRules }) => hasRules));
     return ok(protectedSpaceNames || 'none are declared');
   },
 };
 
-/**
- * Warns of fields that probably lack a write rule by mistake. A field with a read rule can be set by clients that cannot read it.
- * A field with a preset can be given any value, unless a row-level rule compares that field with a claim.
- */
-function warnOfUnguardedFields(space: Space): readonly CheckVerdict[] {
-  if (!space.hasMutations) return [];
-
-  const fieldsGuardedByClaims = listFieldsComparedWithClaims(space);
-  const settableFields = space.fields.filter(
-    ({ writeRule, isSetOnUpdate }) => writeRule === null && !isSetOnUpdate,
+function warnOfBypassedRules({ settings, cluster }: Configuration): readonly CheckVerdict[] {
+  const mode = decideAccessMode(settings);
+  if (mode === 'token-required' || servesVisitors(settings, cluster)) return [];
+  const restrictedSpaces = listDeclaredSpaces(cluster.spaces).filter(({ rules }) =>
+    [...rules.values()].some((rule) => rule !== true),
   );
-  const fix = 'give the field a write rule; write: true keeps the current behavior';
-  return settableFields.flatMap(({ name, readRule, preset }) => {
-    const field = `${space.name}.${name}`;
-    if (readRule !== null) return [warning(`a client that cannot read ${field} can still set it`, fix)];
-    if (preset !== null && !fieldsGuardedByClaims.includes(name))
-      return [warning(`a client can give ${field} another value than its claim`, fix)];
-    return [];
-  });
+  if (restrictedSpaces.length === 0) return [];
+
+  const text = `the rules of ${joinItemNames(restrictedSpaces)} do not apply to clients without a token`;
+  if (!allowsLocalVisitors(settings))
+    return [warning(text, 'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS')];
+
+  const line =
+    cluster.access === null
+      ? "`access: { visitors: [], users: ['*:read', '*:write'] }` above spaces"
+      : '`visitors: []` under access';
+  return [
+    warning(text, `write ${line} in config.yaml, and get a token from \`employee-gateway token --sub ann\``),
+  ];
 }
 
 /** Warns of each tree that decides access, but in which no rule limits the moves. */
@@ -88,22 +83,6 @@ function warnOfUnguardedTrees(spaces: readonly Space[]): readonly CheckVerdict[]
       'give the field or the space a write rule; write: true keeps the current behavior',
     );
   });
-}
-
-/** Returns the names of the fields that a row-level rule of the space compares with a claim. */
-function listFieldsComparedWithClaims(space: Space): readonly string[] {
-  // `space.rules` is keyed by the path of a rule in config.yaml, such as `spaces.orders.read`.
-  const paths = ruleKinds.flatMap((kind) => findRulePath(space, kind) ?? []);
-  const rules = paths.flatMap((path) => space.rules.get(path) ?? []);
-  return rules.flatMap(listOwnClaimFields);
-}
-
-/** Returns the fields of the tested row that a rule compares with a claim. A field of a related row can have the same name. */
-function listOwnClaimFields(rule: Rule): readonly string[] {
-  if (typeof rule === 'boolean') return [];
-  if (rule.kind === 'claim') return [rule.field];
-  if (rule.kind === 'not') return listOwnClaimFields(rule.rule);
-  return 'rules' in rule ? rule.rules.flatMap(listOwnClaimFields) : [];
 }
 
 /** Returns `space.field` for each field with a collation that the rule, or a nested rule, compares with a claim. */
