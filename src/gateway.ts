@@ -154,6 +154,7 @@ export async function createGateway(
     localNodes,
     developmentTokens,
     taskRunner: tasks,
+    getIdempotencyTtlMs: () => configWatcher.cluster.timing.idempotencyTtlMs,
     authenticator: combineAuthenticators(
       { tokens: tokenAuthenticator, development: developmentTokens },
       settings,

@@ -8,6 +8,7 @@ import type { OperationObserver, TraceContext } from '../observability/operation
 import type { CustomOperationContext } from '../extensions/call.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
+import type { KeyRetention } from './client-retries.js';
 import { GroupBudget } from '../records/store/group-budget.js';
 import { createStores } from '../records/store/store.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
@@ -42,7 +43,7 @@ export interface OperationSource extends TransportInfo {
   readonly tracker?: OperationTracker;
 }
 
-export interface ContextOptions extends AccessSource {
+export interface ContextOptions extends AccessSource, KeyRetention {
   readonly shards: Shards;
   readonly clock: Clock;
   readonly requestTimeoutMs: number;

@@ -10,6 +10,7 @@ import { getOperationKind } from '../base/operation-kind.js';
 import type { Space } from '../records/model/space.js';
 import { createOperationAuthorizer } from './authorization/operation-authorization.js';
 import type { FieldPermissions } from './authorization/permission-table.js';
+import { checkKeyAge, type KeyRetention, readResumeCursor } from './client-retries.js';
 import type { GatewayContext } from './context.js';
 import {
   type ValidOperation,
@@ -54,7 +55,7 @@ export interface PreparedOperation extends ExecutionArgs {
 // takes a further token for each 1 to 2 ms of CPU time, which is about this many characters.
 const charactersPerRateLimitToken = 4_000;
 
-export interface PrepareOptions extends DocumentOptions {
+export interface PrepareOptions extends KeyRetention, DocumentOptions {
   readonly spaces: readonly Space[];
   /** True if Apollo Server may parse and validate documents again for its plugins, which the rate limit must count. */
   readonly hasPlugins?: boolean;
@@ -142,6 +143,10 @@ export function createOperationPreparer(
     const keyError = setUpIdempotencyKeys(valid, context);
     if (keyError !== null) return keyError;
 
+    const isMutation = valid.operation.operation === OperationTypeNode.MUTATION;
+    const ageError = isMutation ? checkKeyAge(valid.extensions, options) : null;
+    if (ageError !== null) return ageError;
+
     const transactionError = beginTransaction(schema, valid, context);
     if (transactionError !== null) return transactionError;
 
@@ -175,6 +180,10 @@ export function createOperationPreparer(
     const checked = checkAndSetUp(parsed, pending);
     if (checked instanceof GraphQLError) return [checked];
 
+    const isSubscription = operation.operation === OperationTypeNode.SUBSCRIPTION;
+    const resumeAfter = isSubscription ? readResumeCursor(request.extensions) : null;
+    if (resumeAfter instanceof GraphQLError) return [resumeAfter];
+
     persistedQueries.remember(query);
     trustedDocuments?.logUntrusted(query.text, operation.name?.value);
     tracker.admit();
@@ -185,7 +194,7 @@ export function createOperationPreparer(
       document,
       operationName: request.operationName,
       variableValues: request.variables,
-      contextValue: context,
+      contextValue: resumeAfter === null ? context : { ...context, resumeAfter },
       // A subscription copies this object for each event, and sets `rootValue`. V8 copies faster if that property exists already.
       rootValue: undefined,
       plan: plan(document, operation),

@@ -28,8 +28,8 @@ export interface RecordContext {
    */
   readonly readModes: Map<string | number, ReadMode>;
   /**
-   * Where a subscription continues when it is restarted because the declaration of the spaces has changed. Overrides the
-   * argument `after`. A string is an encoded cursor.
+   * Where a subscription continues when it is restarted because the declaration of the spaces has changed, or because its
+   * client has reconnected. Overrides the argument `after`. A string is an encoded cursor.
    */
   readonly resumeAfter?: ChangeLogPosition | ChangeLogPositions | string | null;
 }

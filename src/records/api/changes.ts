@@ -35,7 +35,7 @@ export const changesFeature: SpaceFeature = (space, { spaces, names }) => {
           // The filter of a subscription cannot use relations, so the parser gets no related spaces.
           const relatedSpaces = null;
           const rowFilter = parseFilter(space, filter, relatedSpaces);
-          // `resumeAfter` is set when the gateway restarts the subscription because the spaces in config.yaml have changed.
+          // `resumeAfter` is set when the subscription continues after a reconnect, or after a change of the spaces in config.yaml.
           const start = resumeAfter ?? after ?? null;
           const position = typeof start === 'string' ? decodeChangesCursor(space, start) : start;
           return store.follow(space, rowFilter, position);
