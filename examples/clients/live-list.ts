@@ -16,7 +16,7 @@ async function load(url: string, after?: string): Promise<Page> {
   return { ...page, nodes: [...page.nodes, ...rest] }; // With the cursor of the first page.
 }
 
-/** Calls `show` with all employees, and again after each change, until the socket is disposed. */
+/** Calls `show` with all employees, and again after each change, until the socket is disposed. The socket needs `createSocketOptions`. */
 export async function followEmployees(url: string, socket: Client, show: (rows: Row[]) => void) {
   const { nodes, changesCursor } = await load(url);
   const rows = new Map(nodes.map((row) => [row.id, row]));
@@ -25,8 +25,7 @@ export async function followEmployees(url: string, socket: Client, show: (rows: 
   try {
     for await (const { data, errors } of socket.iterate<{ change: Change }>({ query, variables })) {
       if (data == null) throw errors;
-      const { cursor, id, employee } = data.change;
-      variables.after = cursor; // graphql-ws sends this object again after a reconnect.
+      const { id, employee } = data.change;
       if (employee === null) rows.delete(id);
       else rows.set(id, employee);
       show([...rows.values()]);

@@ -1,5 +1,6 @@
 import { CombinedGraphQLErrors, gql } from '@apollo/client';
 import { useMutation } from '@apollo/client/react';
+import { createIdempotencyKey } from 'employee-gateway/client';
 import { type SubmitEvent, useState } from 'react';
 
 const inputs = Object.entries({ name: 'text', position: 'text', salary: 'number' });
@@ -21,11 +22,11 @@ export function EmployeeForm() {
     const input = { ...texts, salary: salary && Number(salary), idempotencyKey };
     const failure = (await add({ variables: { input } })).error;
     if (!failure) form.reset();
-    else if (reasonsByField(failure).size > 0) setKey(crypto.randomUUID()); // The old key would repeat the refusal.
+    else if (reasonsByField(failure).size > 0) setKey(createIdempotencyKey()); // The old key would repeat the refusal.
   }
 
   return (
-    <form noValidate onSubmit={(event) => void submit(event)} onInput={() => setKey(crypto.randomUUID())}>
+    <form noValidate onSubmit={(event) => void submit(event)} onInput={() => setKey(createIdempotencyKey())}>
       {inputs.map(([name, type]) => (
         <label key={name}>
           {name}

@@ -1,5 +1,6 @@
 import { type ApolloCache, gql, type TypedDocumentNode } from '@apollo/client';
 import { useMutation } from '@apollo/client/react';
+import { createIdempotencyKey } from 'employee-gateway/client';
 import { useState } from 'react';
 import { newest, type Row } from './infinite-scroll.js';
 
@@ -19,7 +20,7 @@ export function QuickAdd() {
     variables: { name },
     errorPolicy: 'all',
     optimisticResponse: (): { added: { employee: Row } } => ({
-      added: { employee: { __typename: 'Employee', id: crypto.randomUUID(), name } },
+      added: { employee: { __typename: 'Employee', id: createIdempotencyKey(), name } },
     }),
     // Runs with the temporary row, then with the stored one. Apollo undoes the first, also after an error.
     update: (cache, { data }) => data?.added && prepend(cache, data.added.employee),

@@ -1,20 +1,11 @@
-import { ApolloClient, ApolloLink, gql, HttpLink, InMemoryCache } from '@apollo/client';
-import type { TypedDocumentNode } from '@apollo/client';
-import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
+import { ApolloClient, gql, type TypedDocumentNode } from '@apollo/client';
 import { ApolloProvider, useQuery } from '@apollo/client/react';
-import { getMainDefinition } from '@apollo/client/utilities';
+import { createSocketOptions } from 'employee-gateway/client';
+import { createApolloOptions } from 'employee-gateway/client/apollo';
 import { createClient } from 'graphql-ws';
 import { createRoot } from 'react-dom/client';
 import { EmployeeForm } from './form.js';
 import { Search } from './search.js';
-
-declare module '@apollo/client' {
-  namespace ApolloClient.DeclareDefaultOptions {
-    interface WatchQuery {
-      errorPolicy?: 'all';
-    }
-  }
-}
 
 type Row = { id: string; name: string; position: string };
 type Page = { nodes: Row[]; totalCount: number };
@@ -40,23 +31,12 @@ function LiveList({ filter }: { filter: object }) {
   );
 }
 
-const uri: string = import.meta.env.VITE_GRAPHQL_URL ?? `${location.origin}/graphql`;
-const socket = createClient({
-  url: uri.replace('http', 'ws'),
-  lazyCloseTimeout: 10_000, // Stays open from one filter to the next.
-  retryAttempts: Infinity,
-  shouldRetry: () => true,
-});
-const link = ApolloLink.split(
-  ({ query }) => getMainDefinition(query).directives?.some(({ name }) => name.value === 'live') === true,
-  new GraphQLWsLink(socket),
-  new HttpLink({ uri }),
-);
-// A live query must reach the gateway although the cache has an answer, and go on after an error.
-const defaultOptions = { watchQuery: { fetchPolicy: 'cache-and-network', errorPolicy: 'all' } } as const;
+const url: string = import.meta.env.VITE_GRAPHQL_URL ?? '/graphql';
+const socket = createClient(createSocketOptions({ url }));
+const client = new ApolloClient(createApolloOptions({ url, socket }));
 
 createRoot(document.body).render(
-  <ApolloProvider client={new ApolloClient({ link, cache: new InMemoryCache(), defaultOptions })}>
+  <ApolloProvider client={client}>
     <h1>Staff</h1>
     <Search results={LiveList} />
     <h2>New employee</h2>

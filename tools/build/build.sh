@@ -12,6 +12,7 @@ PATH="$PWD/node_modules/.bin:$PATH"
 build_bundle() {
   tsc --ignoreConfig --target es2023 --declaration --outDir dist/api src/extensions/api.ts
   tsc --ignoreConfig --noResolve --noCheck --declaration --emitDeclarationOnly --outDir dist/api src/testing/testing.ts
+  tsc -p src/client
   node dist/tools/build/bundle.js
   # Version 0.1.0 had the program at this path.
   echo "import './bundled/employee-gateway.js';" >dist/employee-gateway.js

@@ -1,10 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Client } from 'graphql-ws';
-import { WebSocket } from 'ws';
 import { type LeadershipChange, watchLeadership } from '../../../examples/clients/leadership.js';
-import { createSocketClient } from '../../../examples/clients/socket.js';
 import { LinkProxy } from '../../../tools/testkit/network/link-proxy.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { createSocketClient } from '../../support/clients.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
 
 let gateway: GatewayUnderTest;
@@ -27,7 +26,7 @@ beforeEach(async () => {
     carries: 'bytes',
   });
   await link.accept();
-  client = createSocketClient(`ws://127.0.0.1:${link.port}/graphql`, { webSocketImpl: WebSocket });
+  client = createSocketClient(`ws://127.0.0.1:${link.port}/graphql`);
   changes = [];
   listening = listen(changes);
   await waitFor('the client has the current state', () => changes.length === 1);

@@ -1,12 +1,10 @@
 import { gql, type TypedDocumentNode } from '@apollo/client';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { WebSocket } from 'ws';
-import { createApolloClient } from '../../../examples/clients/apollo.js';
 import { request } from '../../../examples/clients/fetch.js';
 import { followEmployees } from '../../../examples/clients/live-list.js';
-import { createSocketClient } from '../../../examples/clients/socket.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { createApolloClient, createSocketClient } from '../../support/clients.js';
 import { identityWith } from '../../support/fakes/identities.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
 
@@ -30,7 +28,7 @@ beforeEach(async () => {
 afterEach(() => gateway.stop());
 
 test('the live lists show rows with a field that the token cannot read', async () => {
-  const socket = createSocketClient(url.replace('http', 'ws'), { webSocketImpl: WebSocket });
+  const socket = createSocketClient(url.replace('http', 'ws'));
   let plain: unknown[] = [];
   const following = followEmployees(url, socket, (rows) => (plain = rows));
   const apollo = createApolloClient(url, socket);

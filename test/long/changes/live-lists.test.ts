@@ -1,12 +1,11 @@
 import { gql } from '@apollo/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { createApolloClient } from '../../../examples/clients/apollo.js';
 import { request } from '../../../examples/clients/fetch.js';
 import { followEmployees } from '../../../examples/clients/live-list.js';
-import { createSocketClient } from '../../../examples/clients/socket.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { createApolloClient, createSocketClient } from '../../support/clients.js';
 import { useCluster } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
 import { waitForReplication } from '../../support/replication.js';

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { sendWithToken } from '../../../examples/clients/with-token.js';
+import { createFetch } from '../../../src/client/client.js';
+import { toPost } from '../../support/clients.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { withSettings } from '../../support/cluster.js';
 import { findCodeBlocks } from '../../support/guides/code-blocks.js';
@@ -59,7 +60,8 @@ test.each(providers)('a user of $name gets a row, after a refresh of an expired 
 
   const getToken = ({ fresh }: { readonly fresh: boolean }) =>
     issuer.token({ claims: { roles: undefined, ...provider.claims, ...(!fresh && { exp: 1 }) } });
-  const signIn = () => sendWithToken(url, { query: findBlock('upsertUser') }, getToken);
+  const signIn = async () =>
+    (await createFetch({ getToken })(url, toPost({ query: findBlock('upsertUser') }))).json();
   const user = { id: provider.claims.sub, tenantId: 'acme' };
   expect(await signIn()).toEqual({ data: { upsertUser: { wasAdded: true, user } } });
   expect(await signIn()).toEqual({ data: { upsertUser: { wasAdded: false, user } } });

@@ -3,11 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { WebSocket } from 'ws';
 import { watchLeadership } from '../../../examples/clients/leadership.js';
-import { createSocketClient } from '../../../examples/clients/socket.js';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { createSocketClient } from '../../support/clients.js';
 import { useCluster } from '../../support/cluster.js';
 import { HAProxy } from '../../support/hosts/haproxy.js';
 import { Writers } from '../../support/load/writers.js';
@@ -65,9 +64,7 @@ test('gateways that do not respond for most of a second fail no request', async 
 });
 
 test('while each gateway is restarted, no write fails and no subscriber misses a change of leadership', async () => {
-  const listener = createSocketClient(`${haproxy.url.replace('http', 'ws')}/graphql`, {
-    webSocketImpl: WebSocket,
-  });
+  const listener = createSocketClient(`${haproxy.url.replace('http', 'ws')}/graphql`);
   const leaders: (string | undefined)[] = [];
   const listening = (async () => {
     for await (const { leader } of watchLeadership(listener)) leaders.push(leader?.name);

@@ -42,13 +42,15 @@ const order = [
   'src/tarantool',
   'src/observability',
   'src/base',
+  'src/client',
 ];
 
 /** Where a library may be used; its types may be imported anywhere. */
 const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])[] = [
   [/^(tarantool-driver|msgpackr)$/, ['src/tarantool']],
   [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
-  [/^@apollo\//, ['src/graphql', 'src/http']],
+  [/^@apollo\/(?!client)/, ['src/graphql', 'src/http']],
+  [/^(@apollo\/client|rxjs)\b/, ['src/client/apollo']],
   [/^csv-(parse|stringify)\b/, ['src/import-export']],
   [/^(hucre|yauzl|saxen)\b/, ['src/import-export']],
   [/^commander$/, ['src/cli']],

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -61,6 +61,7 @@ beforeAll(async () => {
   tokens = await TokenIssuer.start();
   await cp(join(import.meta.dirname, 'project'), inProject('.'), { recursive: true });
   await run('npm', 'ci', '--ignore-scripts', '--prefer-offline', '--no-audit');
+  await symlink(packageRoot, inProject('node_modules/employee-gateway'));
   await cluster().waitForLeader();
 });
 afterEach(() => rm(inProject('plugins.ts'), { force: true }));

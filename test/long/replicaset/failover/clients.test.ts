@@ -3,15 +3,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gql } from '@apollo/client';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { WebSocket } from 'ws';
-import { createApolloClient } from '../../../../examples/clients/apollo.js';
-import { GatewayFailure, request } from '../../../../examples/clients/fetch.js';
+import { request } from '../../../../examples/clients/fetch.js';
 import { type LeadershipChange, watchLeadership } from '../../../../examples/clients/leadership.js';
 import { hireAndFind } from '../../../../examples/clients/read-your-writes.js';
-import { createSocketClient } from '../../../../examples/clients/socket.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
+import { createFetch } from '../../../../src/client/client.js';
 import { LinkProxy } from '../../../../tools/testkit/network/link-proxy.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { createApolloClient, createSocketClient, toPost } from '../../../support/clients.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 import { needs } from '../../../support/needs.js';
@@ -42,7 +41,6 @@ beforeEach(async () => {
   await waitFor('the gateway is ready', ready);
 });
 afterEach(async () => {
-  vi.restoreAllMocks();
   link.stop();
   await gateway.stop();
 });
@@ -50,7 +48,7 @@ afterEach(async () => {
 const hireMutation = `mutation ($input: AddEmployeeInput!) { addEmployee(input: $input) { employee { id name } } }`;
 const inputOf = (name: string, salary = 1) => ({ input: { name, position: 'Worker', salary } });
 
-const openSocket = () => createSocketClient(url.replace('http', 'ws'), { webSocketImpl: WebSocket });
+const openSocket = () => createSocketClient(url.replace('http', 'ws'));
 
 /** Reads the names with this prefix from the leader, ordered by id. */
 async function namesOf(prefix: string): Promise<readonly string[]> {
@@ -108,13 +106,13 @@ async function freezeLeader(): Promise<string> {
 describe('the clients of docs/clients.md', () => {
   test('add each employee once and miss no leadership change while the leader is killed, partitioned and frozen', async () => {
     const socket = openSocket();
-    const apollo = createApolloClient(url, socket);
+    const requests = vi.fn(fetch);
+    const apollo = createApolloClient(url, socket, requests);
     const changes: LeadershipChange[] = [];
     const listening = (async () => {
       for await (const change of watchLeadership(socket)) changes.push(change);
     })();
     await waitFor('the subscriber receives the current state', () => changes.length === 1);
-    const requests = vi.spyOn(globalThis, 'fetch');
     const acknowledged: string[] = [];
     const mutation = gql(hireMutation);
     const ways = {
@@ -158,7 +156,7 @@ describe('the clients of docs/clients.md', () => {
       const names = acknowledged.filter((name) => name.startsWith(way));
       expect([...(await namesOf(way))].toSorted()).toEqual(names.toSorted());
     }
-    const sent = acknowledged.length + acknowledged.filter((name) => name.startsWith('reader ')).length;
+    const sent = acknowledged.filter((name) => name.startsWith('apollo ')).length;
     expect(requests.mock.calls.length, 'requests, of which some were repeated').toBeGreaterThan(sent);
     const { leadershipHistory } = Object(
       await gateway.ask('{ leadershipHistory(last: 1000) { sequence kind term leader { name } } }'),
@@ -178,16 +176,13 @@ describe('the clients of docs/clients.md', () => {
   test('time out with the last error of the gateway, and can retry with the same idempotency key', async () => {
     const others = cluster().names.slice(1);
     for (const name of others) await cluster().kill(name);
-    const options = { idempotencyKey: 'given-up-once', giveUpAfterMs: 1_000 };
-    const operation = { query: hireMutation, variables: inputOf('Given Up') };
-    const failure: unknown = await request(url, operation, options).catch((error: unknown) => error);
-    expect(failure).toBeInstanceOf(GatewayFailure);
-    expect(Object(failure).errors[0].extensions).toMatchObject({
-      code: expect.toBeOneOf(['CLUSTER_UNAVAILABLE', 'OUTCOME_UNKNOWN']),
-      retryable: true,
-    });
+    const extensions = { idempotencyKey: 'given-up-once' };
+    const operation = { query: hireMutation, variables: inputOf('Given Up'), extensions };
+    const response = await createFetch({ retryForMs: 1_000 })(url, toPost(operation));
+    const code = expect.toBeOneOf(['CLUSTER_UNAVAILABLE', 'OUTCOME_UNKNOWN']);
+    expect(await response.json()).toMatchObject({ errors: [{ extensions: { code, ...extensions } }] });
     await cluster().restart(...others);
-    await request(url, operation, { ...options, giveUpAfterMs: 30_000 });
+    await request(url, operation);
     expect(await namesOf('Given Up')).toEqual(['Given Up']);
   });
 
@@ -220,15 +215,18 @@ describe('the clients of docs/clients.md', () => {
 
     await cluster().restart(...followers);
     const { idempotencyKey } = errors[0].extensions;
-    const completed = await request<object>(`${patient.url}/graphql`, operation, { idempotencyKey });
+    const completed = await request<object>(`${patient.url}/graphql`, {
+      ...operation,
+      extensions: { idempotencyKey },
+    });
     expect(Object.values(completed).slice(0, applied.length)).toEqual(applied);
     expect(await count()).toBe(mutations.length * employees.length);
   });
 
   test('assign a validation error to its input field, without a retry', async () => {
     const socket = openSocket();
-    const apollo = createApolloClient(url, socket);
-    const requests = vi.spyOn(globalThis, 'fetch');
+    const requests = vi.fn(fetch);
+    const apollo = createApolloClient(url, socket, requests);
     const failure: unknown = await apollo
       .mutate({ mutation: gql(hireMutation), variables: inputOf('Ada', -1) })
       .catch((error: unknown) => error);

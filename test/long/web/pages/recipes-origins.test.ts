@@ -50,7 +50,11 @@ test('a page of another origin gets no response and no WebSocket, and the log sa
   const gateway = await gatewayAllowing('https://staff.example');
   onTestFinished(await serveExamplePages(origin, withoutProxy(gateway)));
   const { page } = await open(origin, { forgives: /\/graphql|ERR_FAILED/ });
+  const failure = page.waitForEvent('requestfailed');
   await page.getByRole('button', { name: 'Add' }).click();
+  await failure;
+  // A page cannot tell a refused origin from a broken network, and retries until the key is too old.
+  await page.clock.setFixedTime(Date.now() + 60_000);
   await page.getByText('Failed to fetch').waitFor();
   const firstEvent = await page.evaluate(`new Promise((resolve) => {
     const socket = new WebSocket('${gateway.socketUrl}', 'graphql-transport-ws');

@@ -1,9 +1,11 @@
 /* Runs a live query and a live subscription against the gateway at the given URL, for relay.js and urql.js. */
+import { createFetch, createSocketOptions } from 'employee-gateway/client';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 
 export const url = process.argv[2];
-export const socket = createClient({ url: url.replace('http', 'ws'), webSocketImpl: WebSocket });
+export const fetch = createFetch();
+export const socket = createClient({ ...createSocketOptions({ url }), webSocketImpl: WebSocket });
 
 export async function mutate(field) {
   const body = JSON.stringify({ query: `mutation { ${field} { bookmark } }` });

@@ -9,7 +9,7 @@ const resolve = `export const resolve = (id, context, next) => next(id.replace(/
 register(`data:text/javascript,${encodeURIComponent(resolve)}`);
 
 const artifactOf = async (name) => (await import(`./src/__generated__/${name}.graphql.js`)).default;
-const environment = createEnvironment(url, socket);
+const environment = createEnvironment(url, socket, fetch);
 const fetchQuery = (query, variables) => relay.fetchQuery(environment, query, variables).toPromise();
 const read = (fragment, key) => environment.lookup(relay.getSingularSelector(fragment, key)).data;
 

@@ -1,8 +1,8 @@
 /* Prints what urql shows for both forms of a live query. The second time, a cache could answer the query. */
 import { createUrqlClient } from './client.js';
-import { namesShownBy, socket, url } from './live.js';
+import { fetch, namesShownBy, socket, url } from './live.js';
 
-const client = createUrqlClient(url, socket);
+const client = createUrqlClient(url, socket, fetch);
 const artists = '{ artists { nodes { name } } }';
 const run = (kind, text) =>
   namesShownBy((show) => client[kind](text, {}).subscribe(({ data }) => show(data)));

@@ -2,16 +2,14 @@ import { ApolloClient, gql, InMemoryCache } from '@apollo/client';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
 import { firstValueFrom } from 'rxjs';
 import { expect, onTestFinished, test } from 'vitest';
-import { WebSocket } from 'ws';
-import { createApolloClient } from '../../../examples/clients/apollo.js';
-import { createSocketClient } from '../../../examples/clients/socket.js';
+import { createApolloClient, createSocketClient } from '../../support/clients.js';
 import { recordsWith, spaces } from '../http/departments.js';
 import { startGateway } from '../http/gateway-under-test.js';
 
 /** The event of a raise from 10 to 20, and the salary that the cache has afterwards. */
 async function raise(previous: string, create: typeof createApolloClient) {
   await using gateway = await startGateway({ spaces, rows: recordsWith([], [[1, 'Ann', 10]]) });
-  const socket = createSocketClient(gateway.socketUrl, { webSocketImpl: WebSocket });
+  const socket = createSocketClient(gateway.socketUrl);
   onTestFinished(() => socket.dispose());
   const client = create(`${gateway.url}/graphql`, socket);
   const { changesCursor: after } = Object(

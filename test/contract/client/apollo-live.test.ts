@@ -1,8 +1,7 @@
 import { gql, type TypedDocumentNode } from '@apollo/client';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { createApolloClient } from '../../../examples/clients/apollo.js';
-import { createSocketClient } from '../../../examples/clients/socket.js';
+import { createApolloClient, createSocketClient } from '../../support/clients.js';
 import { withoutPermissions } from '../../support/fakes/identities.js';
 import { declare } from '../../support/spaces.js';
 import { startGateway, type GatewayUnderTest } from '../http/gateway-under-test.js';
@@ -23,7 +22,7 @@ beforeEach(async () => {
     authenticator: withoutPermissions(),
     observer: { received: () => void (openQueries += 1), completed: () => void (openQueries -= 1) },
   });
-  socket = createSocketClient(gateway.socketUrl, { webSocketImpl: WebSocket });
+  socket = createSocketClient(gateway.socketUrl);
   client = createApolloClient(`${gateway.url}/graphql`, socket);
 });
 afterEach(async () => {

@@ -3,15 +3,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { createClient } from 'graphql-sse';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { WebSocket } from 'ws';
-import {
-  sendWithToken,
-  createSocketClientWithToken,
-  streamWithToken,
-  type TokenSource,
-} from '../../../examples/clients/with-token.js';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { createFetch, type GetToken } from '../../../src/client/client.js';
+import { createSocketClient, toPost } from '../../support/clients.js';
 import { StandingWallClock } from '../../support/fakes/manual-clock.js';
 import { TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { startGatewayWithIdentities } from '../auth/gateway-with-identities.js';
@@ -40,12 +36,18 @@ afterEach(async () => {
   await issuer.close();
 });
 
-const tokenOf: TokenSource = async ({ fresh }) => {
+const tokenOf: GetToken = async ({ fresh }) => {
   calls.push(fresh ? 'fresh' : 'known');
   if (fresh) return issuer.token();
   firstToken ??= issuer.token({ claims: { exp: (clock.date().getTime() + lifetimeMs) / 1_000 } });
   return firstToken;
 };
+
+const ask = async (operation: object): Promise<unknown> =>
+  (await createFetch({ getToken: tokenOf })(url, toPost(operation))).json();
+
+const createStreamClient = () =>
+  createClient({ url: `${url}/stream`, fetchFn: createFetch({ getToken: tokenOf }), retry: async () => {} });
 
 const john = { data: { employee: { name: 'John Doe' } } };
 const employee = { query: '{ employee(id: "1") { name } }' };
@@ -54,32 +56,32 @@ const current = { data: { leadershipChanged: { kind: 'CURRENT' } } };
 
 test('over HTTP an expired token is renewed once, and a valid one is not', async () => {
   lifetimeMs = 60_000;
-  expect(await sendWithToken(url, employee, tokenOf)).toEqual(john);
+  expect(await ask(employee)).toEqual(john);
   expect(calls).toEqual(['known']);
   [firstToken, lifetimeMs] = [null, -60_000];
-  expect(await sendWithToken(url, employee, tokenOf)).toEqual(john);
+  expect(await ask(employee)).toEqual(john);
   expect(calls).toEqual(['known', 'known', 'fresh']);
 });
 
 test('an event stream is opened again with a fresh token after its token expires', async () => {
   const results: unknown[] = [];
-  for await (const result of streamWithToken(url, watch, tokenOf)) {
+  for await (const result of createStreamClient().iterate(watch)) {
     results.push(result);
     clock.skip(lifetimeMs);
     if (results.length === 2) break;
   }
   expect(results).toEqual([current, current]);
-  expect(calls).toEqual(['known', 'fresh']);
+  expect(calls).toEqual(['known', 'known', 'fresh']);
 });
 
 test('a complete event stream is not opened again', async () => {
   const results: unknown[] = [];
-  for await (const result of streamWithToken(url, employee, tokenOf)) results.push(result);
+  for await (const result of createStreamClient().iterate(employee)) results.push(result);
   expect(results).toEqual([john]);
 });
 
 test('a socket reconnects with a fresh token after its token expires', async () => {
-  const client = createSocketClientWithToken(gateway.socketUrl, tokenOf, { webSocketImpl: WebSocket });
+  const client = createSocketClient(url, tokenOf);
   const results: unknown[] = [];
   for await (const result of client.iterate(watch)) {
     results.push(result);
@@ -89,6 +91,15 @@ test('a socket reconnects with a fresh token after its token expires', async () 
   await client.dispose();
   expect(results).toEqual([current, current]);
   expect(calls).toEqual(['known', 'fresh']);
+});
+
+test('a socket asks again for a token that could not be fetched', async () => {
+  let failures = 2;
+  const client = createSocketClient(url, () =>
+    failures-- > 0 ? Promise.reject(new Error('Offline')) : issuer.token(),
+  );
+  expect((await client.iterate(employee).next()).value).toEqual(john);
+  await client.dispose();
 });
 
 test('curl reads the token from a file', async () => {

@@ -1,0 +1,86 @@
+/* The public module `employee-gateway/client/apollo`. It imports the application's own Apollo Client 4, graphql and rxjs. */
+
+import {
+  ApolloLink,
+  type DocumentTransform,
+  HttpLink,
+  InMemoryCache,
+  type TypePolicies,
+} from '@apollo/client';
+import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
+import { getMainDefinition } from '@apollo/client/utilities';
+import { OperationTypeNode } from 'graphql';
+import { throwError } from 'rxjs';
+import { createFetch, type FetchOptions } from '../http/fetch.js';
+import { assertNoOtherOptions } from '../options.js';
+import { createLiveLink } from './live-link.js';
+import { dataIdFromObject, documentTransform } from './previous-rows.js';
+
+export { listPolicy } from './list-policy.js';
+
+declare module '@apollo/client' {
+  namespace ApolloClient.DeclareDefaultOptions {
+    interface WatchQuery {
+      errorPolicy?: 'all';
+    }
+  }
+}
+
+/** The argument of `createApolloOptions`. */
+export interface ApolloSettings extends FetchOptions {
+  /** The gateway's `/graphql`. */
+  readonly url: string;
+  /** A graphql-ws client with the options of `createSocketOptions`. Subscriptions and live queries need it. */
+  readonly socket?: GraphQLWsLink['client'] | undefined;
+  /** The type policies of the cache, such as `{ Query: { fields: { employees: listPolicy } } }`. */
+  readonly typePolicies?: TypePolicies | undefined;
+}
+
+/** Options for `new ApolloClient`. */
+export interface ApolloOptions {
+  readonly link: ApolloLink;
+  readonly cache: InMemoryCache;
+  readonly documentTransform: DocumentTransform;
+  readonly defaultOptions: {
+    readonly watchQuery: { readonly fetchPolicy: 'cache-and-network'; readonly errorPolicy: 'all' };
+  };
+}
+
+/** Creates the options for one `ApolloClient`. Queries and mutations use `createFetch`, so do not add a `RetryLink`. */
+export function createApolloOptions(settings: ApolloSettings): ApolloOptions {
+  const { url, socket, typePolicies = {}, getToken, timeoutMs, retryForMs, fetch, ...others } = settings;
+  assertNoOtherOptions(
+    'createApolloOptions',
+    others,
+    'use url, socket, typePolicies or an option of createFetch',
+  );
+  if (typeof url !== 'string') throw new TypeError('url must be a string such as "/graphql"');
+  if (socket !== undefined && typeof socket.subscribe !== 'function')
+    throw new TypeError(`socket must be a graphql-ws client: ${socketAdvice}`);
+
+  const httpLink = new HttpLink({ uri: url, fetch: createFetch({ getToken, timeoutMs, retryForMs, fetch }) });
+  return {
+    link: ApolloLink.split(needsSocket, createSocketLink(socket), httpLink),
+    cache: new InMemoryCache({ typePolicies, dataIdFromObject }),
+    documentTransform,
+    // A live query must reach the gateway although the cache has an answer, and go on after an error.
+    defaultOptions: { watchQuery: { fetchPolicy: 'cache-and-network', errorPolicy: 'all' } },
+  };
+}
+
+const socketAdvice = 'pass socket: createClient(createSocketOptions({ url })) to createApolloOptions';
+
+function createSocketLink(socket: ApolloSettings['socket']): ApolloLink {
+  if (socket !== undefined)
+    return ApolloLink.split(isLive, createLiveLink()).concat(new GraphQLWsLink(socket));
+  const message = `Subscriptions and live queries need a WebSocket: ${socketAdvice}`;
+  return new ApolloLink(() => throwError(() => new TypeError(message)));
+}
+
+function needsSocket(operation: ApolloLink.Operation): boolean {
+  return operation.operationType === OperationTypeNode.SUBSCRIPTION || isLive(operation);
+}
+
+function isLive({ query }: ApolloLink.Operation): boolean {
+  return getMainDefinition(query).directives?.some(({ name }) => name.value === 'live') === true;
+}

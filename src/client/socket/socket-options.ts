@@ -1,0 +1,134 @@
+import { isObject, type JsonObject } from '../json.js';
+import { assertNoOtherOptions } from '../options.js';
+import { chooseBackoffMs, defaultTimeoutMs, sleep } from '../time.js';
+import { type Credentials, type GetToken, Tokens } from '../tokens.js';
+import { Connection } from './connection.js';
+import { MessageRewriter } from './messages.js';
+import { maxBackoffMs } from './socket-operation.js';
+
+/** The argument of `createSocketOptions`. */
+export interface SocketSettings {
+  /** The gateway's `/graphql`, with `http`, `https`, `ws` or `wss`. On a page, the URL can be relative. */
+  readonly url: string | URL;
+  /** Supplies the token of each connection. If it throws, it is called again after a pause. */
+  readonly getToken?: GetToken | undefined;
+}
+
+/** Options for `createClient` of graphql-ws. Add others beside them, and add listeners with `client.on`. */
+export interface SocketOptions {
+  readonly url: () => Promise<string>;
+  readonly connectionParams: () => Promise<Record<string, string>>;
+  readonly keepAlive: number;
+  readonly connectionAckWaitTimeout: number;
+  readonly retryAttempts: number;
+  readonly shouldRetry: (event: unknown) => boolean;
+  readonly retryWait: (retries: number) => Promise<void>;
+  readonly jsonMessageReplacer: (this: object, key: string, value: unknown) => unknown;
+  readonly jsonMessageReviver: (key: string, value: unknown) => unknown;
+  readonly on: {
+    readonly opened: (socket: unknown) => void;
+    readonly closed: () => void;
+    readonly ping: (isReceived: boolean) => void;
+    readonly pong: (isReceived: boolean) => void;
+  };
+}
+
+/** Together, these detect a broken connection as fast as a request over HTTP does. */
+const pingIntervalMs = 10_000;
+const pongTimeoutMs = 5_000;
+
+const refusedTokenCloseCode = 4403;
+
+/**
+ * Creates the options for one graphql-ws client. The client reconnects without end, renews a refused token, resumes a
+ * subscription to changes after its last `cursor`, and applies no mutation twice.
+ */
+export function createSocketOptions({ url, getToken, ...others }: SocketSettings): SocketOptions {
+  const advice = 'write createClient({ ...createSocketOptions({ url, getToken }), otherOption })';
+  assertNoOtherOptions('createSocketOptions', others, advice);
+  const socketUrl = parseSocketUrl(url);
+  const tokens = new Tokens(getToken, defaultTimeoutMs);
+  const connection = new Connection();
+  const rewriter = new MessageRewriter(connection);
+  // Null if `getToken` has failed.
+  let credentials: Credentials | null = null;
+  let refusedCredentials: Credentials | null = null;
+
+  return {
+    // The token is fetched before the socket opens, because the gateway waits only 3 s for the first message.
+    async url() {
+      try {
+        credentials = await (refusedCredentials === null ? tokens.get() : tokens.renew(refusedCredentials));
+        refusedCredentials = null;
+      } catch {
+        credentials = null;
+      }
+      return socketUrl;
+    },
+    async connectionParams(): Promise<Record<string, string>> {
+      if (credentials === null) {
+        // An exception would end all operations, and empty parameters would run them as a visitor.
+        connection.terminate();
+        return { Authorization: 'Bearer' };
+      }
+      const { authorization } = credentials;
+      return authorization === null ? {} : { Authorization: authorization };
+    },
+    keepAlive: pingIntervalMs,
+    connectionAckWaitTimeout: defaultTimeoutMs,
+    retryAttempts: Infinity,
+    // By default a refused connection is final, as during a restart of the gateway.
+    shouldRetry(event) {
+      if (isObject(event) && event['code'] === refusedTokenCloseCode) refusedCredentials ??= credentials;
+      return true;
+    },
+    retryWait: (retries) => sleep(chooseBackoffMs(retries, maxBackoffMs)),
+    jsonMessageReplacer: createRootReplacer((message) => rewriter.rewriteOutgoing(message)),
+    // Data can have an empty key too, but not the random id of an open operation.
+    jsonMessageReviver: (key, value) =>
+      key === '' && isObject(value) ? rewriter.rewriteIncoming(value) : value,
+    on: {
+      opened: (socket) => connection.noteOpened(socket),
+      closed: () => connection.noteClosed(),
+      ping(isReceived) {
+        if (!isReceived)
+          connection.setTimer('pong', { delayMs: pongTimeoutMs, run: () => connection.terminate() });
+      },
+      pong(isReceived) {
+        if (isReceived) connection.clearTimer('pong');
+      },
+    },
+  };
+}
+
+function parseSocketUrl(url: unknown): string {
+  const location: unknown = Reflect.get(globalThis, 'location');
+  const base = isObject(location) ? String(location['href']) : undefined;
+  const invalid = new TypeError(
+    `url must be like "https://api.example.com/graphql", not ${JSON.stringify(url)}`,
+  );
+  if (typeof url !== 'string' && !(url instanceof URL)) throw invalid;
+
+  let parsed: URL;
+  try {
+    parsed = new URL(url, base);
+  } catch {
+    throw invalid;
+  }
+  if (!/^(http|ws)s?:$/.test(parsed.protocol)) throw invalid;
+  parsed.hash = '';
+  return parsed.href.replace(/^http/, 'ws');
+}
+
+/** Creates a replacer for `JSON.stringify` that rewrites only the whole message. An empty key in a variable is no message. */
+function createRootReplacer(
+  rewrite: (message: JsonObject) => JsonObject,
+): SocketOptions['jsonMessageReplacer'] {
+  const visited = new WeakSet<object>();
+  return function replace(key, value) {
+    if (!isObject(value)) return value;
+    const isRoot = key === '' && !visited.has(this);
+    visited.add(value);
+    return isRoot ? rewrite(value) : value;
+  };
+}
