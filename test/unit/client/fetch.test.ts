@@ -1,0 +1,255 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { createFetch, type FetchOptions, type GetToken } from '../../../src/client/client.js';
+import { findOperationKind } from '../../../src/client/operation.js';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] }));
+afterEach(() => void vi.useRealTimers());
+
+type Reply = () => Response | Promise<Response>;
+
+const url = 'http://127.0.0.1/graphql';
+const mutation = { query: 'mutation { add { id } }' };
+const added = { data: { add: { id: '1' } } };
+const unknown = { errors: [{ extensions: { code: 'OUTCOME_UNKNOWN' } }] };
+const headers = { 'content-type': 'application/json' };
+const post = (operation: object): RequestInit => ({
+  method: 'POST',
+  headers,
+  body: JSON.stringify(operation),
+});
+
+const succeed: Reply = () => Response.json(added);
+const disconnect: Reply = () => Promise.reject(new TypeError('Failed to fetch'));
+const hang = (): Promise<never> => new Promise(() => {});
+const refuse =
+  (status: number, extensions: object): Reply =>
+  () =>
+    Response.json(
+      { errors: [{ message: 'nothing was applied', extensions }] },
+      { status, headers: { 'www-authenticate': 'Bearer' } },
+    );
+const failField =
+  (extensions: object, data: object = {}): Reply =>
+  () =>
+    Response.json({
+      data: { add: null, ...data },
+      errors: [{ message: 'nothing was applied', path: ['add'], extensions }],
+    });
+const unavailable = { code: 'CLUSTER_UNAVAILABLE', retryable: true };
+const refuseToken = refuse(401, { code: 'UNAUTHENTICATED' });
+const limitRate = refuse(429, { code: 'RATE_LIMITED', retryable: true, retryAfterMs: 20_000 });
+
+/** Moves only the wall clock, as the sleep of a laptop does. */
+const stepWallClock = (stepMs: number): void => void vi.setSystemTime(Date.now() + stepMs);
+
+/** Runs the timers until the promise settles. */
+async function settle<Value>(promise: Promise<Value>): Promise<Value> {
+  const state = { isSettled: false };
+  void Promise.allSettled([promise]).then(() => (state.isSettled = true));
+  while (!state.isSettled) await vi.advanceTimersToNextTimerAsync();
+  return promise;
+}
+
+/** A client whose attempts get these replies. The last reply repeats. */
+function connect(replies: readonly Reply[], options: FetchOptions = {}) {
+  const sent: { headers: Headers; atMs: number; extensions?: Record<string, unknown> }[] = [];
+  const startedAt = performance.now();
+  const fetch = createFetch({
+    ...options,
+    async fetch(input, init) {
+      const request = new Request(input, init);
+      const { extensions } = JSON.parse((await request.text()) || '{}');
+      const reply = replies[sent.length] ?? replies.at(-1) ?? hang;
+      sent.push({ headers: request.headers, atMs: performance.now() - startedAt, extensions });
+      return reply();
+    },
+  });
+  const ask = async (operation: object = mutation) => (await settle(fetch(url, post(operation)))).json();
+  const listKeys = () => [...new Set(sent.map(({ extensions }) => extensions?.['idempotencyKey']))];
+  return { fetch, ask, sent, listKeys };
+}
+
+test.each<[string, Reply]>([
+  ['a broken connection', disconnect],
+  ['silence', hang],
+  ['the page of a proxy', () => new Response('<h1>Bad Gateway</h1>', { status: 502 })],
+  ['the JSON of a proxy', refuse(504, {})],
+  ['a body that ends early', () => new Response('{"data":{"a', { headers })],
+  [
+    'a body that breaks',
+    () => new Response(new ReadableStream({ pull: (body) => body.error(new TypeError()) })),
+  ],
+  ['a body that stalls', () => new Response(new ReadableStream())],
+  ['OUTCOME_UNKNOWN', failField({ code: 'OUTCOME_UNKNOWN', retryable: true })],
+])('after %s, a mutation is retried with its key and the age of the key', async (_, fault) => {
+  const { ask, sent, listKeys } = connect([fault, succeed]);
+  expect(await ask()).toEqual(added);
+  expect(listKeys()).toEqual([expect.any(String)]);
+  expect(sent[1]?.extensions?.['idempotencyKeyAgeMs']).toBeGreaterThanOrEqual(sent[1]?.atMs ?? NaN);
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+describe.each<[string, Reply]>([
+  ['a refused token', refuseToken],
+  ['a rate limit', limitRate],
+  ['an unavailable cluster', failField(unavailable)],
+  ['a missing permission', failField({ code: 'FORBIDDEN' })],
+  ['a refusal by a proxy', () => Response.json({}, { status: 403 })],
+])('%s', (_, refusal) => {
+  const options = { getToken: () => 'token' };
+
+  test('is reported as it is', async () => {
+    expect(await connect([refusal], options).ask()).toEqual(await (await refusal()).json());
+  });
+
+  test('is an unknown outcome after a lost response', async () => {
+    const { ask, sent } = connect([disconnect, refusal], options);
+    const message = expect.not.stringContaining('nothing was applied');
+    expect(await ask()).toMatchObject({ errors: [{ message, extensions: { code: 'OUTCOME_UNKNOWN' } }] });
+    expect(sent.at(-1)?.atMs).toBeLessThanOrEqual(30_000);
+  });
+});
+
+test('a refusal by the leader settles a lost response', async () => {
+  const extensions = { code: 'CONSTRAINT_VIOLATED' };
+  expect(await connect([disconnect, failField(extensions)]).ask()).toMatchObject({
+    errors: [{ extensions }],
+  });
+});
+
+test('a failed retry does not hide the mutations that were applied', async () => {
+  const data = { first: { id: '1' } };
+  const partial = failField(unavailable, data);
+  expect(await connect([partial, limitRate]).ask()).toMatchObject({
+    data,
+    errors: [{ extensions: unavailable }],
+  });
+  expect(await connect([partial, disconnect]).ask()).toMatchObject({ data, ...unknown });
+  const extensions = { ...unavailable, applied: true };
+  expect(await connect([failField(extensions), disconnect]).ask()).toMatchObject({
+    errors: [{ extensions }],
+  });
+});
+
+test('a retry waits for the rate limit', async () => {
+  const { ask, sent } = connect([limitRate, succeed]);
+  await ask();
+  expect(sent[1]?.atMs).toBeGreaterThan(20_000);
+});
+
+describe.each([
+  ['a sleep', 3_600_000],
+  ['a clock that is set back', -5_000],
+])('%s', (_, stepMs) => {
+  const getToken: GetToken = ({ fresh }) => {
+    if (fresh) stepWallClock(stepMs);
+    return 'token';
+  };
+  const disconnectAndStep: Reply = () => {
+    setTimeout(() => stepWallClock(stepMs), 10);
+    return disconnect();
+  };
+
+  test('during the backoff ends the retries of a mutation, but not of a query', async () => {
+    expect(await connect([disconnectAndStep, succeed]).ask()).toMatchObject(unknown);
+    expect(await connect([disconnectAndStep, succeed]).ask({ query: '{ a }' })).toEqual(added);
+  });
+
+  test('during a renewal ends the retries only if an attempt may have been applied', async () => {
+    expect(await connect([disconnect, refuseToken, succeed], { getToken }).ask()).toMatchObject(unknown);
+    expect(await connect([refuseToken, succeed], { getToken }).ask()).toEqual(added);
+  });
+});
+
+test('requests that are refused together share one renewal', async () => {
+  let renewals = 0;
+  const getToken: GetToken = ({ fresh }) => `token${fresh ? ++renewals : renewals}`;
+  const refuseAfter =
+    (delayMs: number): Reply =>
+    () =>
+      new Promise((resolve) => setTimeout(() => resolve(refuseToken()), delayMs));
+  const { fetch } = connect([refuseAfter(5), refuseAfter(5), refuseAfter(50), succeed], { getToken });
+  const responses = await settle(Promise.all([1, 2, 3].map(() => fetch(url, post(mutation)))));
+  expect(responses.map(({ status }) => status)).toEqual([200, 200, 200]);
+  expect(renewals).toBe(1);
+});
+
+test('a renewal that hangs fails the request, without hiding a lost response', async () => {
+  const options: FetchOptions = { getToken: ({ fresh }) => (fresh ? hang() : 'token') };
+  await expect(connect([refuseToken], options).ask()).rejects.toThrow('getToken did not respond');
+  expect(await connect([disconnect, refuseToken], options).ask()).toMatchObject(unknown);
+});
+
+test.each<[string, Reply, FetchOptions]>([
+  ['an attempt', hang, {}],
+  ['a backoff', disconnect, {}],
+  ['getToken', succeed, { getToken: hang }],
+])('an abort during %s rejects at once', async (_, reply, options) => {
+  const controller = new AbortController();
+  const reason = new Error('Left the page');
+  const { fetch } = connect([reply], options);
+  const failure = fetch(url, { ...post(mutation), signal: controller.signal }).catch(
+    (error: unknown) => error,
+  );
+  await vi.advanceTimersByTimeAsync(10);
+  controller.abort(reason);
+  expect(await failure).toBe(reason);
+});
+
+test('a Request is retried with its own key and token', async () => {
+  const { fetch, sent, listKeys } = connect([disconnect, succeed], { getToken: () => 'other' });
+  const own = { ...headers, 'idempotency-key': 'own', authorization: 'Bearer own' };
+  const response = await settle(fetch(new Request(url, { ...post(mutation), headers: own })));
+  expect(await response.json()).toEqual(added);
+  expect(listKeys()).toEqual(['own']);
+  expect(sent[1]?.headers.get('authorization')).toBe('Bearer own');
+});
+
+test('a GET is retried, and ends with the error of the network', async () => {
+  const { fetch, sent } = connect([disconnect]);
+  await expect(settle(fetch(`${url}?query={a}`))).rejects.toThrow('Failed to fetch');
+  expect(sent.length).toBeGreaterThan(10);
+});
+
+test('a route gets a fresh token, but no retry', async () => {
+  const { fetch, sent } = connect([refuseToken, disconnect], { getToken: ({ fresh }) => `${fresh}` });
+  await expect(fetch(new URL('/routes/search', url), post({ query: 'cats' }))).rejects.toThrow('Failed');
+  expect(sent.map((each) => each.headers.get('authorization'))).toEqual(['Bearer false', 'Bearer true']);
+});
+
+test('a persisted mutation keeps its key when the next gateway asks for the text', async () => {
+  const { ask, listKeys } = connect([
+    disconnect,
+    refuse(200, { code: 'PERSISTED_QUERY_NOT_FOUND' }),
+    succeed,
+  ]);
+  const extensions = { persistedQuery: { version: 1, sha256Hash: 'abc' } };
+  expect(await ask({ extensions })).toMatchObject({
+    errors: [{ extensions: { code: 'PERSISTED_QUERY_NOT_FOUND' } }],
+  });
+  await ask({ ...mutation, extensions });
+  expect(listKeys()).toHaveLength(1);
+  await ask({ ...mutation, extensions });
+  expect(listKeys()).toHaveLength(2);
+});
+
+test.each<[object, string]>([
+  [{ token: 'a' }, 'no option "token"'],
+  [{ getToken: 'a' }, 'must be a function'],
+  [{ retryForMs: 600_000 }, 'from 0 to 50000'],
+  [{ timeoutMs: '5' }, 'timeoutMs must be a number'],
+])('the options %j are refused', (options, message) => {
+  expect(() => createFetch(options)).toThrow(message);
+});
+
+test.each([
+  ['{ mutation }', null, 'query'],
+  ['# query {\nmutation { a }', null, 'mutation'],
+  ['fragment query on A { a(b: "\\"{", c: """ \\""" { """) } mutation { a }', null, 'mutation'],
+  ['query A($b: B = { c: 1 }) { a } mutation B @transaction { b }', 'B', 'mutation'],
+  ['query mutation { a }', 'mutation', 'query'],
+  ['"mutation" subscription { a }', null, 'subscription'],
+  ['', null, 'unknown'],
+])('the kind of %j with the name %s is %s', (query, operationName, kind) => {
+  expect(findOperationKind({ query, operationName })).toBe(kind);
+});
