@@ -8,7 +8,7 @@ export const defaultRetryForMs = 30_000;
 const clockToleranceMs = 1_000;
 
 /**
- * Measures an upper bound of the real time since its creation. The monotonic clock can stop while a device sleeps, and the wall
+ * Measures the real time since its creation. The monotonic clock can stop while a device sleeps, and the wall
  * clock can be set back, so neither is enough alone.
  */
 export class Stopwatch {

@@ -11,8 +11,8 @@ interface Socket {
 
 const isSocket = (value: unknown): value is Socket => isObject(value) && typeof value['send'] === 'function';
 
-/** The close event of `terminate()` in graphql-ws, after which the library reconnects. */
-const terminated = { code: 4499, reason: 'Terminated' };
+/** The close code of `terminate()` in graphql-ws, after which the library reconnects. */
+const terminatedCloseCode = 4499;
 
 /** The current WebSocket of a graphql-ws client, with timers that end when the socket closes. */
 export class Connection {
@@ -48,13 +48,13 @@ export class Connection {
   }
 
   /** Makes graphql-ws reconnect now. On a broken network, `close()` alone would wait for the closing handshake. */
-  terminate(): void {
+  terminate(reason: string): void {
     const socket = this.#socket;
     if (socket === null) return;
     const reportClosed = socket.onclose;
     // The package `ws` throws an error that has no handler.
     Object.assign(socket, { onclose: null, onmessage: null, onerror: () => {} });
-    socket.close(terminated.code, terminated.reason);
-    reportClosed?.(terminated);
+    socket.close(terminatedCloseCode, 'Terminated');
+    reportClosed?.({ code: terminatedCloseCode, reason });
   }
 }

@@ -10,7 +10,7 @@ import { maxBackoffMs } from './socket-operation.js';
 export interface SocketSettings {
   /** The gateway's `/graphql`, with `http`, `https`, `ws` or `wss`. On a page, the URL can be relative. */
   readonly url: string | URL;
-  /** Supplies the token of each connection. If it throws, it is called again after a pause. */
+  /** Supplies the token of each connection. If it throws, the event `closed` has the reason, and the client tries again. */
   readonly getToken?: GetToken | undefined;
 }
 
@@ -52,6 +52,7 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
   const rewriter = new MessageRewriter(connection);
   // Null if `getToken` has failed.
   let credentials: Credentials | null = null;
+  let tokenError: unknown;
   let refusedCredentials: Credentials | null = null;
 
   return {
@@ -60,15 +61,17 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
       try {
         credentials = await (refusedCredentials === null ? tokens.get() : tokens.renew(refusedCredentials));
         refusedCredentials = null;
-      } catch {
+      } catch (error) {
         credentials = null;
+        tokenError = error;
       }
       return socketUrl;
     },
     async connectionParams(): Promise<Record<string, string>> {
       if (credentials === null) {
         // An exception would end all operations, and empty parameters would run them as a visitor.
-        connection.terminate();
+        connection.terminate(`No token: ${String(tokenError)}`);
+        // This invalid token is sent only if the application has replaced `on`, so that the socket is still open.
         return { Authorization: 'Bearer' };
       }
       const { authorization } = credentials;
@@ -92,7 +95,7 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
       closed: () => connection.noteClosed(),
       ping(isReceived) {
         if (!isReceived)
-          connection.setTimer('pong', { delayMs: pongTimeoutMs, run: () => connection.terminate() });
+          connection.setTimer('pong', { delayMs: pongTimeoutMs, run: () => connection.terminate('No pong') });
       },
       pong(isReceived) {
         if (isReceived) connection.clearTimer('pong');

@@ -67,7 +67,8 @@ test('an event stream is opened again with a fresh token after its token expires
   const results: unknown[] = [];
   for await (const result of createStreamClient().iterate(watch)) {
     results.push(result);
-    clock.skip(lifetimeMs);
+    // The expiry of a token is verified in whole seconds.
+    if (results.length === 1) clock.skip(lifetimeMs + 1_000);
     if (results.length === 2) break;
   }
   expect(results).toEqual([current, current]);
@@ -98,7 +99,10 @@ test('a socket asks again for a token that could not be fetched', async () => {
   const client = createSocketClient(url, () =>
     failures-- > 0 ? Promise.reject(new Error('Offline')) : issuer.token(),
   );
+  const closes: unknown[] = [];
+  client.on('closed', (event) => closes.push(event));
   expect((await client.iterate(employee).next()).value).toEqual(john);
+  expect(closes[0]).toMatchObject({ reason: 'No token: Error: Offline' });
   await client.dispose();
 });
 

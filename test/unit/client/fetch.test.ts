@@ -37,6 +37,10 @@ const failField =
     });
 const unavailable = { code: 'CLUSTER_UNAVAILABLE', retryable: true };
 const refuseToken = refuse(401, { code: 'UNAUTHENTICATED' });
+const refuseAfter =
+  (delayMs: number): Reply =>
+  () =>
+    new Promise((resolve) => setTimeout(() => resolve(refuseToken()), delayMs));
 const limitRate = refuse(429, { code: 'RATE_LIMITED', retryable: true, retryAfterMs: 20_000 });
 
 /** Moves only the wall clock, as the sleep of a laptop does. */
@@ -164,10 +168,6 @@ describe.each([
 test('requests that are refused together share one renewal', async () => {
   let renewals = 0;
   const getToken: GetToken = ({ fresh }) => `token${fresh ? ++renewals : renewals}`;
-  const refuseAfter =
-    (delayMs: number): Reply =>
-    () =>
-      new Promise((resolve) => setTimeout(() => resolve(refuseToken()), delayMs));
   const { fetch } = connect([refuseAfter(5), refuseAfter(5), refuseAfter(50), succeed], { getToken });
   const responses = await settle(Promise.all([1, 2, 3].map(() => fetch(url, post(mutation)))));
   expect(responses.map(({ status }) => status)).toEqual([200, 200, 200]);

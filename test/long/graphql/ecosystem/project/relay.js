@@ -2,7 +2,7 @@
 import { register } from 'node:module';
 import relay from 'relay-runtime';
 import { createEnvironment } from './environment.js';
-import { mutate, namesShownBy, socket, url } from './live.js';
+import { fetch, mutate, namesShownBy, socket, url } from './live.js';
 
 // As a bundler does: the artifacts import each other without `.js`.
 const resolve = `export const resolve = (id, context, next) => next(id.replace(/[.]graphql$/, '$&.js'), context);`;
