@@ -2,14 +2,14 @@
 import { register } from 'node:module';
 import relay from 'relay-runtime';
 import { createEnvironment } from './environment.js';
-import { mutate, namesShownBy, socket, url } from './live.js';
+import { fetch, mutate, namesShownBy, socket, url } from './live.js';
 
 // As a bundler does: the artifacts import each other without `.js`.
 const resolve = `export const resolve = (id, context, next) => next(id.replace(/[.]graphql$/, '$&.js'), context);`;
 register(`data:text/javascript,${encodeURIComponent(resolve)}`);
 
 const artifactOf = async (name) => (await import(`./src/__generated__/${name}.graphql.js`)).default;
-const environment = createEnvironment(url, socket);
+const environment = createEnvironment(url, socket, fetch);
 const fetchQuery = (query, variables) => relay.fetchQuery(environment, query, variables).toPromise();
 const read = (fragment, key) => environment.lookup(relay.getSingularSelector(fragment, key)).data;
 
