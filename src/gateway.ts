@@ -15,6 +15,7 @@ import {
   decideRateLimit,
   servesOnlyThisMachine,
 } from './config/access-mode.js';
+import { resolveSignInClient } from './config/console-client.js';
 import type { ClusterDefinition } from './config/cluster-config.js';
 import { ConfigWatcher } from './config/config-watcher.js';
 import type { Configuration } from './config/configuration.js';
@@ -279,6 +280,7 @@ async function buildHttpSettings({
     isReadOnly: cluster.isSelectOnly,
     compression: settings.responseCompression ?? !isLoopbackOnly,
     hostNames: isLoopbackOnly ? 'loopback' : 'any',
+    signInClient: resolveSignInClient(settings),
     ...decideWebFeatures(settings),
   };
 }

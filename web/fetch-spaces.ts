@@ -1,7 +1,6 @@
 import { toGatewayUrl } from './gateway-url.js';
-import { buildAuthorizationHeader } from './socket-client.js';
 import type { SpaceDescription } from './spaces.js';
-import { getTokenState } from './token-store.js';
+import { fetchWithToken } from './token-renewal.js';
 
 const timeoutMs = 10_000;
 
@@ -20,8 +19,7 @@ export interface Abilities {
 /** Asks the gateway what the current user may do. Resolves to null if the gateway is unreachable or rejects the token. */
 export async function fetchAbilities(): Promise<Abilities | null> {
   try {
-    const response = await fetch(toGatewayUrl('spaces.json'), {
-      headers: buildAuthorizationHeader(getTokenState().token),
+    const response = await fetchWithToken(toGatewayUrl('spaces.json'), {
       signal: AbortSignal.timeout(timeoutMs),
     });
     if (!response.ok) return null;

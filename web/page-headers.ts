@@ -1,6 +1,7 @@
 /* The gateway describes its configuration in the response headers of each page. This module reads them with a HEAD request. */
 
 import type { TokenlessAccess } from '../src/auth/identity.js';
+import type { SignInClient } from '../src/auth/sign-in-client.js';
 
 const timeoutMs = 10_000;
 /** The interval of checks for a new schema. It is shorter than a developer needs to switch from a code editor to the browser. */
@@ -32,15 +33,19 @@ export interface PageAccess {
   readonly withoutToken: TokenlessAccess;
   /** True if the page may impersonate users ("View as"). Only the development command `start` allows that, and only on its own machine. */
   readonly hasViewAs: boolean;
+  /** The client with which users sign in at their provider. Null if they can only paste a token. */
+  readonly signInClient: SignInClient | null;
 }
 
 /** Resolves to the ways in which this page can authenticate. */
 export async function loadPageAccess(): Promise<PageAccess> {
   const headers = await loadPageHeaders();
   const policy = headers?.get('x-without-token');
+  const encodedClient = headers?.get('x-sign-in');
   return {
     withoutToken: policy === 'visitor' || policy === 'refused' ? policy : 'unrestricted',
     hasViewAs: headers?.has('x-view-as') === true,
+    signInClient: encodedClient == null ? null : JSON.parse(decodeURIComponent(encodedClient)),
   };
 }
 

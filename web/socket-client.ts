@@ -9,10 +9,11 @@ export type SocketState = 'connected' | 'disconnected';
 export interface ReconnectingClientOptions {
   /** HTTP URL of the GraphQL API. */
   readonly url: string;
-  readonly token: string | null;
+  /** Resolves to the token for the next connection. Must not reject. */
+  readonly getToken: () => Promise<string | null>;
   readonly onStateChange: (state: SocketState) => void;
-  /** Called once, when the token is missing, invalid or expired. */
-  readonly onTokenRejected: (reason: string) => void;
+  /** Called when the token is missing, invalid or expired. Returns true to connect again, because `getToken` may have another token. */
+  readonly onTokenRejected: (token: string | null, reason: string) => boolean;
 }
 
 /** Connecting needs a timeout: if the gateway is frozen, its kernel still accepts the connection, but no reply ever comes. */
@@ -38,10 +39,11 @@ export const waitBeforeReconnect = (retries: number): Promise<void> =>
 
 /**
  * Creates a WebSocket client that always reconnects and then repeats its operations. Operations fail only with an error from the
- * gateway. After a rejected token the client stays closed: create another one for the next token.
+ * gateway. After a rejected token that cannot be renewed, the client stays closed.
  */
 export function createReconnectingClient(options: ReconnectingClientOptions): Client {
-  const { url, token, onStateChange, onTokenRejected } = options;
+  const { url, getToken, onStateChange, onTokenRejected } = options;
+  let token: string | null = null;
   let isTokenRejected = false;
 
   let state: SocketState | null = null;
@@ -59,17 +61,21 @@ export function createReconnectingClient(options: ReconnectingClientOptions): Cl
   };
 
   const client = createClient({
-    url: url.replace(/^http/, 'ws'),
+    // The token is obtained before the socket opens, because the gateway waits only briefly for `connection_init`.
+    async url() {
+      token = await getToken();
+      terminateAfter(connectTimeoutMs);
+      return url.replace(/^http/, 'ws');
+    },
     lazy: false,
     keepAlive: pingIntervalMs,
     retryAttempts: Infinity,
     shouldRetry: () => !isTokenRejected,
-    connectionParams: buildAuthorizationHeader(token),
+    connectionParams: () => buildAuthorizationHeader(token),
     retryWait: waitBeforeReconnect,
     // The `closed` listener below handles connection errors.
     onNonLazyError: () => {},
     on: {
-      connecting: () => terminateAfter(connectTimeoutMs),
       connected: () => {
         clearTimeout(timeout);
         setState('connected');
@@ -84,8 +90,8 @@ export function createReconnectingClient(options: ReconnectingClientOptions): Cl
       closed: (event) => {
         clearTimeout(timeout);
         if (isTokenRejection(event)) {
-          isTokenRejected = true;
-          return onTokenRejected(event.reason);
+          isTokenRejected = !onTokenRejected(token, event.reason);
+          return;
         }
         setState('disconnected');
         // graphql-ws gives up after some close codes, such as 1011 from a proxy. Calling `terminate` forces a retry.

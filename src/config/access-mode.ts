@@ -53,13 +53,17 @@ export function servesVisitors(settings: Settings, { access }: Pick<ClusterDefin
 export const closedToVisitorsWarning =
   'access.visitors has no effect on requests without a token where other machines can connect, unless the gateway has ANONYMOUS_PERMISSIONS: set it to none to serve visitors';
 
-/** Returns what is served beside the API: by default everything in mode `loopback-only`, and nothing in the others. */
+/**
+ * Returns what is served beside the API. The default is everything in mode `loopback-only`. In the other modes it is nothing, or the
+ * console if users can sign in to it.
+ */
 export function decideWebFeatures(settings: Settings): {
   readonly introspection: boolean;
   readonly pages: readonly PageName[];
 } {
   const isLocal = decideAccessMode(settings) === 'loopback-only';
-  const defaultPages = isLocal ? pageNames : [];
+  const remotePages: readonly PageName[] = settings.consoleClientId === null ? [] : ['console'];
+  const defaultPages = isLocal ? pageNames : remotePages;
   const { introspection, webUis } = settings;
   return {
     introspection: introspection === null ? isLocal : introspection === 'on',

@@ -45,7 +45,7 @@ export const httpUrl = z.string().refine((text) => /^https?:/.test(text) && URL.
 });
 
 /** The URL of the public keys that verify tokens. */
-export const secureKeyUrl = z.string().refine(isSecureKeyUrl, {
+export const secureKeyUrl = z.string().refine(isSecureUrl, {
   error: 'use an https URL without a password (http is accepted for this machine only)',
 });
 
@@ -53,7 +53,7 @@ export const secureKeyUrl = z.string().refine(isSecureKeyUrl, {
  * True for an https URL, or an http URL on this machine, without credentials. The keys need TLS, because an attacker
  * who can replace them in transit can sign tokens.
  */
-function isSecureKeyUrl(text: string): boolean {
+export function isSecureUrl(text: string): boolean {
   if (!URL.canParse(text)) return false;
   const { protocol, hostname, username, password } = new URL(text);
   if (username !== '' || password !== '') return false;

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ConfigError } from '../base/errors.js';
+import { findIssuerProblem } from './console-client.js';
 import { type Environment, findSettings } from './environment.js';
 import { validateJwtSettings } from './jwt-settings.js';
 import { type Directories, defineVariables } from './variables.js';
@@ -89,6 +90,10 @@ const createSettingsSchema = (directories: Directories) =>
     .refine((value) => value.ANONYMOUS_PERMISSIONS === null || !value.DANGEROUSLY_ALLOW_UNAUTHENTICATED, {
       path: ['ANONYMOUS_PERMISSIONS'],
       error: 'DANGEROUSLY_ALLOW_UNAUTHENTICATED is set, too: unset one of them',
+    })
+    .superRefine(({ CONSOLE_CLIENT_ID: client, JWT_ISSUER: issuers }, context) => {
+      const message = client === null ? null : findIssuerProblem(client, issuers);
+      if (message !== null) context.addIssue({ code: 'custom', path: ['CONSOLE_CLIENT_ID'], message });
     });
 
 const toCamelCase = (name: string): string =>
@@ -101,5 +106,6 @@ function describeIssue(issue: z.core.$ZodIssue, given: Environment): string {
   return `${name} is ${JSON.stringify(hideUrlCredentials(value))}: ${issue.message}`;
 }
 
-/** Turns `https://user:password@host` into `https://...@host`. */
-const hideUrlCredentials = (value: string): string => value.replace(/\/\/[^/@]*@/, '//...@');
+/** Turns `https://user:password@host` into `https://...@host`, and hides the value of a parameter `client_secret`. */
+const hideUrlCredentials = (value: string): string =>
+  value.replace(/\/\/[^/@]*@/, '//...@').replace(/client_secret=[^&]*/g, 'client_secret=...');

@@ -10,6 +10,7 @@ import { algorithms } from '../auth/algorithms.js';
 import { isNetwork } from '../auth/proxies.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
 import { getDefaultClusterConfigPath } from '../base/package-root.js';
+import { consoleClient } from './console-client.js';
 import {
   commaSeparatedList,
   hostAndPort,
@@ -183,6 +184,9 @@ const defineAuthenticationVariables = ({ cwd }: Directories) => ({
     .describe(
       '[Adds permissions](security.md#permissions-in-the-environment) to roles, such as `hr=employees:read,salaries:read;ops=cluster:read`.',
     ),
+  CONSOLE_CLIENT_ID: nullByDefault(consoleClient).describe(
+    'The OIDC client for [signing in to the console](sign-in.md#the-console). Makes `console` the default of `WEB_UIS`.',
+  ),
   // An empty variable counts as unset, so the empty list needs the word `none`.
   ANONYMOUS_PERMISSIONS: nullByDefault(
     commaSeparatedList.transform((names) => (names.join() === 'none' ? [] : names)),

@@ -26,16 +26,20 @@ export function addSecurityHeaders(app: FastifyInstance): void {
  */
 export type CspPolicy = 'strict' | 'inline-styles';
 
-/** The SHA-256 hashes, in base64, of a page's inline style and script. Null or absent if the page has none. */
-interface InlineHashes {
+/** What a page may use beyond its policy. */
+interface ExtraSources {
+  /** The SHA-256 hash, in base64, of the page's inline style. */
   readonly styleHash?: string | null;
+  /** The SHA-256 hash, in base64, of the page's inline script. */
   readonly scriptHash?: string | null;
+  /** Other origins to which the page may send requests. */
+  readonly connectOrigins?: readonly string[];
 }
 
 /** Returns the security headers of a page. The hashes allow one inline style and one inline script. */
 export function buildPageSecurityHeaders(
   policy: CspPolicy,
-  { styleHash = null, scriptHash = null }: InlineHashes = {},
+  { styleHash = null, scriptHash = null, connectOrigins = [] }: ExtraSources = {},
 ): Readonly<Record<string, string>> {
   const scriptSources = ["'self'"];
   if (scriptHash !== null) scriptSources.push(`'sha256-${scriptHash}'`);
@@ -44,6 +48,7 @@ export function buildPageSecurityHeaders(
   if (policy === 'inline-styles') styleSources.push("'unsafe-inline'");
   else if (styleHash !== null) styleSources.push(`'sha256-${styleHash}'`);
 
+  const connectSources = ["'self'", ...connectOrigins];
   const directives = [
     "default-src 'none'",
     `script-src ${scriptSources.join(' ')}`,
@@ -51,7 +56,7 @@ export function buildPageSecurityHeaders(
     "img-src 'self' data:",
     "font-src 'self' data:",
     // This directive also covers WebSockets.
-    "connect-src 'self'",
+    `connect-src ${connectSources.join(' ')}`,
     "worker-src 'self'",
     "manifest-src 'self'",
     "frame-ancestors 'none'",

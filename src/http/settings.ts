@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { SignInClient } from '../auth/sign-in-client.js';
 import type { OperationLimits } from '../graphql/limits/limits.js';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
 import { packageRoot } from '../base/package-root.js';
@@ -41,6 +42,8 @@ export interface HttpSettings {
   readonly trustedManifest?: TrustedManifest | null;
   /** The browser UIs to serve. */
   readonly pages?: readonly PageName[];
+  /** The client with which users sign in to the console; null if they can only paste a token. */
+  readonly signInClient?: SignInClient | null;
   /** The name that the pages show. */
   readonly projectName?: string;
   /** True in select-only mode, in which all mutations are refused. */
@@ -73,6 +76,7 @@ export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'req
   keepAliveTimeoutMs: 72_000,
   trustedManifest: null,
   pages: pageNames,
+  signInClient: null,
   projectName: 'Gateway',
   isReadOnly: false,
   corsOrigins: [],

@@ -3,4 +3,8 @@ import { defineConfig } from 'vite';
 /** Extends the configuration in tools/build/build-pages.ts. */
 export default defineConfig({
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
+  // One file with all code of the first view compresses better than the many files that the view shares with lazy parts.
+  build: {
+    rolldownOptions: { output: { codeSplitting: { groups: [{ name: 'first-view', tags: ['$initial'] }] } } },
+  },
 });

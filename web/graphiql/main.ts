@@ -16,11 +16,12 @@ import { createRoot } from 'react-dom/client';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
-import { buildAuthorizationHeader, waitBeforeReconnect, createReconnectingClient } from '../socket-client.js';
+import { waitBeforeReconnect, createReconnectingClient } from '../socket-client.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { toGatewayUrl } from '../gateway-url.js';
 import { writeStorage } from '../tab-storage.js';
-import { rejectToken, getTokenState } from '../token-store.js';
+import { fetchWithToken, obtainToken, reportRefusal } from '../token-renewal.js';
+import { getTokenState } from '../token-store.js';
 import { ViewAs } from '../view-as.js';
 
 const url = toGatewayUrl('graphql').href;
@@ -30,18 +31,23 @@ function showStatus(text: string): void {
   if (statusLine !== null) statusLine.textContent = text;
 }
 
-/** The token that was entered on the console page, or chosen with "View as", which impersonates users in development. */
-const { token } = getTokenState();
+/** Resolves to the token from the console or from "View as". While the provider is unavailable, that token can have expired. */
+const getToken = (): Promise<string | null> => obtainToken().catch(() => getTokenState().token);
 
 /** Whether WebSockets work: `blocked` while all attempts have failed, and permanently `usable` after the first successful connection. */
 let socketSupport: 'unknown' | 'blocked' | 'usable' = 'unknown';
 
 const wsClient = createReconnectingClient({
   url,
-  token,
-  onTokenRejected(reason) {
-    rejectToken(token, reason);
-    showStatus(`${reason}. To use subscriptions, enter a token in the console in this browser tab.`);
+  getToken,
+  onTokenRejected(token, reason) {
+    reportRefusal(token, reason);
+    const { session } = getTokenState();
+    if (session?.refreshToken != null) return true;
+
+    const remedy = session === null ? 'enter a token' : 'sign in again';
+    showStatus(`${reason}. To use subscriptions, ${remedy} in the console in this browser tab.`);
+    return false;
   },
   onStateChange(state) {
     if (state === 'connected') {
@@ -58,7 +64,7 @@ const wsClient = createReconnectingClient({
 
 const streamClient = createClient({
   url: `${url}/stream`,
-  headers: buildAuthorizationHeader(token),
+  fetchFn: fetchWithToken,
   retry: waitBeforeReconnect,
 });
 
@@ -66,10 +72,9 @@ const sendOverHttpOrSocket = createGraphiQLFetcher({
   url,
   wsClient,
   fetch(input: RequestInfo | URL, init?: RequestInit) {
-    // Headers that the user enters override the stored token.
-    const headers = new Headers(buildAuthorizationHeader(token));
-    for (const [name, value] of new Headers(init?.headers)) headers.set(name, value);
-    return fetch(input, { ...init, headers });
+    // A header that the user enters overrides the stored token.
+    const hasOwnToken = new Headers(init?.headers).has('authorization');
+    return hasOwnToken ? fetch(input, init) : fetchWithToken(url, init);
   },
 });
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { TokenlessAccess } from '../../auth/identity.js';
+import type { SignInClient } from '../../auth/sign-in-client.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
 import { buildPageSecurityHeaders, type CspPolicy } from '../security-headers.js';
@@ -28,6 +29,7 @@ interface PagesOptions {
   readonly pages: readonly PageName[];
   /** How the gateway treats a request without a token. */
   readonly getTokenlessAccess: () => TokenlessAccess;
+  readonly signInClient: SignInClient | null;
   /** The directory of built pages. A page that is built later is served from then on. */
   readonly directory: string;
   /** True if clients may read the schema. */
@@ -129,7 +131,9 @@ function addStaticFiles(app: FastifyInstance, pages: readonly Page[], directory:
 }
 
 function addPageRoutes(app: FastifyInstance, pages: readonly Page[], options: PagesOptions): void {
-  const { directory, introspection, getTokenlessAccess, projectName, api } = options;
+  const { directory, introspection, getTokenlessAccess, projectName, api, signInClient } = options;
+  // Every page renews the token, so every page connects to the provider.
+  const connectOrigins = signInClient?.origins ?? [];
   const links = pages.map(({ path }) => path);
   // A link cannot send a token, so the schema is linked only if it can be requested without a token.
   if (introspection && getTokenlessAccess() !== 'refused') links.push(schemaPath);
@@ -147,7 +151,9 @@ function addPageRoutes(app: FastifyInstance, pages: readonly Page[], options: Pa
       void reply.headers({ 'x-pages': links.join(' '), 'x-project': encodeURIComponent(projectName) });
       if (options.isReloadable) void reply.header('x-schema-id', api.current.id);
       void reply.header('x-without-token', getTokenlessAccess());
-      return sendPage(page, { directory, links, projectName, reply });
+      if (signInClient !== null)
+        void reply.header('x-sign-in', encodeURIComponent(JSON.stringify(signInClient)));
+      return sendPage(page, { directory, links, projectName, connectOrigins, reply });
     });
   }
 }
@@ -180,19 +186,20 @@ interface SendPageOptions {
   /** The paths to which a page may link: the served pages, and possibly the schema. */
   readonly links: readonly string[];
   readonly projectName: string;
+  readonly connectOrigins: readonly string[];
   readonly reply: FastifyReply;
 }
 
 /** Sends the HTML of a page, or a substitute if the page has not been built. */
 async function sendPage(
   page: Page,
-  { directory, links, projectName, reply }: SendPageOptions,
+  { directory, links, projectName, connectOrigins, reply }: SendPageOptions,
 ): Promise<FastifyReply> {
   const file = join(page.name, 'index.html');
   const isBuilt = await isFile(join(directory, file));
   if (isBuilt) {
     const scriptHash = hashPageScript(page.name);
-    void reply.headers(buildPageSecurityHeaders(page.policy, { scriptHash }));
+    void reply.headers(buildPageSecurityHeaders(page.policy, { scriptHash, connectOrigins }));
     // Caches must revalidate the HTML, because it contains the names of the current assets.
     return reply.header('cache-control', 'no-cache').sendFile(file);
   }

@@ -78,9 +78,12 @@ function open(): AsyncIterableIterator<unknown> {
   states = received;
   client = createReconnectingClient({
     url,
-    token: 'some.token',
+    getToken: async () => 'some.token',
     onStateChange: (state) => received.push(state),
-    onTokenRejected: (reason) => rejections.push(reason),
+    onTokenRejected(_token, reason) {
+      rejections.push(reason);
+      return false;
+    },
   });
   return client.iterate({ query: 'subscription { connection }' });
 }

@@ -54,6 +54,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^commander$/, ['src/cli']],
   [/^(jiti|croner)$/, ['src/extensions']],
   [/^jose$/, ['src/auth']],
+  [/^oauth4webapi$/, ['web/oidc-client.ts']],
   [/^re2js$/, ['src/records/values']],
   [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],
   [/^(pino|prom-client|@opentelemetry\/.*)$/, ['src/observability', 'src/gateway.ts']],

@@ -1,7 +1,6 @@
 import type { OperationCost } from '../../../src/observability/expensive-operations.js';
 import { toGatewayUrl } from '../../gateway-url.js';
-import { buildAuthorizationHeader } from '../../socket-client.js';
-import { getTokenState } from '../../token-store.js';
+import { fetchWithToken } from '../../token-renewal.js';
 
 export type { OperationCost };
 
@@ -10,8 +9,7 @@ const timeoutMs = 10_000;
 /** Fetches the statistics of the most expensive GraphQL operations. Resolves to null if the gateway is unreachable or rejects the token. */
 export async function fetchExpensiveOperations(): Promise<readonly OperationCost[] | null> {
   try {
-    const response = await fetch(toGatewayUrl('operations.json'), {
-      headers: buildAuthorizationHeader(getTokenState().token),
+    const response = await fetchWithToken(toGatewayUrl('operations.json'), {
       signal: AbortSignal.timeout(timeoutMs),
     });
     const { operations }: { operations?: readonly OperationCost[] } = await response.json();

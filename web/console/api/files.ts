@@ -2,9 +2,9 @@
 
 import type { ImportEvent } from '../../../src/import-export/import/report.js';
 import { toGatewayUrl } from '../../gateway-url.js';
-import { buildAuthorizationHeader } from '../../socket-client.js';
-import { rejectToken, getTokenState } from '../../token-store.js';
+import { fetchWithToken, refreshToken } from '../../token-renewal.js';
 import { ApiError, createNoResponseError, readResponse } from '../graphql/response.js';
+import { toRequestError } from './query.js';
 
 /** Detects dead connections. The limit is long, because the gateway sends nothing while it receives a file or waits for a leader. */
 const silenceLimitMs = 600_000;
@@ -30,15 +30,13 @@ async function* fetchChunks(
   { name, parameters, signal }: FileRequest,
   init: Pick<RequestInit, 'method' | 'body'> & { headers?: Record<string, string> } = {},
 ) {
-  const { token } = getTokenState();
   const connection = new AbortController();
   let silenceTimer = setTimeout(() => connection.abort(), silenceLimitMs);
 
   try {
     const queryString = new URLSearchParams(parameters).toString();
-    const response = await fetch(toGatewayUrl(`${route}/${name}?${queryString}`), {
+    const response = await fetchWithToken(toGatewayUrl(`${route}/${name}?${queryString}`), {
       ...init,
-      headers: { ...init.headers, ...buildAuthorizationHeader(token) },
       signal: AbortSignal.any([signal, connection.signal]),
     });
     // The body of a failure has GraphQL errors, which `readResponse` throws as ApiError.
@@ -55,10 +53,8 @@ async function* fetchChunks(
     }
   } catch (error) {
     signal.throwIfAborted();
-    if (!(error instanceof ApiError))
-      throw createNoResponseError('The connection to the gateway was lost', error);
-    if (error.code === 'UNAUTHENTICATED') rejectToken(token, error.message);
-    throw error;
+    if (error instanceof ApiError) throw error;
+    throw toRequestError(error, 'The connection to the gateway was lost');
   } finally {
     clearTimeout(silenceTimer);
   }
@@ -72,6 +68,9 @@ export async function downloadExport(
   request: FileRequest,
   onProgress: (receivedBytes: number) => void,
 ): Promise<Blob> {
+  // An export ends when its token expires, and cannot be continued. So it begins with a token that has its whole lifetime.
+  await refreshToken();
+
   // Chunks are kept as blobs, because browsers can move blobs from memory to disk.
   const chunks: Blob[] = [];
   let receivedBytes = 0;

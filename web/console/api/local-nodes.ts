@@ -2,8 +2,7 @@
 
 import { toGatewayUrl } from '../../gateway-url.js';
 import { loadPageHeaders } from '../../page-headers.js';
-import { buildAuthorizationHeader } from '../../socket-client.js';
-import { getTokenState } from '../../token-store.js';
+import { fetchWithToken } from '../../token-renewal.js';
 
 export type NodeProcessAction = 'kill' | 'freeze' | 'resume' | 'start';
 
@@ -21,8 +20,7 @@ export async function hasLocalNodes(): Promise<boolean> {
 
 /** Resolves to the state of all processes, or to null if the request fails. */
 export async function listLocalNodes(): Promise<readonly LocalNodeInfo[] | null> {
-  const headers = buildAuthorizationHeader(getTokenState().token);
-  const response = await fetch(toGatewayUrl('local/nodes'), { headers }).catch(() => null);
+  const response = await fetchWithToken(toGatewayUrl('local/nodes')).catch(() => null);
   if (response === null || !response.ok) return null;
   const { nodes }: { nodes: readonly LocalNodeInfo[] } = await response.json();
   return nodes;
@@ -32,8 +30,8 @@ export async function listLocalNodes(): Promise<readonly LocalNodeInfo[] | null>
 export async function actOnNode(name: string, action: NodeProcessAction): Promise<readonly LocalNodeInfo[]> {
   const url = toGatewayUrl(`local/nodes/${encodeURIComponent(name)}/${action}`);
   // The gateway requires this header against cross-site requests: a page of another origin cannot send it.
-  const headers = { 'x-local-control': '1', ...buildAuthorizationHeader(getTokenState().token) };
-  const response = await fetch(url, { method: 'POST', headers }).catch(() => null);
+  const headers = { 'x-local-control': '1' };
+  const response = await fetchWithToken(url, { method: 'POST', headers }).catch(() => null);
   if (response === null) throw new Error('Gateway unreachable');
 
   const body: { nodes?: readonly LocalNodeInfo[]; problem?: string } = await response.json();

@@ -32,7 +32,8 @@ export async function mutate<Payload>(
       return written;
     } catch (error) {
       const canRetry = error instanceof ApiError && error.retryable && performance.now() < retryUntil;
-      if (!canRetry) throw error;
+      // After a long wait for a sign-in, the user decides whether to send the mutation again.
+      if (!canRetry || error.code === 'UNAUTHENTICATED') throw error;
       await new Promise((resolve) => setTimeout(resolve, retryDelayMs));
       signal.throwIfAborted();
     }

@@ -1,6 +1,7 @@
 import { toGatewayUrl } from '../../gateway-url.js';
+import { SignInError } from '../../sign-in-error.js';
 import { buildAuthorizationHeader } from '../../socket-client.js';
-import { rejectToken, getTokenState } from '../../token-store.js';
+import { fetchWithToken } from '../../token-renewal.js';
 import { type TypedOperation, Ping } from '../graphql/operations.js';
 import { ApiError, type ApiResponse, createNoResponseError, readResponse } from '../graphql/response.js';
 
@@ -10,7 +11,7 @@ export const endpoint = toGatewayUrl('graphql');
 const timeoutMs = 60_000;
 
 /**
- * Runs a GraphQL operation over HTTP with the stored access token, and marks the token as rejected if the gateway does not accept it.
+ * Runs a GraphQL operation over HTTP with the user's token.
  * Rejects with ApiError, or with the signal's reason.
  */
 export async function queryGateway<Result, Variables>(
@@ -18,14 +19,8 @@ export async function queryGateway<Result, Variables>(
   variables: Variables,
   signal?: AbortSignal,
 ): Promise<Result> {
-  const { token } = getTokenState();
-  const response = await post<Result>({ query: text, operationName: name, variables }, { token, signal });
-  try {
-    return readResponse(response);
-  } catch (error) {
-    if (isUnauthenticated(error)) rejectToken(token, error.message);
-    throw error;
-  }
+  const request = { query: text, operationName: name, variables };
+  return readResponse(await post<Result>(request, { signal }));
 }
 
 /** Resolves to the reason why the token is invalid, or to null if it is valid. Rejects with ApiError if it cannot be verified now. */
@@ -43,7 +38,8 @@ const isUnauthenticated = (error: unknown): error is ApiError =>
   error instanceof ApiError && error.code === 'UNAUTHENTICATED';
 
 interface PostOptions {
-  readonly token: string | null;
+  /** A token to send instead of the user's token. */
+  readonly token?: string;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -53,12 +49,13 @@ async function post<Result>(request: object, { token, signal }: PostOptions): Pr
     const signals = [AbortSignal.timeout(timeoutMs)];
     if (signal !== undefined) signals.push(signal);
 
-    const response = await fetch(endpoint, {
+    const send = token === undefined ? fetchWithToken : fetch;
+    const response = await send(endpoint, {
       method: 'POST',
       headers: {
         'content-type': 'application/json',
         accept: 'application/graphql-response+json',
-        ...buildAuthorizationHeader(token),
+        ...buildAuthorizationHeader(token ?? null),
       },
       body: JSON.stringify(request),
       signal: AbortSignal.any(signals),
@@ -66,6 +63,12 @@ async function post<Result>(request: object, { token, signal }: PostOptions): Pr
     return await response.json();
   } catch (error) {
     signal?.throwIfAborted();
-    throw createNoResponseError('Gateway unreachable', error);
+    throw toRequestError(error, 'Gateway unreachable');
   }
+}
+
+/** Returns the error for a request without a response. `message` applies unless the request has waited in vain for a sign-in. */
+export function toRequestError(cause: unknown, message: string): ApiError {
+  if (!(cause instanceof SignInError)) return createNoResponseError(message, cause);
+  return new ApiError(cause.message, { code: 'UNAUTHENTICATED', field: null, reason: null, retryable: true });
 }

@@ -1,25 +1,22 @@
 import type { TaskCommand, BulkResult, TasksOverview } from '../../../src/tasks/admin/model.js';
 import { toGatewayUrl } from '../../gateway-url.js';
-import { buildAuthorizationHeader } from '../../socket-client.js';
-import { getTokenState, rejectToken } from '../../token-store.js';
+import { fetchWithToken } from '../../token-renewal.js';
 
 /** Longer than the gateway needs for one part of a command, even during a failover. */
 const timeoutMs = 30_000;
 
 /** Rejects with an Error whose message is shown to the user. */
 async function request<Result>(path: string, command?: TaskCommand): Promise<Result> {
-  const { token } = getTokenState();
-  const headers = { 'content-type': 'application/json', ...buildAuthorizationHeader(token) };
+  const headers = { 'content-type': 'application/json' };
   const post = command === undefined ? {} : { method: 'POST', body: JSON.stringify(command) };
   const options = { ...post, headers, signal: AbortSignal.timeout(timeoutMs) };
 
-  const response = await fetch(toGatewayUrl(path), options).catch(() => null);
+  const response = await fetchWithToken(toGatewayUrl(path), options).catch(() => null);
   if (response === null) throw new Error('Gateway unreachable');
   if (response.ok) return response.json();
 
   const body: { errors?: readonly { message: string }[] } = await response.json().catch(() => ({}));
   const message = body.errors?.[0]?.message ?? `The gateway has responded with status ${response.status}`;
-  if (response.status === 401) rejectToken(token, message);
   throw new Error(message);
 }
 

@@ -1,9 +1,9 @@
 import { createClient } from 'graphql-ws';
 import { buildAuthorizationHeader, isTokenRejection } from '../../socket-client.js';
-import { rejectToken, getTokenState } from '../../token-store.js';
+import { fetchWithToken, obtainToken, reportRefusal } from '../../token-renewal.js';
 import type { SubscriptionPayload } from '../graphql/operations.js';
 import { ApiError, type ApiResponse, readResponse } from '../graphql/response.js';
-import { endpoint } from './query.js';
+import { endpoint, toRequestError } from './query.js';
 
 /** A WebSocket without a result in this time counts as blocked. */
 const firstResultMs = 4_500;
@@ -26,6 +26,13 @@ export async function runSubscription<Result>(
   subscription: SubscriptionPayload,
   listener: Listener<Result>,
 ): Promise<EndReason> {
+  try {
+    // The wait for a sign-in must not count as the silence of a connection.
+    await obtainToken(listener.signal);
+  } catch (error) {
+    return toRequestError(error, 'The subscription was ended');
+  }
+
   const openSocket = (signal: AbortSignal) => subscribeOverSocket<Result>(subscription, signal);
   const endReason = await forwardResults(openSocket, listener, firstResultMs);
   if (endReason !== 'silent' || document.hidden || listener.signal.aborted) return endReason;
@@ -66,24 +73,36 @@ async function forwardResults<Result>(
   return endReason;
 }
 
+/** Yields responses from a WebSocket. When the gateway closes the socket because its token has expired, continues with a renewed token. */
 async function* subscribeOverSocket<Result>(
   subscription: SubscriptionPayload,
   signal: AbortSignal,
 ): AsyncGenerator<ApiResponse<Result>> {
-  const { token } = getTokenState();
-  const client = createClient({
-    url: endpoint.href.replace(/^http/, 'ws'),
-    connectionParams: buildAuthorizationHeader(token),
-    retryAttempts: 0,
-  });
-  signal.addEventListener('abort', () => client.terminate());
-  try {
-    yield* client.iterate<Result>(subscription);
-  } catch (error) {
-    if (isTokenRejection(error)) rejectToken(token, error.reason);
-    // graphql-ws throws an array for GraphQL errors. Anything else is a failure of the connection.
-    if (!Array.isArray(error)) throw error;
-    yield { errors: error };
+  for (let refusalsInARow = 0; refusalsInARow < 2; refusalsInARow++) {
+    const token = await obtainToken(signal);
+    const client = createClient({
+      url: endpoint.href.replace(/^http/, 'ws'),
+      connectionParams: buildAuthorizationHeader(token),
+      retryAttempts: 0,
+    });
+    const terminate = () => client.terminate();
+    signal.addEventListener('abort', terminate);
+    try {
+      for await (const response of client.iterate<Result>(subscription)) {
+        refusalsInARow = 0;
+        yield response;
+      }
+      return;
+    } catch (error) {
+      // graphql-ws throws an array for GraphQL errors. Anything else is a failure of the connection.
+      if (Array.isArray(error)) {
+        yield { errors: error };
+        return;
+      }
+      const isRenewable = isTokenRejection(error) && reportRefusal(token, error.reason);
+      if (!isRenewable) throw error;
+      signal.removeEventListener('abort', terminate);
+    }
   }
 }
 
@@ -95,12 +114,11 @@ async function* subscribeOverEventStream<Result>(
   subscription: SubscriptionPayload,
   signal: AbortSignal,
 ): AsyncGenerator<ApiResponse<Result>> {
-  const response = await fetch(`${endpoint.href}/stream`, {
+  const response = await fetchWithToken(`${endpoint.href}/stream`, {
     method: 'POST',
     headers: {
       'content-type': 'application/json',
       accept: 'text/event-stream',
-      ...buildAuthorizationHeader(getTokenState().token),
     },
     body: JSON.stringify(subscription),
     signal,

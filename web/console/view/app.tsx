@@ -13,18 +13,18 @@ import { useAddress } from './navigation.js';
 import { focusDataHeading } from './sidebar.js';
 import { findCurrentCell } from './table/grid-focus.js';
 import { UnsavedSpaces } from './table/unsaved-cells.js';
-import { TokenForm } from './token-form.js';
 
 const ClusterView = lazy(async () => (await import('./cluster/cluster-view.js')).ClusterView);
+const SignInPage = lazy(async () => (await import('./sign-in/sign-in-page.js')).SignInPage);
 const TasksView = lazy(async () => (await import('./tasks/tasks-view.js')).TasksView);
 
-/** The root component. Shows the web console, or a form for an access token if the gateway requires a new token. */
+/** The root component. Shows the web console, or the sign-in page if the gateway requires a new token. */
 export function App() {
-  const { token, rejection } = useToken();
-  if (rejection !== null) return <TokenForm rejectedToken={token} rejection={rejection} />;
+  const state = useToken();
+  if (state.rejection !== null) return <SignInPage key={state.generation} state={state} />;
 
-  // The key drops all loaded data when the token changes: the next user can have fewer permissions.
-  return <Console key={token} />;
+  // The key drops all loaded data when the user changes: the next user can have fewer permissions.
+  return <Console key={state.generation} />;
 }
 
 function Console() {

@@ -66,6 +66,9 @@ export function switchUser(token: string | null): void {
   replaceStore({ user, drafts: {} });
 }
 
+/** True if the token belongs to the user whose work this tab has. */
+export const isCurrentUser = (token: string): boolean => readTokenSubject(token) === store.user;
+
 /** Forgets the token and the work of its user. The console continues without a token. */
 export function signOut(): void {
   switchUser(null);

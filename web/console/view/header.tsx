@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { loadServedPages } from '../../page-headers.js';
-import { rejectToken } from '../../token-store.js';
+import { askForSignIn } from '../../token-store.js';
 import { usePageAccess, ViewAs } from '../../view-as.js';
 import { decodeViewer } from '../../viewer.js';
 import type { TopologyState } from '../graphql/operations.js';
@@ -13,8 +13,11 @@ import { Button } from './button.js';
 import { dropDrafts, signOut } from './drafts.js';
 import { HealthLabels } from './health-labels.js';
 import { useNow, useToken } from './hooks.js';
+import { lazy } from './lazy.js';
 import { ProjectHeading } from './project-heading.js';
 import { Tabs } from './tabs.js';
+
+const Account = lazy(async () => (await import('./sign-in/account.js')).Account);
 
 export type ConsoleTab = 'data' | 'tasks' | 'cluster';
 
@@ -126,20 +129,18 @@ function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   );
 }
 
-/** The app shows the token form whenever a rejection is recorded. So the form is opened by recording a rejection of "no token". */
-const openTokenForm = (): void => rejectToken(null, 'Enter a token');
-
-/** Offers to enter an access token, or to clear the token that was entered. */
+/** Offers to sign in or out, to enter an access token, or to clear the token that was entered. */
 function TokenButton() {
-  const { token } = useToken();
+  const { token, session } = useToken();
   const access = usePageAccess();
 
+  if (session !== null) return <Account userName={session.userName} />;
   if (token === null) {
     // A gateway that admits anonymous visitors never asks for a token, so they need this button to reach the form.
     if (access?.withoutToken !== 'visitor') return null;
     return (
-      <Button kind="small" onPress={openTokenForm}>
-        Enter token
+      <Button kind="small" onPress={() => askForSignIn(null)}>
+        {access.signInClient === null ? 'Enter token' : 'Sign in'}
       </Button>
     );
   }

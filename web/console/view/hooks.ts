@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { type Abilities, fetchAbilities } from '../../fetch-spaces.js';
 import { loadPageHeaders, watchSchema } from '../../page-headers.js';
 import { waitBeforeReconnect } from '../../socket-client.js';
@@ -31,10 +31,10 @@ export function useMediaQuery(query: string): boolean {
   return matches;
 }
 
-/** Returns the access token and whether the gateway has rejected it. Renders again when either changes. */
+/** Returns the access token and whether the gateway has rejected it. Renders again when either changes, except for a renewal. */
 export function useToken(): TokenState {
   const [state, setState] = useState(getTokenState);
-  useEffect(() => onTokenChange(() => setState(getTokenState())), []);
+  useLayoutEffect(() => onTokenChange(() => setState(getTokenState())), []);
   return state;
 }
 

@@ -5,6 +5,7 @@ import type {
   ImportProgress,
   ImportSummary,
 } from '../../../../src/import-export/import/report.js';
+import { getTokenState } from '../../../token-store.js';
 import { type FileRequest, uploadImport } from '../../api/files.js';
 import { newIdempotencyKey } from '../../api/mutate.js';
 import { ApiError } from '../../graphql/response.js';
@@ -61,6 +62,8 @@ const hasRoomFor = ({ question }: ImportProblem, listed: readonly ImportProblem[
 
 /** How long a failed write can be continued. It is just below the ten minutes for which the nodes remember the written rows. */
 const continueWindowMs = 9 * 60_000;
+/** Ends the repetitions of an import whose check alone outlasts every token. */
+const maxRenewals = 3;
 const tooLateMessage =
   'Continuing now could duplicate rows. Check which rows were imported, and import only the missing rows.';
 
@@ -79,6 +82,9 @@ export function useImport(
   // All requests for the same source and parameters share an idempotency key, so that a retry writes no row twice.
   const attempt = useRef({ source, parametersJson, idempotencyKey: '', controller: new AbortController() });
 
+  const isTooLateToContinue = (): boolean => Date.now() >= firstWriteAt.current + continueWindowMs;
+
+  /** Uploads the source. The gateway stops an import when its token expires, so the upload is then repeated with a renewed token. */
   async function send(kind: Upload['kind'], flags: UploadParameters): Promise<ImportSummary | null> {
     if (source === null) return null;
 
@@ -88,7 +94,16 @@ export function useImport(
       parameters: { ...parameters, ...flags },
       signal: controller.signal,
     };
-    return runUpload({ kind, request, source, idempotencyKey }, setState);
+    let upload: Upload = { kind, request, source, idempotencyKey };
+    for (let renewals = 0; ; renewals++) {
+      const { summary, hasTokenExpired } = await runUpload(upload, setState);
+      const canRenew = getTokenState().session !== null && renewals < maxRenewals;
+      if (!hasTokenExpired || !canRenew) return summary;
+
+      if (kind === 'dry-run') continue;
+      if (isTooLateToContinue()) return null;
+      upload = { ...upload, kind: 'continued-write' };
+    }
   }
 
   const check = () => void send('dry-run', { 'dry-run': '' });
@@ -97,8 +112,7 @@ export function useImport(
     const kind = state.mayHaveWritten ? 'continued-write' : 'first-write';
     if (kind === 'first-write') firstWriteAt.current = Date.now();
 
-    const isTooLateToContinue = Date.now() >= firstWriteAt.current + continueWindowMs;
-    if (isTooLateToContinue) {
+    if (isTooLateToContinue()) {
       setState({ ...state, failure: tooLateMessage });
       return null;
     }
@@ -127,15 +141,23 @@ interface Upload {
   readonly idempotencyKey: string;
 }
 
-/** Sends one request, and reports a new state as the events of its response arrive. Resolves to null on a failure. */
+interface UploadResult {
+  /** The gateway's final report. Null after a failure. */
+  readonly summary: ImportSummary | null;
+  /** True if the token has expired while the import was running. */
+  readonly hasTokenExpired: boolean;
+}
+
+/** Sends one request, and reports a new state as the events of its response arrive. */
 async function runUpload(
   { kind, request, source, idempotencyKey }: Upload,
   onState: (state: ImportState) => void,
-): Promise<ImportSummary | null> {
+): Promise<UploadResult> {
   const isWrite = kind !== 'dry-run';
   let state = idleState;
   // This reason applies if the response ends with neither a `done` nor a `failed` event.
   let failure = 'The connection to the gateway was lost';
+  let hasTokenExpired = false;
 
   const tally = new ProblemTally();
 
@@ -158,6 +180,7 @@ async function runUpload(
           break;
         case 'failed':
           failure = event.message;
+          hasTokenExpired = event.code === 'UNAUTHENTICATED';
           break;
         case 'done': {
           // A refused request writes nothing. But if it has continued an earlier write, the rows of that earlier write remain.
@@ -176,5 +199,5 @@ async function runUpload(
 
   if (isWrite) failure += '. Press Continue to write the remaining rows. No row is written twice.';
   updateState({ isRunning: false, failure: state.summary === null ? failure : null });
-  return state.summary;
+  return { summary: state.summary, hasTokenExpired };
 }

@@ -23,7 +23,7 @@ export class CellWriteQueue {
   }
 
   /**
-   * Runs `write` after all earlier writes. Its signal aborts when the access token changes, so that nothing is sent
+   * Runs `write` after all earlier writes. Its signal aborts when the user may have changed, so that nothing is sent
    * in the name of the next user.
    */
   add(cellKey: string, write: (signal: AbortSignal) => Promise<void>): void {

@@ -12,7 +12,7 @@ import type { CellWriteOutcome } from './write-cell.js';
 
 export const undoHistory = new UndoHistory();
 
-/** Forgets all steps whenever the token changes, so that a user can neither see nor undo the changes of another user. */
+/** Forgets all steps whenever the user may have changed, so that a user can neither see nor undo the changes of another user. */
 export function forgetUndoStepsWithToken(): void {
   onTokenChange(() => undoHistory.clear());
 }

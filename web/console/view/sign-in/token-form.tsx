@@ -1,32 +1,29 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { saveToken } from '../../token-store.js';
-import { usePageAccess, ViewAs } from '../../view-as.js';
-import { checkToken } from '../api/query.js';
-import { ApiError } from '../graphql/response.js';
-import { describeError } from '../state/messages.js';
-import { Button } from './button.js';
-import { dropDrafts, signOut, switchUser } from './drafts.js';
-import { ProjectHeading } from './project-heading.js';
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { saveToken } from '../../../token-store.js';
+import { checkToken } from '../../api/query.js';
+import { ApiError } from '../../graphql/response.js';
+import { describeError } from '../../state/messages.js';
+import { switchUser } from '../drafts.js';
 
 interface Props {
-  /** The token that the gateway has rejected. Null if no token was sent. */
-  readonly rejectedToken: string | null;
-  /** The reason that the gateway has given for the rejection. */
-  readonly rejection: string;
+  /** Why the gateway has rejected the previous token. Null if no token was sent. */
+  readonly rejection: string | null;
+  /** True if the console can be used without a pasted token. */
+  readonly isOptional: boolean;
+  /** The other ways into the console. */
+  readonly children: ComponentChildren;
 }
 
 /** Asks for an access token, and saves it once the gateway has accepted it. */
-export function TokenForm({ rejectedToken, rejection }: Props) {
+export function TokenForm({ rejection, isOptional, children }: Props) {
   const [text, setText] = useState('');
-  const [problem, setProblem] = useState(rejectedToken === null ? null : `${rejection}.`);
+  const [problem, setProblem] = useState(rejection === null ? null : `${rejection}.`);
   const [isPending, setIsPending] = useState(false);
 
   const form = useRef<HTMLFormElement>(null);
   const focusInput = () => form.current?.querySelector('input')?.focus();
-  useEffect(focusInput, []);
-
-  const access = usePageAccess();
-  const isOptional = access !== null && access.withoutToken !== 'refused';
+  useLayoutEffect(focusInput, []);
 
   function showProblem(message: string): void {
     setProblem(message);
@@ -47,35 +44,27 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
   }
 
   return (
-    <>
-      <header class="top">
-        <div class="bar">
-          <ProjectHeading status="Access token" />
-          <ViewAs onChange={dropDrafts} />
-        </div>
-      </header>
-      <form
-        ref={form}
-        class="panel token"
-        noValidate
-        aria-labelledby="token-title"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (!isPending) void submit();
-        }}
-      >
-        <h2 id="token-title">Access token{!isOptional && ' required'}</h2>
-        <p class="muted">
-          The console and GraphiQL keep the token until you close this browser tab.
-          {rejectedToken !== null && ' With a token of the same user, you continue where you were.'}
-        </p>
-        <TokenField text={text} problem={problem} onInput={setText} />
-        <button type="submit" class="primary" aria-disabled={isPending}>
-          Use token
-        </button>{' '}
-        {isOptional && <Button onPress={signOut}>Continue without a token</Button>}
-      </form>
-    </>
+    <form
+      ref={form}
+      class="panel token"
+      noValidate
+      aria-labelledby="token-title"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (!isPending) void submit();
+      }}
+    >
+      <h2 id="token-title">Access token{!isOptional && ' required'}</h2>
+      <p class="muted">
+        The console and GraphiQL keep the token until you close this browser tab.
+        {rejection !== null && ' With a token of the same user, you continue where you were.'}
+      </p>
+      <TokenField text={text} problem={problem} onInput={setText} />
+      <button type="submit" class="primary" aria-disabled={isPending}>
+        Use token
+      </button>{' '}
+      {children}
+    </form>
   );
 }
 

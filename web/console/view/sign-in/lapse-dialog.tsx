@@ -1,0 +1,80 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { SignInError } from '../../../sign-in-error.js';
+import { type Lapse, onLapse } from '../../../token-renewal.js';
+import { getTokenState, type ProviderSession } from '../../../token-store.js';
+import { Button } from '../button.js';
+import { signInAgain, signOutAtProvider } from './sign-in-flow.js';
+
+/** Covers the console while its token cannot be renewed, and asks the user to sign in again. The console keeps its state meanwhile. */
+export function LapseDialog() {
+  const [lapse, setLapse] = useState<Lapse | null>(null);
+  useLayoutEffect(() => onLapse(setLapse), []);
+
+  const { session } = getTokenState();
+  if (lapse === null || session === null) return null;
+  return <OpenDialog lapse={lapse} session={session} />;
+}
+
+function OpenDialog({ lapse, session }: { readonly lapse: Lapse; readonly session: ProviderSession }) {
+  const [state, setState] = useState<'idle' | 'waiting' | SignInError>('idle');
+  const attempt = useRef<AbortController | null>(null);
+  const element = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => {
+    const dialog = element.current;
+    dialog?.showModal();
+    return () => {
+      attempt.current?.abort();
+      dialog?.close();
+    };
+  }, []);
+
+  // The page cannot notice that the user has closed the window, so the button stays enabled, and starts a new attempt.
+  async function signIn(): Promise<void> {
+    attempt.current?.abort();
+    attempt.current = new AbortController();
+    const { signal } = attempt.current;
+    setState('waiting');
+    try {
+      await signInAgain(session.client, signal);
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof SignInError)) throw error;
+      setState(error);
+    }
+  }
+
+  const problem = state instanceof SignInError ? state.message : lapse.problem;
+  return (
+    <dialog
+      ref={element}
+      class="sign-in"
+      aria-labelledby="lapse-title"
+      onCancel={(event) => event.preventDefault()}
+      // Browsers ignore `preventDefault` for a second Escape and close the dialog, so it must be reopened.
+      onClose={() => element.current?.showModal()}
+    >
+      {/* The heading takes the focus, so that a user who is still typing presses no button. */}
+      <h2 id="lapse-title" tabIndex={-1} autofocus>
+        Your session has expired
+      </h2>
+      <p>
+        Sign in as <strong>{session.userName}</strong> to continue where you were. Signing out, or in as
+        another user, discards your unsaved changes.
+      </p>
+      {problem !== null && (
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      )}
+      {state === 'waiting' && (
+        <p class="muted" role="status">
+          Continue in the window of the provider.
+        </p>
+      )}
+      <Button kind="primary" onPress={() => void signIn()}>
+        Sign in again
+      </Button>{' '}
+      <Button onPress={() => void signOutAtProvider()}>Sign out</Button>
+    </dialog>
+  );
+}
