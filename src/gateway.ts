@@ -155,6 +155,7 @@ export async function createGateway(
     localNodes,
     developmentTokens,
     taskRunner: tasks,
+    getIdempotencyTtlMs: () => configWatcher.cluster.timing.idempotencyTtlMs,
     authenticator: combineAuthenticators(
       { tokens: tokenAuthenticator, development: developmentTokens },
       settings,
