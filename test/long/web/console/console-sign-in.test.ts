@@ -179,6 +179,7 @@ test.each(['missing', 'used up'])(
     await saveWithExpiredToken(page, `Token ${kind}`);
     await page.keyboard.press('Enter');
     await page.keyboard.press('Escape');
+    await page.keyboard.press('Escape');
     await savePicture(page, 'lapsed');
     expect(page.context().pages()).toHaveLength(1);
     await signInAgain(page, 'ann');

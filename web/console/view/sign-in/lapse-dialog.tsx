@@ -1,3 +1,4 @@
+import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { SignInError } from '../../../sign-in-error.js';
 import { type Lapse, onLapse } from '../../../token-renewal.js';
@@ -15,18 +16,40 @@ export function LapseDialog() {
   return <OpenDialog lapse={lapse} session={session} />;
 }
 
-function OpenDialog({ lapse, session }: { readonly lapse: Lapse; readonly session: ProviderSession }) {
-  const [state, setState] = useState<'idle' | 'waiting' | SignInError>('idle');
-  const attempt = useRef<AbortController | null>(null);
+/** Shows a modal dialog above all others while the component is mounted. The dialog must reopen itself when it is closed. */
+function useTopmostDialog(): RefObject<HTMLDialogElement | null> {
   const element = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const dialog = element.current;
-    dialog?.showModal();
+    if (dialog === null) return undefined;
+    dialog.showModal();
+
+    // Only a dialog that opens later can take the focus, such as a form that was still loading. Reopening puts this dialog above it.
+    const returnToTop = (): void => {
+      if (!dialog.contains(document.activeElement)) dialog.close();
+    };
+    const unmounted = new AbortController();
+    const options = { capture: true, signal: unmounted.signal };
+    document.addEventListener('focusin', returnToTop, options);
+    document.addEventListener('keydown', ignoreEscape, options);
     return () => {
-      attempt.current?.abort();
-      dialog?.close();
+      unmounted.abort();
+      dialog.close();
     };
   }, []);
+  return element;
+}
+
+/** Browsers let one Escape close several dialogs that have opened without a click, which would discard the form below. */
+function ignoreEscape(event: KeyboardEvent): void {
+  if (event.key === 'Escape') event.preventDefault();
+}
+
+function OpenDialog({ lapse, session }: { readonly lapse: Lapse; readonly session: ProviderSession }) {
+  const [state, setState] = useState<'idle' | 'waiting' | SignInError>('idle');
+  const attempt = useRef<AbortController | null>(null);
+  const element = useTopmostDialog();
+  useLayoutEffect(() => () => attempt.current?.abort(), []);
 
   // The page cannot notice that the user has closed the window, so the button stays enabled, and starts a new attempt.
   async function signIn(): Promise<void> {
@@ -50,7 +73,6 @@ function OpenDialog({ lapse, session }: { readonly lapse: Lapse; readonly sessio
       class="sign-in"
       aria-labelledby="lapse-title"
       onCancel={(event) => event.preventDefault()}
-      // Browsers ignore `preventDefault` for a second Escape and close the dialog, so it must be reopened.
       onClose={() => element.current?.showModal()}
     >
       {/* The heading takes the focus, so that a user who is still typing presses no button. */}
