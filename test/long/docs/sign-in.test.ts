@@ -22,11 +22,7 @@ import { createSigner, TokenIssuer } from '../../support/fakes/token-issuer.js';
 const blocks = findCodeBlocks(readFileSync(join(packageRoot, 'docs/sign-in.md'), 'utf8'));
 const findBlock = (text: string): string => blocks.find((block) => block.text.includes(text))?.text ?? '';
 
-const upsert = {
-  method: 'POST',
-  headers: { 'content-type': 'application/json' },
-  body: JSON.stringify({ query: findBlock('upsertUser') }),
-};
+const upsert = toPost({ query: findBlock('upsertUser') });
 
 const providers = [
   {

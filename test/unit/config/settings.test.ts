@@ -64,6 +64,7 @@ describe('settings', () => {
       jwtRolePermissions: new Map(),
       anonymousPermissions: null,
       trustedProxies: [],
+      consoleClientId: null,
       corsOrigins: [],
       directExecution: false,
       federation: false,

@@ -14,7 +14,16 @@ import { type PrefixProxy, startPrefixProxy } from '../../../support/hosts/prefi
 /* Signing in at a real provider, to a console that a proxy serves below a path. */
 
 const fields = fieldsOf('id:unsigned text:string');
-const spaces = { notes: { fields, rows: [[1, 'First']] }, lines: { fields } };
+const spaces = {
+  notes: {
+    fields,
+    rows: [
+      [1, 'First'],
+      [2, 'Second'],
+    ],
+  },
+  lines: { fields },
+};
 const access = {
   roles: { member: ['notes:read', 'notes:write', 'lines:read', 'lines:write', 'cluster:read'] },
 };
@@ -170,22 +179,30 @@ test('an open form and the live table outlast their token, as does a subscriptio
   expect(provider.grants).not.toContain('refused');
 });
 
-test.each(['missing', 'used up'])(
-  'if the refresh token is %s, a form is saved after a sign-in in a second window',
-  async (kind) => {
-    provider.issuesRefreshTokens = kind !== 'missing';
-    const page = await signIn();
-    if (kind === 'used up') await provider.useRefreshToken((await readSession(page)).refreshToken);
-    await saveWithExpiredToken(page, `Token ${kind}`);
-    await page.keyboard.press('Enter');
-    await page.keyboard.press('Escape');
-    await page.keyboard.press('Escape');
-    await savePicture(page, 'lapsed');
-    expect(page.context().pages()).toHaveLength(1);
-    await signInAgain(page, 'ann');
-    await untilRow(page, `Token ${kind}`);
-  },
-);
+test('if the refresh token is used up, a form is saved after a sign-in in a second window', async () => {
+  const page = await signIn();
+  const { refreshToken } = await readSession(page);
+  await provider.useRefreshToken(refreshToken);
+  await saveWithExpiredToken(page, 'Signed in again');
+  for (const key of ['Enter', 'Escape', 'Escape']) await page.keyboard.press(key);
+  await savePicture(page, 'lapsed');
+  expect(page.context().pages()).toHaveLength(1);
+  await signInAgain(page, 'ann');
+  await untilRow(page, 'Signed in again');
+});
+
+test('without a refresh token, a half-typed cell is neither saved nor lost by the next sign-in', async () => {
+  provider.issuesRefreshTokens = false;
+  const page = await signIn();
+  await page.locator('tbody .value').getByText('Second').click();
+  await page.keyboard.type('Ha');
+  await expireToken(page);
+  await button(page, 'Refresh').dispatchEvent('click');
+  await signInAgain(page, 'ann');
+  await page.locator('.editor :focus').waitFor();
+  await page.keyboard.type('lf and whole\n');
+  await untilRow(page, 'Half and whole');
+});
 
 test('if the browser blocks the window, a form survives the redirect', async () => {
   provider.issuesRefreshTokens = false;

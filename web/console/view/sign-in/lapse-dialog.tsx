@@ -35,9 +35,18 @@ function useTopmostDialog(): RefObject<HTMLDialogElement | null> {
     return () => {
       unmounted.abort();
       dialog.close();
+      restoreCaret();
     };
   }, []);
   return element;
+}
+
+/** A closing dialog gives the focus back to an input, but in Chromium without a caret, so that typing has no effect. */
+function restoreCaret(): void {
+  const focused = document.activeElement;
+  if (!(focused instanceof HTMLElement)) return;
+  focused.blur();
+  focused.focus();
 }
 
 /** Browsers let one Escape close several dialogs that have opened without a click, which would discard the form below. */

@@ -145,6 +145,7 @@ export const isSignInWindow = (): boolean =>
 
 /** Passes the provider's response to the tab that has opened this window, and closes the window. */
 export function finishSignInWindow(): void {
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- A channel reaches only its own origin.
   new BroadcastChannel(channelName).postMessage(location.search);
   window.close();
 }

@@ -41,6 +41,8 @@ export function CellEditor(props: Props) {
     // After a switch to another window, the input is still the active element, and the editor stays open.
     const nextFocused = relatedTarget instanceof Node ? relatedTarget : document.activeElement;
     if (editor.contains(nextFocused)) return;
+    // The request to sign in again can interrupt the user in the middle of a value. Its dialog gives the focus back afterwards.
+    if (document.querySelector('dialog.sign-in') !== null) return;
     finish('save');
     onClose();
   }
