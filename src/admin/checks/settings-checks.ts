@@ -189,7 +189,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
       if (pages === '') return ok('off');
       return isLocalOnly(settings)
         ? ok(`${pages}, for this machine only`)
-        : warning(`${pages} can be opened by every client`, 'unset WEB_UIS, unless this is intended');
+        : warning(`${pages} can be opened by every client`, 'set WEB_UIS=off, unless this is intended');
     },
   },
   cors: {

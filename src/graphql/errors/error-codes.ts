@@ -197,7 +197,8 @@ export const errorCodeGroups = {
     },
     OUTCOME_UNKNOWN: {
       cause: 'The leader failed before it replied.',
-      remedy: 'Retry with the `idempotencyKey`. After `transferLeadership`, check `topology`.',
+      remedy:
+        'If `retryable`, retry with the `idempotencyKey`; otherwise check the data. After `transferLeadership`, check `topology`.',
       retryable: true,
       applied: 'unknown',
     },

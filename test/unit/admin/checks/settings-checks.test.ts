@@ -222,7 +222,7 @@ describe('the checks of the settings', () => {
       /^warning: CORS_ORIGIN is not a setting: did you mean CORS_ORIGINS/,
     ],
     ['introspection', { INTROSPECTION: 'on' }, 'introspection', /^warning: .*unset INTROSPECTION/],
-    ['web UIs', { WEB_UIS: 'console' }, 'web-uis', /^warning: console can be .*: unset WEB_UIS/],
+    ['web UIs', { WEB_UIS: 'console' }, 'web-uis', /^warning: console can be .*: set WEB_UIS=off/],
     [
       'an origin without https',
       { CORS_ORIGINS: 'https://a.example,http://b.example' },
