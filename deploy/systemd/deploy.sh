@@ -47,6 +47,10 @@ has_unit() {
   [ -n "$(list_units "$1" "$2")" ]
 }
 
+has_several_nodes() {
+  [ "$(list_hosts employee-node@ | wc -l)" -gt 1 ]
+}
+
 print_node_name() {
   list_units "$1" employee-node@ | cut -d @ -f 2
 }
@@ -81,14 +85,19 @@ put_secret() {
   ' sh "$2"
 }
 
+checksum_scripts() {
+  cksum "$files/deploy.sh" "$files/node-data.sh" "$files/loopback.sh"
+}
+
 # Takes over the spaces of the project's config.yaml, and finds the files that no host may get.
 prepare_project() {
   # setup would write a file without settings, which would replace the settings on the hosts.
   [ -s "$files/gateway.env" ] || fail "$files/gateway.env is missing or empty: copy it from /etc/employees on the host of a gateway"
-  scripts=$(cksum "$files/deploy.sh" "$files/node-data.sh")
+  scripts=$(checksum_scripts)
   node_modules/.bin/employee-gateway setup --platform systemd --quiet
   # After an upgrade of the package, setup has replaced the running script.
-  [ "$scripts" = "$(cksum "$files/deploy.sh" "$files/node-data.sh")" ] || exec sh "$files/deploy.sh" "$command" "$@"
+  [ "$scripts" = "$(checksum_scripts)" ] || exec sh "$files/deploy.sh" "$command" "$@"
+  if wants_loopback employee-gateway; then require_authentication; fi
   secret_rules=$(sh "$files/find-secrets.sh")
 }
 
@@ -118,17 +127,27 @@ print_node_settings() {
 
 # Prints the addresses from which the proxies connect to the gateway on the host $1.
 list_proxy_addresses() {
+  if wants_loopback employee-gateway; then
+    echo 127.0.0.1
+    return
+  fi
   for proxy in $(list_hosts employee-proxy); do
     on "$1" timeout 30 getent ahosts "$proxy" </dev/null ||
       echo "$1 cannot resolve $proxy: add the address of that proxy to TRUSTED_PROXIES in $files/gateway.env" >&2
   done | awk '$1 ~ /^127\./ { $1 = "127.0.0.1" } $1 !~ /%/ { print $1 }' | sort -u
 }
 
+# Prints the value of the variable $1 in gateway.env, without quotes and outer spaces.
+print_gateway_setting() {
+  echo $(sed -n "s/^ *$1 *=//p" "$files/gateway.env" | tail -n 1 | tr -d "\"'\r")
+}
+
 # Prints gateway.env for the host $1. The proxies are added to TRUSTED_PROXIES: the last line with a name counts.
 print_gateway_settings() {
   cat "$files/gateway.env"
-  given=$(sed -n 's/^ *TRUSTED_PROXIES *=//p' "$files/gateway.env" | tail -n 1 | tr ",\"'\r" '    ')
+  given=$(print_gateway_setting TRUSTED_PROXIES | tr , ' ')
   printf '\nTRUSTED_PROXIES=%s\n' "$(echo $given $(list_proxy_addresses "$1") | tr ' ' ,)"
+  if wants_loopback employee-gateway; then print_loopback_settings; fi
 }
 
 # Prints the settings of commands for the project in the folder $1. Custom operations can need the variables of the gateways.
@@ -162,7 +181,9 @@ install_host() {
   if has_unit "$1" employee-gateway; then
     print_gateway_settings "$1" | put_secret "$1" /etc/employees/gateway.env
     put_gateway_passwords "$1"
+    move_gateway "$1"
   fi
+  if has_unit "$1" employee-node@; then move_node "$1"; fi
   on "$1" sh "/opt/employees/$files/install.sh" $(list_units "$1" employee-)
 }
 
@@ -193,6 +214,7 @@ stage_project() {
 
 plan() (
   host=$(find_operator_host)
+  require_installed_address "$host"
   stage_project "$host"
   on "$host" "$staged_project/node_modules/.bin/employee-gateway" plan --environment-file /etc/employees/plan.env "$@"
 )
@@ -204,16 +226,20 @@ wait_for_nodes() {
 
 # HAProxy resolves the names of the gateways only when it starts or reloads. A reload keeps the open connections.
 reload_proxies() {
+  if wants_loopback employee-gateway; then return; fi
   for proxy in $(list_hosts employee-proxy); do control "$proxy" try-reload-or-restart employee-proxy; done
 }
 
+# Waits until the gateway on the host $1 passes the health check $2, by default /readyz.
 wait_for_gateway() {
+  address=$1
+  if wants_loopback employee-gateway; then address=127.0.0.1; fi
   port=$(awk -v host="$1" '$1 == host && $2 == "employee-gateway" { print $3 }' "$files/services")
   on "$1" timeout 60 /usr/bin/node --input-type=module -e '
-    const url = `http://${process.argv[1]}/readyz`;
+    const url = `http://${process.argv[1]}`;
     const isReady = () => fetch(url).then(({ ok }) => ok, () => false);
     while (!(await isReady())) await new Promise((resolve) => setTimeout(resolve, 250));
-  ' "$1:$port" || fail "The gateway on $1 is not ready after 60 s: see journalctl -u employee-gateway there"
+  ' "$address:$port${2:-/readyz}" || fail "The gateway on $1 is not ready after 60 s: see journalctl -u employee-gateway there"
 }
 
 check_gateway() {
@@ -254,14 +280,16 @@ release() {
 }
 
 restart() {
-  echo 'Waiting for the nodes, at most 30 s'
-  run_command wait --timeout 30 ||
-    fail 'Nothing was restarted: that needs all nodes. To apply a changed config.yaml, such as more memtx.memory, run deploy.sh release'
+  if has_several_nodes; then
+    echo 'Waiting for the nodes, at most 30 s'
+    run_command wait --timeout 30 ||
+      fail 'Nothing was restarted: that needs all nodes. To apply a changed config.yaml, such as more memtx.memory, run deploy.sh release'
+  fi
   reload_proxies
   for host in $(list_hosts employee-node@); do
     unit=$(list_units "$host" employee-node@)
     echo "Restarting $unit on $host"
-    run_command transfer --from "${unit#*@}"
+    if has_several_nodes; then run_command transfer --from "${unit#*@}"; fi
     control "$host" restart "$unit"
     wait_for_nodes
   done
@@ -283,6 +311,7 @@ check() {
 }
 
 . "./$files/node-data.sh"
+. "./$files/loopback.sh"
 
 command=${1:-}
 if [ $# -gt 0 ]; then shift; fi

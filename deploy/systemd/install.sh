@@ -53,7 +53,9 @@ install_node() {
 
 install_proxy() {
   [ -x /usr/sbin/haproxy ] || fail 'Install HAProxy as /usr/sbin/haproxy'
-  /usr/sbin/haproxy -c -f "$files/haproxy.cfg" >/dev/null || fail 'HAProxy refuses deploy/systemd/haproxy.cfg'
+  certificate=$(sed -n 's|^ *bind .* crt \(/[^ ]*\).*|\1|p' "$files/haproxy.cfg" | head -n 1)
+  /usr/sbin/haproxy -c -f "$files/haproxy.cfg" >/dev/null ||
+    fail "HAProxy refuses deploy/systemd/haproxy.cfg${certificate:+. On this host, $certificate must have the certificate chain and the private key}"
   if grep -Eq '^ *bind .* crt (/var)?/tmp/' "$files/haproxy.cfg"; then
     fail 'The proxy cannot see /tmp and /var/tmp: move the certificate, for example to /etc/ssl/private'
   fi

@@ -103,7 +103,7 @@ const deploymentCommands: CommandDefinitions = {
     summary: 'Write the files for production into deploy/',
     details:
       'A repetition remembers the hosts and options, keeps the passwords, and overwrites no edit. Exit code 1: a file that you have edited needs a change. Merge <file>.new into it.',
-    operands: { '[host...]': 'For systemd: the host of each node, in the order of config.yaml' },
+    operands: { '[host...]': 'For systemd: one server, or the host of each node in config.yaml' },
     options: {
       '--gateway': {
         placeholder: 'host',

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { planSetup, type SetupChoices, type SetupPlan } from '../admin/setup/setup-plan.js';
 import { type Platform, platforms } from '../admin/setup/state.js';
 import { type SetupResult, writeSetup } from '../admin/setup/write-setup.js';
@@ -66,7 +67,8 @@ function describeNextSteps({
   if (lacksAuthentication)
     return [`Next: set up authentication in ${gatewaySettings.path}`, `Then: ${deployment.nextStep}`];
   const isFirstRun = previous?.platform !== platform;
-  return [isFirstRun ? `Next: ${deployment.nextStep}` : 'deploy/ is up to date'];
+  const hasOtherHosts = platform === 'systemd' && !isDeepStrictEqual(deployment.hosts, previous?.hosts);
+  return [isFirstRun || hasOtherHosts ? `Next: ${deployment.nextStep}` : 'deploy/ is up to date'];
 }
 
 function printLines(lines: readonly string[]): void {

@@ -43,7 +43,7 @@ export const clusterChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
     run: checkLeader,
   },
   quorum: {
-    rule: 'A majority replicates from the leader, also with one node less. All nodes use the same quorum.',
+    rule: 'A majority replicates from the leader, also with one of several nodes less. All nodes use the same quorum.',
     run: (facts) => [checkMajority(facts), ...findDifferentQuorums(facts), ...findUnlistedMembers(facts)],
   },
   replication: {
@@ -100,6 +100,8 @@ function checkMajority(facts: ClusterFacts): CheckVerdict {
 
   if (spareCount < 0) return error(text, fix);
   if (spareCount > 0) return ok(`${text}; ${spareCount} more can fail`);
+  // A single node is a choice, and a warning that never ends would hide the others.
+  if (nodeCount === 1) return ok('the only node is reachable; there is no failover');
   const needsEveryNode = nodeCount === configuredQuorum;
   return warning(`${text}; no more can fail`, needsEveryNode ? 'use three or five nodes' : fix);
 }
@@ -146,6 +148,8 @@ function findDifferentQuorums(facts: ClusterFacts): readonly CheckVerdict[] {
 function checkReplication(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
   const nodes = listReachableNodes(facts);
   if (nodes.length === 0) return [];
+
+  if (facts.nodes.length === 1) return ok('none, with one node');
 
   const { leader } = deriveLeadership(facts);
   const problems = nodes.flatMap((node) => {

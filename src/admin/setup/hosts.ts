@@ -13,6 +13,11 @@ export interface Hosts {
   readonly certificate: string | null;
   /** The host of the archive; null without an archive. */
   readonly archive: string | null;
+  /**
+   * True if the deployment has begun with one host for the nodes, and has not grown. It runs only one node of config.yaml, and a service
+   * that no other host needs listens on loopback.
+   */
+  readonly isSingleServer?: true | undefined;
 }
 
 /** What the command line says. An empty list or an undefined value keeps the choice of the previous run. */
@@ -22,6 +27,12 @@ export interface HostChoices {
   readonly proxies: readonly string[];
   readonly certificate: string | undefined;
   readonly archive: string | undefined;
+}
+
+/** The nodes of config.yaml, with deploy/overrides.yaml. */
+interface DeclaredNodes {
+  readonly names: readonly string[];
+  readonly replicaSetCount: number;
 }
 
 /** The value of `--certificate` and `--archive` that turns the feature off. */
@@ -38,17 +49,18 @@ const certificatePath = /^(?:\/[\w.@+-]+)+$/;
 const nodeName = /^[a-z][a-z\d_-]{0,62}$/;
 
 /**
- * Combines the command line with the hosts of the previous run, and gives each node a host.
+ * Combines the command line with the hosts of the previous run, and gives each node a host. A single host gets only one node.
  * @throws ConfigError with all problems
  */
-export function decideHosts(nodeNames: readonly string[], choices: HostChoices, previous?: Hosts): Hosts {
+export function decideHosts(declared: DeclaredNodes, choices: HostChoices, previous?: Hosts): Hosts {
   const previousNodes = previous?.nodes ?? {};
-  const remainingHosts = nodeNames.flatMap((name) => previousNodes[name] ?? []);
+  const remainingHosts = declared.names.flatMap((name) => previousNodes[name] ?? []);
   const nodeHosts = chooseList(choices.nodes, remainingHosts);
-  const gateways = chooseList(
-    choices.gateways,
-    previous?.gateways ?? nodeHosts.slice(0, defaultGatewayCount),
-  );
+  // A running cluster must not lose its quorum because a command names too few hosts.
+  const wasCluster = previous !== undefined && previous.isSingleServer !== true;
+  const isSingleServer = nodeHosts.length === 1 && declared.replicaSetCount === 1 && !wasCluster;
+  const nodeNames = isSingleServer ? chooseOnlyNode(declared.names, previousNodes) : declared.names;
+  const gateways = chooseList(choices.gateways, chooseDefaultGateways(nodeHosts, previous));
   const proxies = chooseList(choices.proxies, previous?.proxies ?? []);
   const chosenCertificate = choices.certificate ?? previous?.certificate ?? none;
   const certificate = chosenCertificate === none ? null : chosenCertificate;
@@ -61,14 +73,32 @@ export function decideHosts(nodeNames: readonly string[], choices: HostChoices, 
     ...checkHostList('proxy', proxies),
     ...checkHostList('archive', archive === null ? [] : [archive]),
   ];
+  if (nodeHosts.length === 1 && nodeNames.length > 1) problems.push(explainSingleHostRefusal(declared));
   if (certificate !== null && !certificatePath.test(certificate))
     problems.push(
       `--certificate ${JSON.stringify(certificate)} must be an absolute path of letters, digits and _ . @ + -`,
     );
   if (problems.length > 0) throw new ConfigError('Invalid hosts', [...new Set(problems)]);
 
-  return { nodes: assignNodes(nodeNames, nodeHosts, previousNodes), gateways, proxies, certificate, archive };
+  const nodes = assignNodes(nodeNames, nodeHosts, previousNodes);
+  return { nodes, gateways, proxies, certificate, archive, ...(isSingleServer && { isSingleServer }) };
 }
+
+export const loopbackAddress = '127.0.0.1';
+
+/** Returns the host of the only node of a single server; undefined for any other deployment. */
+export const findSingleServer = (hosts: Hosts): string | undefined =>
+  hosts.isSingleServer === true ? Object.values(hosts.nodes)[0] : undefined;
+
+/** True if all clients of the node are on the single server. */
+export function hasLoopbackNode(hosts: Hosts): boolean {
+  const clients = hosts.archive === null ? hosts.gateways : [...hosts.gateways, hosts.archive];
+  return clients.every((host) => host === findSingleServer(hosts));
+}
+
+/** True if the single server has the only gateway and the only proxy. */
+export const hasLoopbackGateway = (hosts: Hosts): boolean =>
+  [...hosts.gateways, ...hosts.proxies].every((host) => host === findSingleServer(hosts));
 
 export const listProxyHosts = ({ proxies, gateways }: Hosts): readonly string[] =>
   proxies.length > 0 ? proxies : gateways;
@@ -94,14 +124,39 @@ function chooseList(given: readonly string[], fallback: readonly string[]): read
   return hosts.map((host) => host.toLowerCase());
 }
 
+/** Returns a list of one name. The node of the previous run has the data, wherever config.yaml lists that node now. */
+function chooseOnlyNode(names: readonly string[], previous: Hosts['nodes']): readonly string[] {
+  const keptName = names.find((name) => Object.hasOwn(previous, name));
+  return keptName === undefined ? names.slice(0, 1) : [keptName];
+}
+
+function explainSingleHostRefusal({ replicaSetCount }: DeclaredNodes): string {
+  if (replicaSetCount > 1) return 'one server cannot have several shards';
+  return 'a cluster shrinks by one node at a time: see docs/maintenance.md. If nothing is installed yet, delete "hosts" in deploy/setup.json';
+}
+
+/** The gateway of a single server follows the nodes, so that a grown cluster does not depend on its first host. */
+function chooseDefaultGateways(nodeHosts: readonly string[], previous: Hosts | undefined): readonly string[] {
+  if (previous === undefined) return nodeHosts.slice(0, defaultGatewayCount);
+  if (!hasLoopbackGateway(previous)) return previous.gateways;
+
+  // The clients know the address of the first host, so that host keeps its gateway.
+  const keptHosts = previous.gateways.filter((host) => nodeHosts.includes(host));
+  return [...new Set([...keptHosts, ...nodeHosts])].slice(0, defaultGatewayCount);
+}
+
 /** The default is the host of a node, because only those hosts are known to have Tarantool. */
 function chooseArchiveHost(
   given: string | undefined,
   { previous, nodeHosts }: { previous: Hosts | undefined; nodeHosts: readonly string[] },
 ): string | null {
   if (given !== undefined) return given === none ? null : given;
-  if (previous !== undefined) return previous.archive;
-  return nodeHosts.at(-1) ?? null;
+  const defaultHost = nodeHosts.at(-1) ?? null;
+  if (previous === undefined) return defaultHost;
+
+  const server = findSingleServer(previous);
+  const isOnReplacedServer = previous.archive === server && !nodeHosts.includes(server);
+  return isOnReplacedServer ? defaultHost : previous.archive;
 }
 
 function checkNodes(names: readonly string[], hosts: readonly string[]): readonly string[] {

@@ -1,9 +1,10 @@
 /* What differs between systemd, Docker Compose and Kubernetes: the addresses of the nodes, and the files. */
 import { ConfigError } from '../../base/errors.js';
 import { parseGatewayPort } from './gateway-settings.js';
-import { decideHosts, type HostChoices, type Hosts } from './hosts.js';
+import { decideHosts, hasLoopbackNode, type HostChoices, type Hosts, loopbackAddress } from './hosts.js';
 import type { ProductionConfig } from './production-config.js';
 import { type GeneratedFile, readShippedFile } from './project-files.js';
+import { describeGrowth, describeSingleServer } from './single-server-notes.js';
 import type { Platform } from './state.js';
 import { buildSystemdFiles, describeHosts } from './systemd-files.js';
 
@@ -53,16 +54,30 @@ export const deploymentPlanners: Readonly<Record<Platform, (input: PlatformInput
 };
 
 async function planSystemd({ config, choices, previousHosts, gatewaySettings }: PlatformInput) {
-  const hosts = decideHosts(config.listNodeNames(), choices, previousHosts);
-  config.advertise((node) => hosts.nodes[node] ?? node);
+  const declared = { names: config.listNodeNames(), replicaSetCount: config.countReplicaSets() };
+  const hosts = decideHosts(declared, choices, previousHosts);
+  config.keepNodes(Object.keys(hosts.nodes));
+
+  const isNodeOnLoopback = hasLoopbackNode(hosts) && !config.hasOwnListenAddress;
+  if (isNodeOnLoopback) {
+    config.listenOn(loopbackAddress);
+    config.advertise(() => loopbackAddress);
+  } else {
+    config.advertise((node) => hosts.nodes[node] ?? node);
+  }
   return {
     configPath: 'deploy/config.yaml',
     files: await buildSystemdFiles(hosts, {
       gatewayPort: parseGatewayPort(gatewaySettings),
       hasOwnDirectories: config.namesDataDirectories(),
+      isNodeOnLoopback,
     }),
     hosts,
-    notes: describeHosts(hosts, previousHosts),
+    notes: [
+      ...describeHosts(hosts, previousHosts),
+      ...describeSingleServer(hosts, { isNodeOnLoopback, memoryLimitBytes: config.findMemoryLimit() }),
+      ...describeGrowth(hosts, previousHosts),
+    ],
     nextStep: 'deploy/systemd/deploy.sh install',
   };
 }

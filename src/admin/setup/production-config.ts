@@ -43,16 +43,18 @@ const localOptions = [
 
 const directoryOptions = ['process.work_dir', 'snapshot.dir', 'wal.dir', 'vinyl.dir'];
 
+/** Tarantool's default of `memtx.memory`. */
+const tarantoolMemoryLimit = 256 * 2 ** 20;
+
 const productionOptions = `
-iproto:
-  listen:
-    - uri: '0.0.0.0:${nodePort}'
 wal:
   mode: fsync
 `;
 
 /** The config.yaml for production, while it is derived from the config.yaml of the project. */
 export class ProductionConfig {
+  /** True if deploy/overrides.yaml says where a node listens. */
+  readonly hasOwnListenAddress: boolean;
   readonly #document: Document;
   readonly #root: YAMLMap;
 
@@ -67,9 +69,14 @@ export class ProductionConfig {
     for (const scope of this.#listScopes()) {
       for (const option of localOptions) removePath(scope, option.split('.'));
     }
+    this.listenOn('0.0.0.0');
     mergePatch(this.#root, getRoot(parseEditable(productionOptions)));
     const overrides = parseOverrides(overridesText);
     if (overrides !== null) mergePatch(this.#root, overrides);
+    const innerScopes = this.#listScopes().filter((scope) => scope !== this.#root);
+    this.hasOwnListenAddress = [overrides, ...innerScopes].some((scope) =>
+      scope?.hasIn(['iproto', 'listen']),
+    );
     this.#readPasswordsFromEnvironment();
   }
 
@@ -86,6 +93,26 @@ export class ProductionConfig {
     return this.#listScopes().some((scope) =>
       directoryOptions.some((option) => scope.hasIn(option.split('.'))),
     );
+  }
+
+  /** The largest `memtx.memory` of the file, in bytes. */
+  findMemoryLimit(): number {
+    const values = this.#listScopes().map((scope) => Number(scope.getIn(['memtx', 'memory'])));
+    const limits = values.filter((value) => value > 0);
+    return limits.length > 0 ? Math.max(...limits) : tarantoolMemoryLimit;
+  }
+
+  /** Removes all other nodes. */
+  keepNodes(names: readonly string[]): void {
+    const otherNames = this.listNodeNames().filter((name) => !names.includes(name));
+    for (const replicaSet of this.#listReplicaSets()) {
+      for (const name of otherNames) removePath(replicaSet, ['instances', name]);
+    }
+  }
+
+  /** Sets the address on which all nodes listen. */
+  listenOn(host: string): void {
+    mergePatch(this.#root, buildListenOption(host));
   }
 
   /** Names the nodes by their position in their replica set. */
@@ -175,6 +202,10 @@ export class ProductionConfig {
       this.#listReplicaSets().flatMap((replicaSet) => [...listChildMaps(replicaSet, 'instances')]),
     );
   }
+}
+
+function buildListenOption(host: string): YAMLMap {
+  return getRoot(parseEditable(`iproto:\n  listen:\n    - uri: '${host}:${nodePort}'\n`));
 }
 
 function getRoot({ contents }: Document): YAMLMap {

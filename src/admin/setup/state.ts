@@ -15,6 +15,7 @@ const stateSchema = z.strictObject({
       proxies: z.array(z.string()).readonly(),
       certificate: z.string().nullable(),
       archive: z.string().nullable().default(null),
+      isSingleServer: z.literal(true).optional(),
     })
     .optional(),
   /** The SHA-256 of each file as `setup` has last generated it, by its path. A file with another checksum has been edited. */

@@ -1,9 +1,11 @@
-import { type Hosts, listProxyHosts, listServices } from './hosts.js';
+import { hasLoopbackGateway, type Hosts, listProxyHosts, listServices } from './hosts.js';
 import { type GeneratedFile, readShippedFile } from './project-files.js';
+import { buildProxyConfig, httpPort } from './proxy-config.js';
 
 const copiedFiles = [
   'deploy.sh',
   'node-data.sh',
+  'loopback.sh',
   'find-secrets.sh',
   'install.sh',
   'rsync-filter',
@@ -13,16 +15,11 @@ const copiedFiles = [
   'employee-archive.service',
 ];
 
-const httpPort = 8080;
-
-const toleranceOfUnknownNames = `  # HAProxy also starts while the name of a gateway does not resolve.
-  default-server init-addr libc,none
-`;
-
 interface ServiceOptions {
   readonly gatewayPort: number;
   /** True if the data of a node is not where deploy.sh looks for it. */
   readonly hasOwnDirectories: boolean;
+  readonly isNodeOnLoopback: boolean;
 }
 
 /** Builds the units, the scripts, the list of services and the configuration of the proxy. */
@@ -48,7 +45,9 @@ export function describeHosts(hosts: Hosts, previous: Hosts | undefined): readon
   lines.push(`API: ${urls.join(', ')}`);
   if (hosts.certificate === null)
     lines.push('The proxy has no TLS: give --certificate, or put your own TLS in front');
-  if (hosts.archive !== null && Object.values(hosts.nodes).includes(hosts.archive))
+  const sharesHost = hosts.archive !== null && Object.values(hosts.nodes).includes(hosts.archive);
+  // A single server has its own warning.
+  if (sharesHost && hosts.isSingleServer !== true)
     lines.push(
       `The archive shares ${hosts.archive} with a node, and would be lost with it: give --archive another host`,
     );
@@ -60,31 +59,19 @@ export function describeHosts(hosts: Hosts, previous: Hosts | undefined): readon
   return lines;
 }
 
-function buildServiceList(hosts: Hosts, { gatewayPort, hasOwnDirectories }: ServiceOptions): GeneratedFile {
+function buildServiceList(hosts: Hosts, options: ServiceOptions): GeneratedFile {
   const lines = listServices(hosts).map(({ host, unit }) => {
-    if (unit === 'employee-gateway') return `${host} ${unit} ${gatewayPort}`;
-    if (unit.startsWith('employee-node@') && hasOwnDirectories) return `${host} ${unit} own-directories`;
-    return `${host} ${unit}`;
+    const words = [host, unit];
+    if (unit === 'employee-gateway') {
+      words.push(String(options.gatewayPort));
+      if (hasLoopbackGateway(hosts)) words.push('loopback');
+    } else if (unit.startsWith('employee-node@')) {
+      if (options.isNodeOnLoopback) words.push('loopback');
+      if (options.hasOwnDirectories) words.push('own-directories');
+    }
+    return words.join(' ');
   });
   const header =
     '# Written by `employee-gateway setup` for deploy.sh: a host, a unit, and the port of a gateway.';
   return { path: 'deploy/systemd/services', text: `${[header, ...lines].join('\n')}\n` };
-}
-
-/** Adapts the configuration for Compose, so that all platforms have the same timeouts and health checks. */
-async function buildProxyConfig(hosts: Hosts, gatewayPort: number): Promise<GeneratedFile> {
-  const { text: composeText } = await readShippedFile('deploy/compose/haproxy.cfg');
-  const bind =
-    hosts.certificate === null ? `:${httpPort}` : `:443 ssl crt ${hosts.certificate} alpn h2,http/1.1`;
-  const servers = hosts.gateways.map((host) => `  server ${host} ${host}:${gatewayPort}\n`);
-  const header = '# The proxy in front of the gateways. Written by `employee-gateway setup`.\n';
-
-  const text = composeText
-    .replace(/^(?:#.*\n)+global\n/, `${header}global\n  user haproxy\n  group haproxy\n`)
-    // HAProxy's own resolver does not read /etc/hosts. Without that resolver, the system resolves the names at each start and reload.
-    .replace(/^(?:#.*\n)*resolvers dns\n(?:.+\n)+\n/m, '')
-    .replace(/^(?: +#.*\n)* +default-server resolvers .*\n/m, toleranceOfUnknownNames)
-    .replace(/^ +bind .*$/m, () => `  bind ${bind}`)
-    .replace(/(?:^ +server .*\n)+/m, () => servers.join(''));
-  return { path: 'deploy/systemd/haproxy.cfg', text };
 }
