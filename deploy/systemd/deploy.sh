@@ -86,7 +86,7 @@ put_secret() {
 }
 
 checksum_scripts() {
-  cksum "$files/deploy.sh" "$files/node-data.sh" "$files/loopback.sh"
+  cksum "$files/deploy.sh" "$files/node-data.sh" "$files/single-server.sh"
 }
 
 # Takes over the spaces of the project's config.yaml, and finds the files that no host may get.
@@ -289,7 +289,7 @@ restart() {
   for host in $(list_hosts employee-node@); do
     unit=$(list_units "$host" employee-node@)
     echo "Restarting $unit on $host"
-    if has_several_nodes; then run_command transfer --from "${unit#*@}"; fi
+    if has_several_nodes; then run_command transfer --from "${unit#*@}"; else shorten_start "$host"; fi
     control "$host" restart "$unit"
     wait_for_nodes
   done
@@ -311,7 +311,7 @@ check() {
 }
 
 . "./$files/node-data.sh"
-. "./$files/loopback.sh"
+. "./$files/single-server.sh"
 
 command=${1:-}
 if [ $# -gt 0 ]; then shift; fi

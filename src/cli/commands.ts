@@ -133,7 +133,7 @@ const deploymentCommands: CommandDefinitions = {
       '--new-passwords': { description: 'Generate passwords again if their file is missing' },
       '--quiet': { description: 'Print only the written files and the problems' },
     },
-    example: 'setup db1 db2 db3 --gateway web1 --gateway web2 --archive vault',
+    example: 'setup db1 --certificate /etc/ssl/private/api.pem',
     load: async () => (await import('./setup.js')).runSetupCommand,
   },
   serve: {

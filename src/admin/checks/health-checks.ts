@@ -81,17 +81,22 @@ function checkSickNodes(facts: ClusterFacts): readonly CheckVerdict[] {
 
   return sickNodes.map((node) => {
     const holdsUpWrites = node.name === leader || !hasHealthyMajority;
-    const { text, fix } = explainSickness(node);
+    const { text, fix } = explainSickness(node, facts);
     return holdsUpWrites && hasLastingSickness(node) ? error(text, fix) : warning(text, fix);
   });
 }
 
 const hasLastingSickness = ({ sickness }: SickNode): boolean => sickness.seconds >= lastingSeconds;
 
-function explainSickness({ name, sickness }: SickNode): { readonly text: string; readonly fix: string } {
+function explainSickness(
+  { name, sickness }: SickNode,
+  { nodes }: ClusterFacts,
+): { readonly text: string; readonly fix: string } {
   const { reason, seconds, obstacle } = sickness;
   const text = `${name} has had ${describeSicknessReason(reason)} for ${formatDuration(seconds)}`;
-  if (obstacle === null) return { text, fix: `${sicknessFixes[reason]}; see NodeSick in docs/runbook.md` };
+  // A single node has no successor, so its obstacle cannot be removed.
+  if (obstacle === null || nodes.length === 1)
+    return { text, fix: `${sicknessFixes[reason]}; see NodeSick in docs/runbook.md` };
   return {
     text: `${text}, but stays the leader: ${describeObstacle(obstacle)}`,
     fix: `${sicknessFixes[reason]}; ${obstacleFixes[obstacle]}; see SickLeaderStays in docs/runbook.md`,

@@ -151,12 +151,12 @@ function chooseArchiveHost(
   { previous, nodeHosts }: { previous: Hosts | undefined; nodeHosts: readonly string[] },
 ): string | null {
   if (given !== undefined) return given === none ? null : given;
-  const defaultHost = nodeHosts.at(-1) ?? null;
-  if (previous === undefined) return defaultHost;
+  if (previous === undefined) return nodeHosts.at(-1) ?? null;
 
   const server = findSingleServer(previous);
   const isOnReplacedServer = previous.archive === server && !nodeHosts.includes(server);
-  return isOnReplacedServer ? defaultHost : previous.archive;
+  // The archive moves with the node, because the server may only have got another name.
+  return isOnReplacedServer ? (nodeHosts[0] ?? null) : previous.archive;
 }
 
 function checkNodes(names: readonly string[], hosts: readonly string[]): readonly string[] {

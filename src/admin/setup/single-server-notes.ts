@@ -4,7 +4,7 @@ import { findSingleServer, hasLoopbackGateway, type Hosts, listProxyHosts } from
 const mebibyte = 2 ** 20;
 
 /** The resident memory of each service beside the rows, in MiB, rounded up: see "Hosts" in docs/sizing.md. */
-const overheadMiB = { node: 100, archive: 200, gatewayWithProxy: 400 };
+const overheadMiB = { node: 60, archive: 150, backup: 180, gatewayWithProxy: 350 };
 
 interface NodeOptions {
   readonly isNodeOnLoopback: boolean;
@@ -35,7 +35,9 @@ export function describeGrowth(hosts: Hosts, previous: Hosts | undefined): reado
   const proxies = listProxyHosts(hosts).join(', ');
   const lines = [`Nodes, gateways and metrics will listen on the network: ${firewallAdvice}`];
   if (hosts.certificate !== null) lines.push(`Each of ${proxies} needs ${hosts.certificate}`);
-  lines.push(`After the installation, point the DNS name of the API at ${proxies}`);
+  lines.push(
+    `After the installation, point the DNS name of the API at ${proxies}. That name must differ from the names of the hosts`,
+  );
   return lines;
 }
 
@@ -70,7 +72,7 @@ function describeMemory(
   if (hosts.gateways.includes(server))
     parts.push({ sizeMiB: overheadMiB.gatewayWithProxy, purpose: 'the gateway and the proxy' });
   parts.push({
-    sizeMiB: limitMiB + overheadMiB.archive,
+    sizeMiB: limitMiB + overheadMiB.backup,
     purpose: 'a backup, a restore or a new index, while it runs',
   });
 

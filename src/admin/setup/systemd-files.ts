@@ -5,7 +5,7 @@ import { buildProxyConfig, httpPort } from './proxy-config.js';
 const copiedFiles = [
   'deploy.sh',
   'node-data.sh',
-  'loopback.sh',
+  'single-server.sh',
   'find-secrets.sh',
   'install.sh',
   'rsync-filter',
@@ -54,7 +54,9 @@ export function describeHosts(hosts: Hosts, previous: Hosts | undefined): readon
 
   for (const { host, unit } of previous === undefined ? [] : listServices(previous)) {
     if (unitsByHost.get(host)?.includes(unit) !== true)
-      lines.push(`${host} no longer has ${unit}. Stop it there: systemctl disable --now ${unit}`);
+      lines.push(
+        `${host} no longer has ${unit}. Unless the host was only renamed, stop it there: systemctl disable --now ${unit}`,
+      );
   }
   return lines;
 }
