@@ -1,72 +1,19 @@
-import { appendFile, chmod, cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { z } from 'zod';
-import { packageRoot } from '../../../src/base/package-root.js';
+import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
+import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { BootedHosts } from '../../support/hosts/booted-hosts.js';
+import { useDeployedProject } from '../../support/hosts/deployed-project.js';
 import { needs } from '../../support/needs.js';
-import { Launched } from '../../support/processes/launched.js';
-import { findTestTarantool } from '../../support/tarantool.js';
 
 /* The first deployment of docs/operations.md, on five hosts with a real systemd. Each test continues the one before. */
 
 const hostNames = ['db1', 'db2', 'db3', 'web1', 'web2'];
-const packageFiles = ['package.json', 'dist/bundled', 'dist/api', 'cluster', 'deploy', 'examples'];
-const tarantool = await findTestTarantool();
 
 const callerRoute = `import { route } from 'employee-gateway';
 export const caller = route({ method: 'GET', path: '/caller', public: true }, (request, _db, { subject }) => new Response(subject + ' ' + request.url));
 `;
 
-async function listPackedDependencies(): Promise<readonly string[]> {
-  const lockSchema = z.object({
-    packages: z.record(z.string(), z.object({ inBundle: z.boolean().optional() })),
-  });
-  const { packages } = lockSchema.parse(
-    JSON.parse(await readFile(join(packageRoot, 'package-lock.json'), 'utf8')),
-  );
-  return Object.keys(packages).filter((path) => packages[path]?.inBundle === true);
-}
-
 describe('setup on hosts', needs('Tarantool 3', 'network namespaces', 'systemd with cgroup v2'), () => {
-  let root: string;
-  let hosts: BootedHosts;
-  const inProject = (path: string): string => join(root, 'my project', path);
-
-  beforeAll(async () => {
-    root = await mkdtemp(join(tmpdir(), 'setup-'));
-    hosts = new BootedHosts(root);
-    await hosts.start(hostNames, tarantool.path);
-    await installPackage();
-    await run('node_modules/.bin/employee-gateway init');
-  });
-  afterAll(async () => {
-    await hosts.stop();
-    await rm(root, { recursive: true });
-  });
-
-  /** Puts the files of the package where npm would. */
-  async function installPackage(): Promise<void> {
-    const program = 'employee-gateway/dist/bundled/employee-gateway.js';
-    for (const path of [...packageFiles, ...(await listPackedDependencies())])
-      await cp(join(packageRoot, path), inProject(`node_modules/employee-gateway/${path}`), {
-        recursive: true,
-      });
-    await mkdir(inProject('node_modules/.bin'));
-    await symlink(`../${program}`, inProject('node_modules/.bin/employee-gateway'));
-    await chmod(inProject(`node_modules/${program}`), 0o755);
-  }
-
-  /** Runs a shell command in the project. Resolves to its output; rejects with the output and the logs if it fails. */
-  async function run(command: string): Promise<string> {
-    const environment = { PATH: `${hosts.programs}:${process.env['PATH']}`, NO_COLOR: '1' };
-    const shell = new Launched(['timeout', '100', 'sh', '-ec', command], environment, inProject('.'));
-    if ((await shell.exit()) === 0) return shell.output;
-    const logs = await Promise.all(hostNames.map(async (name) => (await hosts.readLog(name)).slice(-1_500)));
-    throw new Error([shell.output, ...logs].join('\n---\n'));
-  }
+  const { hosts, inProject, run } = useDeployedProject(hostNames);
 
   /** Sends a request through the proxy on web2, from another host. */
   async function query(text: string): Promise<unknown> {
@@ -133,7 +80,7 @@ describe('setup on hosts', needs('Tarantool 3', 'network namespaces', 'systemd w
 
   test('the arguments of run reach the command as they are', async () => {
     const folder = `/var/it's a $HOME; "backup"`;
-    await writeFile(join(root, 'folder'), folder);
+    await writeFile(inProject('../folder'), folder);
     expect(await run('deploy/systemd/deploy.sh run backup "$(cat ../folder)"')).toContain(
       `Verified ${folder}\n`,
     );

@@ -34,10 +34,16 @@ export class BootedHosts {
   readonly programs: string;
   readonly #folder: string;
   readonly #ends: (() => Promise<unknown>)[] = [];
+  #network: Hosts | null = null;
 
   constructor(folder: string) {
     this.#folder = folder;
     this.programs = join(folder, 'bin');
+  }
+
+  get network(): Hosts {
+    if (this.#network === null) throw new Error('The hosts have not been started');
+    return this.#network;
   }
 
   /** Resolves when systemd runs on each host. Call `stop` even if this rejects. */
@@ -45,6 +51,7 @@ export class BootedHosts {
     await mkdir(this.programs, { recursive: true });
     await writeFile(join(this.programs, 'ssh'), sshScript, { mode: 0o755 });
     const network = await Hosts.create(names, perfectNetwork, tarantool);
+    this.#network = network;
     this.#ends.push(() => network.stop());
     for (const name of names) await this.#boot(name, { network, tarantool: await realpath(tarantool) });
   }

@@ -35,7 +35,9 @@ const read = () => send('{ employees(first: 1) { nodes { name } changesCursor } 
 
 async function write() {
   const name = randomUUID();
-  await send(`mutation { addEmployee(input: {name: "${name}", position: "Steady", salary: 1}) { bookmark } }`);
+  await send(
+    `mutation { addEmployee(input: {name: "${name}", position: "Steady", salary: 1}) { bookmark } }`,
+  );
   writtenNames.push(name);
 }
 
@@ -56,10 +58,12 @@ function subscribe(after) {
     retryWait: () => delay(thinkMs),
     on: { connected: () => (report.connections += 1) },
   });
-  const query = 'subscription ($after: String) { employeeChanged(after: $after) { cursor employee { name } } }';
+  const query =
+    'subscription ($after: String) { employeeChanged(after: $after) { cursor employee { name } } }';
   // graphql-ws sends this object again after it has reconnected.
   const variables = { after };
-  const fail = (problem) => report.failures.push(`subscription: ${problem.message ?? JSON.stringify(problem)}`);
+  const fail = (problem) =>
+    report.failures.push(`subscription: ${problem.message ?? JSON.stringify(problem)}`);
   function next({ data, errors }) {
     if (errors !== undefined) {
       fail(errors);
@@ -92,5 +96,6 @@ await socket.dispose();
 
 if (receivedNames.toSorted().join() !== writtenNames.toSorted().join())
   report.failures.push(`${receivedNames.length} events differ from ${writtenNames.length} writes`);
-process.stdout.write(`${JSON.stringify({ ...report, writes: writtenNames.length })}\n`);
+const { all } = await send('{ all: employees(first: 1) { totalCount } }');
+process.stdout.write(`${JSON.stringify({ ...report, writes: writtenNames.length, rows: all.totalCount })}\n`);
 process.exitCode = exitCode ?? 1;

@@ -477,6 +477,11 @@ describe('the checks of the cluster', () => {
     expect(problemsOf(facts(differences))).toEqual([expect.stringMatching(message)]);
   });
 
+  test('do not warn of a single node', () => {
+    const three = facts({ [first]: { status: { replication: [] }, diagnosis: { quorum: 1 } } });
+    expect(problemsOf({ ...three, nodes: three.nodes.slice(0, 1) })).toEqual([]);
+  });
+
   test('count a member that config.yaml lacks for the quorum', () => {
     const members = [...names, 'gone'].map((uuid, index) => ({ id: index + 1, uuid, name: null }));
     expect(problemsOf(facts({ [first]: { status: { membership: { members, quorum: 3 } } } }))).toEqual([
