@@ -45,8 +45,14 @@ describe('setup on one server', needs('Tarantool 3', 'network namespaces', 'syst
   const putCertificate = (host: string) =>
     run(`cat ../api.crt ../api.key | ssh ${host} 'cat >/etc/ssl/api.pem'`);
 
+  const readIdentity = async () => ({
+    passwords: await readFile(inProject('deploy/systemd/passwords.env'), 'utf8'),
+    archive: await hosts.run('db1', `cat ${archive}/archive.id`),
+  });
+
+  const hasBase = async () => (await hosts.run('db1', `find ${archive} -name base.json || true`)) !== '';
+
   async function waitForBase(): Promise<void> {
-    const hasBase = async () => (await hosts.run('db1', `find ${archive} -name base.json || true`)) !== '';
     await waitFor('the archive has a base', hasBase, { timeoutMs: 60_000 });
   }
 
@@ -111,10 +117,6 @@ describe('setup on one server', needs('Tarantool 3', 'network namespaces', 'syst
   });
 
   test('growing to three hosts fails no request, and keeps the passwords and the archive', async () => {
-    const readIdentity = async () => ({
-      passwords: await readFile(inProject('deploy/systemd/passwords.env'), 'utf8'),
-      archive: await hosts.run('db1', `cat ${archive}/archive.id`),
-    });
     await waitForBase();
     const identity = await readIdentity();
     await putCertificate('db2');

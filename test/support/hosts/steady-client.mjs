@@ -51,6 +51,8 @@ async function repeat(request) {
   }
 }
 
+const fail = (problem) => report.failures.push(`subscription: ${problem.message ?? JSON.stringify(problem)}`);
+
 function subscribe(after) {
   const socket = createClient({
     url: `wss://${host}/graphql`,
@@ -62,8 +64,6 @@ function subscribe(after) {
     'subscription ($after: String) { employeeChanged(after: $after) { cursor employee { name } } }';
   // graphql-ws sends this object again after it has reconnected.
   const variables = { after };
-  const fail = (problem) =>
-    report.failures.push(`subscription: ${problem.message ?? JSON.stringify(problem)}`);
   function next({ data, errors }) {
     if (errors !== undefined) {
       fail(errors);
@@ -94,7 +94,8 @@ await write();
 await waitForEvents();
 await socket.dispose();
 
-if (receivedNames.toSorted().join() !== writtenNames.toSorted().join())
+const hasAllEvents = writtenNames.every((name) => receivedNames.includes(name));
+if (!hasAllEvents || receivedNames.length !== writtenNames.length)
   report.failures.push(`${receivedNames.length} events differ from ${writtenNames.length} writes`);
 const { all } = await send('{ all: employees(first: 1) { totalCount } }');
 process.stdout.write(`${JSON.stringify({ ...report, writes: writtenNames.length, rows: all.totalCount })}\n`);
