@@ -260,12 +260,13 @@ test('plugins.ts is served when it is created, changed and removed, and the last
   expect(await served()).toBeNull();
 });
 
+const declareSeenAt = (keys: object) => () =>
+  editConfig(place, (config) => {
+    const seenAt = { name: 'seen_at', type: 'datetime', default: 'now', ...keys };
+    config.setIn([...spacesPath, 'visits'], { fields: [{ name: 'id', type: 'unsigned' }, seenAt] });
+  });
+
 test('an unsafe declaration is reported once, with the line to write', async () => {
-  const declareSeenAt = (keys: object) => () =>
-    editConfig(place, (config) => {
-      const seenAt = { name: 'seen_at', type: 'datetime', default: 'now', ...keys };
-      config.setIn([...spacesPath, 'visits'], { fields: [{ name: 'id', type: 'unsigned' }, seenAt] });
-    });
   expect(await outputAfter(launched, declareSeenAt({}))).toContain(
     '- { name: seen_at, type: datetime, default: now, write: false }',
   );

@@ -46,7 +46,7 @@ test.each<[string, string, RegExp]>([
   [add(`name: "${'x'.repeat(10_000)}", position: "M", salary: 1`), 'input.name', /1 to 200 characters/],
   [add('name: "   ", position: "M", salary: 1'), 'input.name', /blank/],
   [add('name: "a\\u0007b", position: "M", salary: 1'), 'input.name', /control character U\+0007/],
-  [add('name: "a\\u2028b", position: "M", salary: 1'), 'input.name', /line break.*multiline/],
+  [add('name: "a\\u2028b", position: "M", salary: 1'), 'input.name', /line break.*type: text/],
   [add('name: "J", position: "\\t", salary: 1'), 'input.position', /blank/],
   [add('name: 7, position: "M", salary: 1'), 'input.name', /^String cannot represent/],
   ['mutation { updateEmployee(input: {id: 1, name: ""}) { employee { id } } }', 'input.name', /1 to 200/],

@@ -29,8 +29,9 @@ test.each([
   expect(listWarnings(`posts: { ${rules}, fields: ${fields} }`)).toHaveLength(count);
 });
 
+const declare = (line = '') => `posts:\n fields:\n - { name: id, type: unsigned }\n ${line}`;
+
 test('the warning about a time has the line that ends it', () => {
-  const declare = (line = '') => `posts:\n fields:\n - { name: id, type: unsigned }\n ${line}`;
   const [warning] = listWarnings(declare('- { name: at, type: datetime, default: now }'));
   const line = warning?.split('`')[1];
   expect(line).toBe('- { name: at, type: datetime, default: now, write: false }');
