@@ -1,6 +1,7 @@
 #!/bin/sh
 # Deploys the project to the hosts that `employee-gateway setup` has listed in the file `services`, over SSH.
 set -euf
+caller_folder=$PWD
 cd "$(dirname "$0")/../.."
 
 usage='Usage: deploy/systemd/deploy.sh <command>
@@ -15,6 +16,8 @@ usage='Usage: deploy/systemd/deploy.sh <command>
     --replace-data   Also if nodes have data. It is moved aside
   check              Check the nodes, and the settings of each gateway
   run <command...>   Run a command of employee-gateway on the host of a node
+  run import [space] <path> [option...]
+                     Import a file or folder of that host, or else of this machine
 
 It logs in as root, or as SSH_USER, who needs sudo without a password.'
 
@@ -22,6 +25,7 @@ files=deploy/systemd
 node_files=/opt/tarantool/employees/var
 archives=/var/lib/employee-archive
 staged_project=/opt/employees-plan
+uploads=/var/lib/employee-imports
 user=${SSH_USER:-root}
 sudo='sudo -n'
 if [ "$user" = root ]; then sudo=''; fi
@@ -205,6 +209,34 @@ run_command() (
   on "$host" /usr/local/bin/employee-gateway "$name" --environment-file /etc/employees/operator.env "$@"
 )
 
+# Runs the command import. A path that only this machine has is copied to the host for that time.
+run_import() {
+  space=''
+  case ${2:--} in
+    -*) ;;
+    *) space=$1 && shift ;;
+  esac
+  path=${1:-}
+  local_path=$(cd "$caller_folder" && realpath -- "$path" 2>/dev/null) || local_path=''
+  host=$(find_operator_host)
+  if [ ! -e "$local_path" ] || on "$host" test -e "$path" </dev/null; then
+    if [ -e "$local_path" ]; then echo "Reading $path of $host, not that of this machine" >&2; fi
+    run_command import ${space:+"$space"} "$@"
+    return
+  fi
+
+  shift
+  # Each path has a folder of its own, in which the files *.import keep the progress for a repeated command.
+  upload=$uploads/$(printf %s "$local_path" | cksum | cut -d ' ' -f 1)
+  on "$host" mkdir -p -m 700 "$uploads" "$upload" </dev/null
+  rsync --recursive --copy-links --compress --delete --exclude='*.import' --timeout=120 \
+    --rsh="ssh $ssh_options" --rsync-path="$sudo rsync" "$local_path" "$user@$host:$upload/"
+  status=0
+  run_command import ${space:+"$space"} "$upload/${local_path##*/}" "$@" || status=$?
+  on "$host" find "$upload" -type f ! -name '*.import' -delete </dev/null
+  return "$status"
+}
+
 # Copies the project into a separate folder on the host $1: a node that restarts meanwhile must not read the new config.yaml.
 stage_project() {
   copy_project "$1" "$staged_project"
@@ -326,7 +358,12 @@ case $command in
     ;;
   run)
     [ $# -gt 0 ] || fail 'Name a command, such as: run topology'
-    run_command "$@"
+    if [ "$1" = import ]; then
+      shift
+      run_import "$@"
+    else
+      run_command "$@"
+    fi
     ;;
   *)
     echo "$usage" >&2

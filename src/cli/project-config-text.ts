@@ -11,6 +11,8 @@ const sampleSpaceLines = [
   '# expenses:',
   '#   write: { author: { claim: sub } }',
   '#   update: { before: { status: { eq: OPEN } } }',
+  '#   add: { status: { eq: OPEN } }',
+  '#   remove: { status: { eq: OPEN } }',
   '#   fields:',
   '#     - { name: id, type: unsigned }',
   '#     - { name: amount, type: decimal, scale: 2 }',

@@ -189,6 +189,9 @@ export class ConfigWatcher {
   /** Logs why the file is not used. Even unexpected errors are only logged: no file may crash the gateway. */
   #reject(error: Error): void {
     this.#isRejected = true;
+    // The command `start` prints the mistakes of a saved file itself.
+    if (this.#options.reloadsSpaces === true && error instanceof ConfigError) return;
+
     const nodes = this.#cluster.nodes.map(({ name }) => name);
     const details = error instanceof ConfigError ? { nodes } : { nodes, err: error };
     this.#options.log.error(details, `${error.message}. The node list stays unchanged`);

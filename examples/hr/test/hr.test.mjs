@@ -35,15 +35,27 @@ void test('a profile is private, even from a manager', async () => {
 void test('access to pay follows a move at once, and only HR moves a team', async () => {
   const move = 'updateEmployee(input: { id: 4, managerId: 3 })';
   await assert.rejects(write(eve, move), { code: 'FORBIDDEN' });
-  assert.deepEqual(await readColumn(bob, 'employees', 'grossPay'), [null, '6000', null, '5000', '4150.50']);
+  assert.deepEqual(await readColumn(bob, 'employees', 'grossPay'), [
+    null,
+    '6000.00',
+    null,
+    '5000.00',
+    '4150.50',
+  ]);
   await write(hr, move);
-  assert.deepEqual(await readColumn(bob, 'employees', 'grossPay'), [null, '6000', null, null, null]);
-  assert.deepEqual(await readColumn(eve, 'employees', 'salary'), [null, null, '7000', '5000', '4000']);
+  assert.deepEqual(await readColumn(bob, 'employees', 'grossPay'), [null, '6000.00', null, null, null]);
+  assert.deepEqual(await readColumn(eve, 'employees', 'salary'), [
+    null,
+    null,
+    '7000.00',
+    '5000.00',
+    '4000.00',
+  ]);
 });
 
 void test('a manager who has left sees no other salaries', async () => {
   await write(hr, 'updateEmployee(input: { id: 2, status: LEFT })');
-  assert.deepEqual(await readColumn(bob, 'employees', 'salary'), [null, '6000', null, null, null]);
+  assert.deepEqual(await readColumn(bob, 'employees', 'salary'), [null, '6000.00', null, null, null]);
 });
 
 void test('the payroll pays each active employee once a month', async () => {
@@ -52,15 +64,15 @@ void test('the payroll pays each active employee once a month', async () => {
     await hr.request('mutation { runPayroll(month: "2027-01") }');
     await gateway.runTasks();
   }
-  assert.deepEqual(await readColumn(hr, 'payslips', 'gross'), ['9000', '6000', '5000', '4150.50']);
-  assert.deepEqual(await readColumn(bob, 'payslips', 'gross'), ['6000']);
+  assert.deepEqual(await readColumn(hr, 'payslips', 'gross'), ['9000.00', '6000.00', '5000.00', '4150.50']);
+  assert.deepEqual(await readColumn(bob, 'payslips', 'gross'), ['6000.00']);
 });
 
 void test('the audit trail has the author of a raise, and only HR reads it', async () => {
   await write(hr, 'updateEmployee(input: { id: 5, salary: "4200" })');
   await gateway.runTasks();
   assert.deepEqual(await readRows(hr, 'audits', 'author oldValues newValues'), [
-    { author: 'pat', oldValues: { salary: '4000' }, newValues: { salary: '4200' } },
+    { author: 'pat', oldValues: { salary: '4000.00' }, newValues: { salary: '4200.00' } },
   ]);
   assert.deepEqual(await readRows(max, 'audits', 'author'), []);
 });

@@ -12,15 +12,17 @@ import { mapRolesToPermissions } from './permission-checks.js';
  */
 export function warnOfReadersThatWrite(configuration: Configuration): readonly CheckVerdict[] {
   const { cluster } = configuration;
-  const { ofUsers } = new AccessPolicy(cluster);
+  const policy = new AccessPolicy(cluster);
+  const { ofUsers } = policy;
   const exposedSpaces = listDeclaredSpaces(cluster.spaces).filter(
     (space) => isWrittenByReadRule(space) && ofUsers.has(toWritePermission(space.name)),
   );
 
   return [...mapRolesToPermissions(configuration)].flatMap(([role, granted]) => {
     const isGrantedByRole = (permission: string) => granted.includes(permission) && !ofUsers.has(permission);
-    const widenedSpaces = exposedSpaces.filter((space) =>
-      listReadRulePermissions(space).some(isGrantedByRole),
+    const isMeantToWrite = ({ name }: Space) => policy.isListedForRole(role, toWritePermission(name));
+    const widenedSpaces = exposedSpaces.filter(
+      (space) => !isMeantToWrite(space) && listReadRulePermissions(space).some(isGrantedByRole),
     );
     if (widenedSpaces.length === 0) return [];
 

@@ -11,6 +11,7 @@ import {
   type Space,
 } from '../../records/model/space.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
+import { warnOfOpenRows } from './open-rows.js';
 import { warnOfReadersThatWrite } from './reading-roles.js';
 import { warnOfUnguardedFields } from './settable-fields.js';
 
@@ -31,6 +32,7 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
 
     const warnings = [
       ...warnOfUnguardedFields(cluster),
+      ...warnOfOpenRows(spaces),
       ...warnOfCollatedClaims(spaces),
       ...warnOfUnguardedTrees(spaces),
       ...warnOfReadersThatWrite(configuration),
@@ -52,16 +54,10 @@ function warnOfBypassedRules({ settings, cluster }: Configuration): readonly Che
   if (restrictedSpaces.length === 0) return [];
 
   const text = `the rules of ${joinItemNames(restrictedSpaces)} do not apply to clients without a token`;
-  if (!allowsLocalVisitors(settings))
-    return [warning(text, 'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS')];
-
-  const line =
-    cluster.access === null
-      ? "`access: { visitors: [], users: ['*:read', '*:write'] }` above spaces"
-      : '`visitors: []` under access';
-  return [
-    warning(text, `write ${line} in config.yaml, and get a token from \`employee-gateway token --sub ann\``),
-  ];
+  const fix = allowsLocalVisitors(settings)
+    ? 'write `ANONYMOUS_PERMISSIONS=none` in .env, and get a token from `employee-gateway token --sub ann`'
+    : 'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS';
+  return [warning(text, fix)];
 }
 
 /** Warns of each tree that decides access, but in which no rule limits the moves. */

@@ -36,8 +36,8 @@ export function listWaysToSet(space: Space, field: SpaceField): readonly Rule[] 
   return [newRowRule, ...updates.map(({ after }) => after)].filter(isOpen);
 }
 
-/** True if a rule lets an ordinary client store nothing but a claim in the field. */
-function requiresClaim(rule: Rule, field: SpaceField, space: Space): boolean {
+/** True if a rule admits an ordinary client only to rows that have a claim in the field. */
+export function requiresClaim(rule: Rule, field: SpaceField, space: Space): boolean {
   if (!admitsOrdinaryClients(rule, space)) return true;
   if (typeof rule === 'boolean') return false;
   if (rule.kind === 'and') return rule.rules.some((part) => requiresClaim(part, field, space));

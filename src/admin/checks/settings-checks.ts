@@ -183,10 +183,11 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     },
   },
   'web-uis': {
-    rule: 'The web UIs are off, or only this machine can connect.',
+    rule: 'The web UIs are off, local, or only a console with sign-in.',
     run: ({ settings }) => {
       const pages = decideWebFeatures(settings).pages.join(', ');
       if (pages === '') return ok('off');
+      if (pages === 'console' && settings.consoleClientId !== null) return ok('console, with sign-in');
       return isLocalOnly(settings)
         ? ok(`${pages}, for this machine only`)
         : warning(`${pages} can be opened by every client`, 'set WEB_UIS=off, unless this is intended');

@@ -27,6 +27,7 @@ export interface SocketOptions {
   readonly jsonMessageReviver: (key: string, value: unknown) => unknown;
   readonly on: {
     readonly opened: (socket: unknown) => void;
+    readonly connected: () => void;
     readonly closed: () => void;
     readonly ping: (isReceived: boolean) => void;
     readonly pong: (isReceived: boolean) => void;
@@ -41,7 +42,7 @@ const refusedTokenCloseCode = 4403;
 
 /**
  * Creates the options for one graphql-ws client. The client reconnects without end, renews a refused token, resumes a
- * subscription to changes after its last `cursor`, and applies no mutation twice.
+ * subscription to changes after its last `cursor`, and applies no mutation twice. Its operations fail if a renewed token is refused too.
  */
 export function createSocketOptions({ url, getToken, ...others }: SocketSettings): SocketOptions {
   const advice = 'write createClient({ ...createSocketOptions({ url, getToken }), otherOption })';
@@ -54,12 +55,16 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
   let credentials: Credentials | null = null;
   let tokenError: unknown;
   let refusedCredentials: Credentials | null = null;
+  // True from a renewal until the gateway accepts the connection.
+  let isTryingFreshToken = false;
 
   return {
     // The token is fetched before the socket opens, because the gateway waits only 3 s for the first message.
     async url() {
+      isTryingFreshToken = false;
       try {
         credentials = await (refusedCredentials === null ? tokens.get() : tokens.renew(refusedCredentials));
+        isTryingFreshToken = refusedCredentials !== null;
         refusedCredentials = null;
       } catch (error) {
         credentials = null;
@@ -82,7 +87,13 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
     retryAttempts: Infinity,
     // By default a refused connection is final, as during a restart of the gateway.
     shouldRetry(event) {
-      if (isObject(event) && event['code'] === refusedTokenCloseCode) refusedCredentials ??= credentials;
+      if (!isObject(event) || event['code'] !== refusedTokenCloseCode) return true;
+      refusedCredentials ??= credentials;
+      // graphql-ws passes the error to each open operation.
+      if (isTryingFreshToken)
+        throw new Error(`The gateway has refused a fresh token too: ${String(event['reason'])}`, {
+          cause: event,
+        });
       return true;
     },
     retryWait: (retries) => sleep(chooseBackoffMs(retries, maxBackoffMs)),
@@ -92,6 +103,9 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
       key === '' && isObject(value) ? rewriter.rewriteIncoming(value) : value,
     on: {
       opened: (socket) => connection.noteOpened(socket),
+      connected() {
+        isTryingFreshToken = false;
+      },
       closed: () => connection.noteClosed(),
       ping(isReceived) {
         if (!isReceived)

@@ -75,8 +75,8 @@ export function changesStoredValue({ values }: FileRow, target: UpdateTarget, fi
 
   const oldValue = readVisibleValue(target, field);
   if (newValue === oldValue) return false;
-  // A stored decimal keeps its trailing zeros, so any other spelling is a change, even `11.5` for `11.50`.
-  if (field.type === 'decimal') return true;
+  // Without a scale, a stored decimal keeps its trailing zeros, so any other spelling is a change, even `11.5` for `11.50`.
+  if (field.type === 'decimal' && field.scale === null) return true;
   // Two spellings of the same time mostly differ only by `.000`. This shortcut saves parsing them.
   if (field.type === 'datetime' && String(newValue).replace('.000Z', 'Z') === oldValue) return false;
 

@@ -44,7 +44,7 @@ export function authorizeImport(
   const inputType = getNamedType(mutation?.args[0]?.type);
   if (mutation === undefined || inputType === undefined) {
     const setting = space.isReadOnly
-      ? 'read_only: true'
+      ? 'read_only: true; to close it only to clients, declare mutations: false instead'
       : 'mutations: false; only the command import can load it';
     const message = `${space.name} does not allow imports, because it has ${setting}`;
     throw new GraphQLHttpError(message, { code: 'FORBIDDEN' }, { status: 403, headers: {} });

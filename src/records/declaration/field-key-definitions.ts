@@ -133,7 +133,7 @@ export const fieldKeys = {
   scale: {
     type: 'number',
     description:
-      'The most decimal places of a `decimal`. More are refused as a [constraint](constraints.md), and never rounded.',
+      'The decimal places with which a `decimal` is stored. More are refused as a [constraint](constraints.md), and never rounded.',
   },
   transitions: {
     type: 'any',

@@ -85,7 +85,7 @@ export const spaceKeys = {
   read_only: {
     type: 'boolean',
     default: '`false`',
-    description: 'With `true`, the gateway never writes the space.',
+    description: 'With `true`, the gateway never writes the space. To stop only clients, use `mutations`.',
   },
   remove: {
     type: 'any',

@@ -142,8 +142,11 @@ export function describeMissingPermission(coordinate: string, permission: string
     return { message: `${coordinate} is closed to all users: the rule ${rule} ${reason}`, extensions };
   }
 
-  const requirement =
-    quantifier === 'all' ? 'matches every row, such as by a permission that it names' : 'can match a row';
-  const message = `${coordinate} needs a token for which the rule ${rule} ${requirement}`;
+  if (quantifier === 'some')
+    return {
+      message: `${coordinate} is closed to this token: the rule ${rule} needs other permissions`,
+      extensions,
+    };
+  const message = `${coordinate} needs a token for which the rule ${rule} matches every row, such as by a permission that it names`;
   return { message, extensions };
 }

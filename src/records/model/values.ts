@@ -6,6 +6,7 @@ import { toLowercase } from '../values/lowercase.js';
 import { matchesPattern } from '../values/patterns.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { defaultMaxLength } from '../values/text-type.js';
+import { multilineAdvice } from '../values/texts.js';
 import type { SpaceField } from './space.js';
 
 /*
@@ -43,12 +44,13 @@ export function createValueParser(field: SpaceField, path: string): (given: unkn
     // more than `problem`, a message about the range of ids.
     if (value === '' && field.references !== null)
       throw new BadInputError(path, problem, [{ field: path, code: 'INVALID', reason: 'must not be blank' }]);
-    // The advice is for the developer who reads the message, and not for the user of a form.
-    if (exceedsDefaultLength(value, field))
-      throw new BadInputError(path, problem + longerStringAdvice, [
-        { field: path, code: 'INVALID', reason: problem },
-      ]);
-    throw new BadInputError(path, problem + suggestNullForBlank(value, field));
+
+    // Advice is for the developer who reads the message, and not for the user of a form.
+    const advice = exceedsDefaultLength(value, field)
+      ? longerStringAdvice
+      : suggestNullForBlank(value, field);
+    const reason = problem.replace(multilineAdvice, '');
+    throw new BadInputError(path, problem + advice, [{ field: path, code: 'INVALID', reason }]);
   };
 }
 

@@ -222,7 +222,12 @@ function describeRules({ id }: WriteProblem, step: WriteStep): string {
   const writePaths = id == null ? newRowPaths : mainPaths;
   const readPath = findRulePath(step.space, 'read');
   const paths = readPath === null ? writePaths : [readPath, ...writePaths];
-  return `: it must match ${paths.join(' and ')}`;
+  const { rules, updateCases } = step.space;
+  const requirement = `: it must match ${paths.filter((path) => rules.get(path) !== true).join(' and ')}`;
+
+  const hasPlainUpdateRule = updateCases === null && paths.includes(findRulePath(step.space, 'update') ?? '');
+  if (!hasPlainUpdateRule) return requirement;
+  return `${requirement}, before and after the change; update: { before: … } would test only the stored row`;
 }
 
 function describeLimits(problem: WriteProblem, step: WriteStep): string {

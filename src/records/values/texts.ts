@@ -95,6 +95,8 @@ export function findTextProblem(
   return findControlCharacterProblem(isMultiline ? text.replace(newlinesAndTabs, '') : text);
 }
 
+export const multilineAdvice = ': that needs a field with type: text';
+
 /** Returns an error message about the first control character in a string, or null if it has no such character. */
 function findControlCharacterProblem(text: string): string | null {
   const char = controlCharacter.exec(text)?.[0];
@@ -102,7 +104,7 @@ function findControlCharacterProblem(text: string): string | null {
 
   if (char === '\n' || char === '\t') {
     const name = char === '\n' ? 'a line break' : 'a tab';
-    return `must not contain ${name}: that needs a field with type: text`;
+    return `must not contain ${name}${multilineAdvice}`;
   }
   const code = char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
   return `must not contain the control character U+${code}`;

@@ -42,5 +42,10 @@ cases:
       errors: [{ code: CONSTRAINT_VIOLATED, field: input.price, message: at most 2 decimal places }]
     - request: 'mutation { updateQuotation(input: { id: 2, increment: { price: "0.005" } }) { bookmark } }'
       errors: [{ code: CONSTRAINT_VIOLATED, constraint: price.scale }]
-    - request: 'mutation { updateQuotation(input: { id: 2, price: "0.250" }) { quotation { id } } }'
-      data: { updateQuotation: { quotation: { id: '2' } } }
+    - request: 'mutation { updateQuotation(input: { id: 2, price: "0.250" }) { quotation { price } } }'
+      data: { updateQuotation: { quotation: { price: '0.25' } } }
+  fewer decimal places are filled with zeros, as far as a decimal has digits:
+    - request: 'mutation { addQuotation(input: { id: 16, price: 12 }) { quotation { price } } }'
+      data: { addQuotation: { quotation: { price: '12.00' } } }
+    - request: 'mutation { addQuotation(input: { id: 17, price: "99999999999999999999999999999999999999" }) { quotation { price } } }'
+      data: { addQuotation: { quotation: { price: $long } } }

@@ -99,7 +99,8 @@ describe('setup on one server', needs('Tarantool 3', 'network namespaces', 'syst
   test('a restart with 100,000 rows fails no read, write or subscription', async ({ annotate }) => {
     const rows = Array.from({ length: importedRows }, (_, index) => `Employee ${index},Developer,${index}\n`);
     await writeFile(inProject('../rows.csv'), `name,position,salary\n${rows.join('')}`);
-    await run(`${deploy} run import employees '${inProject('../rows.csv')}'`);
+    await run(`${deploy} run import employees ../rows.csv`);
+    expect(await hosts.run('db1', 'find /var/lib/employee-imports -name rows.csv')).toBe('');
     expectedRows += importedRows;
 
     const longestMs = await expectNothingLost('db1', `${deploy} restart`);

@@ -272,6 +272,6 @@ test('an unsafe declaration is reported once, with the line to write', async () 
   );
   expect(await outputAfter(launched, declareSeenAt({}))).not.toContain('Warning');
   expect(await outputAfter(launched, declareSeenAt({ write: false }))).toMatch(
-    /rules of visits do not apply.*\n.*visitors: \[\]/,
+    /rules of visits do not apply.*\n.*ANONYMOUS_PERMISSIONS=none/,
   );
 });

@@ -23,10 +23,10 @@ test('the requests of the README show each user their part of the pay', async ()
   const [forBob = '', forPat = ''] = tokenCommands.split('\n');
   const [bob, pat] = await Promise.all([project.signIn(forBob), project.signIn(forPat)]);
   expect(await bob.codesOf(directory)).toEqual([]);
-  expect(await pat.post(dashboard)).toMatchObject(withPay('16000', '15150.50'));
+  expect(await pat.post(dashboard)).toMatchObject(withPay('16000.00', '15150.50'));
   expect(await bob.post(dashboard)).toMatchObject(withPay(null, '15150.50'));
   expect(await pat.codesOf(move)).toEqual([]);
-  expect(await bob.post(dashboard)).toMatchObject(withPay(null, '6000'));
+  expect(await bob.post(dashboard)).toMatchObject(withPay(null, '6000.00'));
   expect(await bob.codesOf(payroll)).toEqual(['FORBIDDEN']);
   expect(await pat.codesOf(payroll)).toEqual([]);
 });

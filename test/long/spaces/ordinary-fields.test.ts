@@ -72,13 +72,14 @@ test('a release names the rows beyond a new scale, and changes no stored value',
   await send('mutation { addBill(input: { total: "1" }) { bookmark } }');
   expect((await send('{ bills { nodes { total note } } }')).bills.nodes).toEqual([
     { total: '0.125', note: null },
-    { total: '1', note: '' },
+    { total: '1.00', note: '' },
   ]);
 });
 
+const withRule = (update: object) => ({ offers: { fields: offerFields, update } });
+
 test('plan reports that before allows more updates than the plain rule, but not the reverse', async () => {
   const isFirst = { id: { eq: 1 } };
-  const withRule = (update: object) => ({ offers: { fields: offerFields, update } });
   await release(withRule({ before: isFirst }));
   expect(await release(withRule(isFirst))).not.toContain('more rows');
   expect((await plan(withRule({ before: isFirst }))).output).toContain('can let more rows be updated');

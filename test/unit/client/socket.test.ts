@@ -11,6 +11,7 @@ interface Message {
 let sockets: FakeSocket[];
 /** The `subscribe` messages of all connections. */
 let sent: Message[];
+let acceptsTokens: boolean;
 
 /** Accepts the connection, and responds to nothing else, not even to `close`. */
 class FakeSocket {
@@ -31,7 +32,8 @@ class FakeSocket {
   send(text: string): void {
     const message: Message = JSON.parse(text);
     if (message.type === 'subscribe') sent.push(message);
-    if (message.type === 'connection_init') setTimeout(() => reply('connection_ack'));
+    if (message.type === 'connection_init')
+      setTimeout(() => (acceptsTokens ? reply('connection_ack') : refuseToken()));
   }
 
   close(): void {
@@ -41,6 +43,7 @@ class FakeSocket {
 
 beforeEach(() => {
   [sockets, sent] = [[], []];
+  acceptsTokens = true;
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
 });
 afterEach(() => void vi.useRealTimers());
@@ -49,6 +52,8 @@ function reply(type: string, payload?: object): void {
   const id = payload && sent.at(-1)?.id;
   sockets.at(-1)?.onmessage?.({ data: JSON.stringify({ type, id, payload }) });
 }
+
+const refuseToken = () => sockets.at(-1)?.onclose?.({ code: 4403, reason: 'Expired' });
 
 async function reconnect(): Promise<void> {
   sockets.at(-1)?.onclose?.({ code: 1006, reason: '' });
@@ -111,4 +116,14 @@ test('a variable that looks like a message stays as it is', async () => {
 
 test.each(['/graphql', 'localhost:4000'])('the URL %s is refused outside a page', (url) => {
   expect(() => createSocketOptions({ url })).toThrow('url must be like');
+});
+
+test('an operation outlives its tokens, and fails only if a fresh token is refused', async () => {
+  const { received } = await start('subscription { aChanged { cursor } }');
+  for (acceptsTokens of [true, true, false]) {
+    expect(received).toEqual([]);
+    refuseToken();
+    await vi.advanceTimersByTimeAsync(1_000);
+  }
+  expect(received).toMatchObject([{ message: 'The gateway has refused a fresh token too: Expired' }]);
 });

@@ -114,6 +114,7 @@ function ReadableData({ abilities, address, live }: ReadableDataProps) {
   if (abilities === null) return null;
 
   const [firstSpace, ...otherSpaces] = abilities.spaces;
-  if (firstSpace === undefined) return <p class="panel muted">There is no space that you can read.</p>;
+  if (firstSpace === undefined)
+    return <p class="panel muted">There is no space that you can read. Sign in as a user who has access.</p>;
   return <DataView spaces={[firstSpace, ...otherSpaces]} address={address} live={live} />;
 }

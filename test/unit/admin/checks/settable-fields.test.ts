@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { warnOfOpenRows } from '../../../../src/admin/checks/open-rows.js';
 import { warnOfUnguardedFields } from '../../../../src/admin/checks/settable-fields.js';
 import { buildProjectConfigText } from '../../../../src/cli/project-config-text.js';
 import { parseDeclaration } from '../../../../src/records/declaration/declaration.js';
@@ -8,8 +9,12 @@ import { parseDeclaration } from '../../../../src/records/declaration/declaratio
 function listWarnings(yaml: string): readonly string[] {
   const document = parse(yaml);
   const given = document.roles_cfg?.['roles.records'].spaces ?? document;
-  const { spaces } = parseDeclaration(given);
-  return warnOfUnguardedFields({ spaces, declaration: { given } }).map(({ text, fix }) => `${text}: ${fix}`);
+  const { spaces, problems } = parseDeclaration(given);
+  const warnings = [
+    ...warnOfUnguardedFields({ spaces, declaration: { given } }),
+    ...(problems.length === 0 ? warnOfOpenRows(spaces) : []),
+  ];
+  return warnings.map(({ text, fix }) => `${text}: ${fix}`);
 }
 
 const own = '{ author: { claim: sub } }';
@@ -20,11 +25,11 @@ test.each([
   [`read: { or: [${own}, { permission: 'posts:all' }] }`, 0],
   [`add: ${own}, update: { after: ${own} }`, 0],
   [`add: ${own}, update: false`, 0],
-  [`add: ${own}`, 1],
+  [`add: ${own}`, 2],
   [`add: ${own}, update: { before: ${own} }`, 1],
-  [`remove: ${own}`, 1],
-  [`read: { or: [${own}, { id: { gt: 0 } }] }`, 1],
-  [`write: { not: ${own} }`, 1],
+  [`remove: ${own}`, 2],
+  [`read: { or: [${own}, { id: { gt: 0 } }] }`, 2],
+  [`write: { not: ${own} }`, 2],
 ])('with %s, a preset gets %d warnings', (rules, count) => {
   expect(listWarnings(`posts: { ${rules}, fields: ${fields} }`)).toHaveLength(count);
 });
@@ -57,4 +62,14 @@ test('the sample space of init is valid and safe', async () => {
   expect([...problems, ...spaces.flatMap(({ ruleMistakes }) => ruleMistakes), ...listWarnings(yaml)]).toEqual(
     [],
   );
+});
+
+const declareNotes = (rule = '') => `
+  posts: { read: ${own}, fields: ${fields} }
+  notes: { fields: [{ name: id, type: unsigned }, { name: post_id, type: unsigned, references: posts }], ${rule} }`;
+
+test('the warning about the children of hidden rows has the rule that ends it', () => {
+  const rule = listWarnings(declareNotes())[0]?.split('`')[1];
+  expect(rule).toBe('read: { post: readable }');
+  expect(listWarnings(declareNotes(rule))).toEqual([]);
 });

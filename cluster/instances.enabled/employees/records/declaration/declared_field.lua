@@ -1,6 +1,6 @@
 -- One field of a declaration (declaration/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
 -- is_indexed, is_unique, is_multiline, is_lowercase, min, max, collation, values, references, inverse, on_remove, default,
--- defaults_to_now, has_default, given_default, is_update_time, is_author, is_tree, renamed_from}. `type` is an entry of values/types.lua.
+-- defaults_to_now, has_default, given_default, is_update_time, is_author, is_tree, scale, renamed_from}. `type` is an entry of values/types.lua.
 -- A nullable field has its declared default only in `initial`: the gateway fills it into new rows, and can send 'now' if `accepts_now`.
 -- A serial field has the ids of write/ids.lua. `has_value` is the set of `values`.
 -- `is_indexed` and `is_unique` ask for more than the primary index.
@@ -182,6 +182,7 @@ local function field_of(given, place)
         accepts_now = field_type.at ~= nil and given.is_nullable,
         is_update_time = given.on_update == 'now',
         is_author = entries.is_map(given.on_update),
+        scale = given.scale and not problem_with_scale(given) and given.scale or nil,
         is_tree = given.tree == true,
         renamed_from = given.renamed_from,
     }

@@ -1,4 +1,5 @@
 -- Checks values from the gateway or config.yaml against their declared fields.
+local decimal = require('decimal')
 local stamps = require('records.values.stamps')
 
 local values = {}
@@ -9,6 +10,15 @@ end
 
 local function fits(field, stored)
     return (field.values == nil or field.has_value[stored]) and (field.type.convert == nil or field.type.convert(stored) ~= nil)
+end
+
+-- Adds or drops zeros at the end of a decimal. A value that would be rounded stays, and its constraint refuses it.
+local function with_scale(value, scale)
+    local scaled = decimal.rescale(value, scale)
+    if decimal.is_decimal(scaled) and scaled == value then
+        return scaled
+    end
+    return value
 end
 
 -- Returns why a field cannot have this value, or nil; and the value as it is stored.
@@ -31,6 +41,8 @@ function values.check(field, value)
     local min, max = field.min, field.max
     if (min ~= nil and field.type.less(parsed, min)) or (max ~= nil and field.type.less(max, parsed)) then
         return 'is outside its limits', nil
+    elseif field.scale ~= nil then
+        return nil, with_scale(parsed, field.scale)
     end
     return nil, parsed
 end
