@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
+import { scaleCases } from '../../support/needs.js';
 import { seed as firstSeed } from '../../support/setup/seed.js';
 import { RequestGenerator } from './generated-requests.js';
 import { hiddenRows, operations, randomOf, spaces, visibleRows, type Rows } from './worlds.js';
@@ -82,7 +83,7 @@ function limitToSentByBoth(events: Events, others: Events = []): Events {
 test('every request gets the same response in both, also beside a caller that sees everything', async () => {
   const worlds = await Promise.all([startWorld(), startWorld()]);
   const seen = { codes: new Set<string>(), rows: 0, differences: 0, events: 0 };
-  for (let seed = firstSeed; seed < firstSeed + 15; seed += 1) {
+  for (let seed = firstSeed; seed < firstSeed + scaleCases(15); seed += 1) {
     const hidden = [1_000, 2_000].map((offset) => randomOf(offset + seed));
     const inBoth = <T>(act: (world: World, random: (typeof hidden)[number]) => Promise<T>) =>
       Promise.all(worlds.map((world, at) => act(world, hidden[at] ?? randomOf(0))));
@@ -122,7 +123,7 @@ test('every request gets the same response in both, also beside a caller that se
     'NOTE_NOT_FOUND',
     'TRANSACTION_ABORTED',
   ]);
-  expect(seen.rows).toBeGreaterThan(1_000);
-  expect(seen.differences).toBeGreaterThan(300);
-  expect(seen.events).toBeGreaterThan(60);
+  expect(seen.rows).toBeGreaterThan(scaleCases(1_000));
+  expect(seen.differences).toBeGreaterThan(scaleCases(300));
+  expect(seen.events).toBeGreaterThan(scaleCases(60));
 });

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../../tools/testkit/random.js';
 import { type Keep, kinds } from '../../../cluster/cases/kinds.js';
 import { GraphQLFailure, startGateway, type TestGateway } from '../../../support/gateway.js';
+import { scaleCases } from '../../../support/needs.js';
 import { seed } from '../../../support/setup/seed.js';
 import { camel, ListGenerator, type List } from './generated-lists.js';
 import { createShop, startShop, type Item, type Table } from './shop.js';
@@ -12,7 +13,7 @@ import { createShop, startShop, type Item, type Table } from './shop.js';
  */
 
 const scale = process.env['FULL_SIZE'] === undefined ? 1 : 10;
-const listCount = Number(process.env['LISTS'] ?? (scale === 1 ? 30 : 600));
+const listCount = Number(process.env['LISTS'] ?? (scale === 1 ? scaleCases(30) : 600));
 const tables = createShop(new SeededRandom(seed), scale);
 const rowsOf = (name: string): readonly Item[] => tables.find((table) => table.name === name)?.rows ?? [];
 const idsOf = (name: string, matches: (row: Item) => boolean) =>
