@@ -142,11 +142,10 @@ export function describeMissingPermission(coordinate: string, permission: string
     return { message: `${coordinate} is closed to all users: the rule ${rule} ${reason}`, extensions };
   }
 
-  if (quantifier === 'some')
-    return {
-      message: `${coordinate} is closed to this token: the rule ${rule} needs other permissions`,
-      extensions,
-    };
-  const message = `${coordinate} needs a token for which the rule ${rule} matches every row, such as by a permission that it names`;
+  const requirement =
+    quantifier === 'all'
+      ? `for which the rule ${rule} matches every row, such as by a permission that it names`
+      : `with the permissions that the rule ${rule} asks for`;
+  const message = `${coordinate} needs a token ${requirement}`;
   return { message, extensions };
 }
