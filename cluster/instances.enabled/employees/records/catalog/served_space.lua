@@ -79,7 +79,9 @@ local function new(space, existing, count)
         end
         field.is_hidden = field.is_hidden or (field.entry or {}).is_pending
         space.fields[number] = field
-        space.timed_fields[#space.timed_fields + 1] = (field.defaults_to_now or field.accepts_now or field.is_update_time) and field or nil
+        if field.defaults_to_now or field.accepts_now or field.is_update_time then
+            table.insert(space.timed_fields, field)
+        end
         if field.is_author then
             table.insert(space.author_fields, field)
         end

@@ -250,7 +250,9 @@ end
 local function has_constraints(given)
     for _, field in ipairs(given.fields) do
         local entry = entries.table_of(field)
-        if entry.immutable == true or entry.tree == true or entry.same ~= nil or entry.transitions ~= nil or entry.scale ~= nil then
+        local limits_changes = entry.immutable == true or entry.transitions ~= nil
+        local limits_values = entry.tree == true or entry.same ~= nil or entry.scale ~= nil
+        if limits_changes or limits_values then
             return true
         end
     end
