@@ -10,6 +10,7 @@ const commits = {
   '0.4.0': '7051bdf',
   '0.5.0': '5d3cca4',
   '0.6.0': '7221a68',
+  '0.7.0': 'a67f6db',
 };
 
 type OlderVersion = keyof typeof commits;
