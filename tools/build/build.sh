@@ -1,6 +1,6 @@
 #!/bin/sh
 # The one entry of the build, which the scripts of package.json call. It compiles src/ and tools/ into dist/, and then makes the
-# targets that it is given. The compiler, the pages and the bundle skip what is up to date.
+# targets that it is given, side by side. It skips what is up to date, and checks no types: `npm run check` does that.
 #
 #   pages            the console, GraphiQL and Playground
 #   optional-pages   the same, but a page that cannot be built is no error
@@ -9,24 +9,51 @@ set -eu
 cd "$(dirname "$0")/../.."
 PATH="$PWD/node_modules/.bin:$PATH"
 
+# The compiler itself takes seconds to find that nothing has changed.
+checksum=$(find src tools tsconfig*.json package*.json -type f -exec cksum {} + | sort | cksum)
+
+# Arguments: a folder in dist/, and the command that builds this folder.
+build_if_stale() {
+  folder=$1
+  shift
+  checksum_file="dist/.$folder.checksum"
+  if [ -d "dist/$folder" ] && [ "$(cat "$checksum_file" 2>/dev/null)" = "$checksum" ]; then return; fi
+  rm -f "$checksum_file"
+  "$@"
+  echo "$checksum" >"$checksum_file"
+}
+
 build_bundle() {
-  tsc --ignoreConfig --target es2023 --declaration --outDir dist/api src/extensions/api.ts
+  tsc --ignoreConfig --noCheck --target es2023 --declaration --outDir dist/api src/extensions/api.ts
   tsc --ignoreConfig --noResolve --noCheck --declaration --emitDeclarationOnly --outDir dist/api src/testing/testing.ts
-  tsc -p src/client
+  tsc -p src/client --noCheck
   node dist/tools/build/bundle.js
   # Version 0.1.0 had the program at this path.
   echo "import './bundled/employee-gateway.js';" >dist/employee-gateway.js
 }
 
-tsc -p tsconfig.build.json
-for target in "$@"; do
-  case $target in
+build_target() {
+  case $1 in
     pages) node dist/tools/build/pages.js ;;
     optional-pages) node dist/tools/build/pages.js --optional ;;
-    bundle) build_bundle ;;
+    bundle) build_if_stale bundled build_bundle ;;
     *)
-      echo "Unknown target $target: use pages, optional-pages or bundle" >&2
+      echo "Unknown target $1: use pages, optional-pages or bundle" >&2
       exit 2
       ;;
   esac
+}
+
+build_if_stale src tsc -p tsconfig.build.json
+
+jobs=
+for target in "$@"; do
+  build_target "$target" &
+  jobs="$jobs $!"
 done
+
+status=0
+for job in $jobs; do
+  wait "$job" || status=$?
+done
+exit "$status"

@@ -1,23 +1,18 @@
 /**
  * The last step of `npm run build`: bundles the program with its libraries into `dist/bundled`. This halves the start time,
- * compared with 700 separate modules (docs/performance.md). Does nothing if the bundle is up to date.
+ * compared with 700 separate modules (docs/performance.md).
  */
-import { readFile, rename, rm, stat } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Plugin } from 'rolldown';
+import { rolldown, type Plugin } from 'rolldown';
 import { packageRoot } from '../../src/base/package-root.js';
+import { Inventory } from './libraries/inventory.js';
 import { thinSourceMaps } from './source-maps.js';
 
 const dist = join(packageRoot, 'dist');
 const bundled = join(dist, 'bundled');
 const program = 'employee-gateway.js';
-
-/** Files that the compiler and npm write with every change, and the list of vendored libraries. */
-const inputs = [
-  join(dist, '.tsbuildinfo'),
-  join(packageRoot, 'node_modules/.package-lock.json'),
-  join(packageRoot, 'tools/build/libraries/vendored.yaml'),
-];
 
 /** Packages that are not bundled. All others are `devDependencies`: users of the package do not install them. */
 const external = [
@@ -30,26 +25,15 @@ const external = [
 const alias = {
   // Each use of an export of its CommonJS build calls three getters.
   graphql$: 'graphql/index.mjs',
+  // Outside of production, each failed test of a type also looks for a second copy of graphql. The bundle has one copy.
+  '../jsutils/instanceOf.mjs': join(dist, 'tools/build/instance-of.js'),
   // Its default build contains minified copies of six libraries, of unknown versions.
   glob$: 'glob/raw',
   // In a bundle it does not find Node's SHA-256, and Apollo Server would hash each document in JavaScript.
   '@apollo/utils.createhash': join(dist, 'tools/build/create-hash.js'),
 };
 
-async function isStale(): Promise<boolean> {
-  const builtAt = await timeOf(join(bundled, program));
-  const changes = await Promise.all(inputs.map(timeOf));
-  return changes.some((changed) => changed >= builtAt);
-}
-
-/** Modification time in milliseconds; 0 if there is no file. */
-async function timeOf(path: string): Promise<number> {
-  const status = await stat(path).catch(() => null);
-  return status?.mtimeMs ?? 0;
-}
-
 async function write(dir: string, files: readonly string[], plugins: readonly Plugin[], isCompact: boolean) {
-  const { rolldown } = await import('rolldown');
   await using build = await rolldown({
     input: files.map((file) => join(dist, 'src', file)),
     platform: 'node',
@@ -63,7 +47,6 @@ async function write(dir: string, files: readonly string[], plugins: readonly Pl
 }
 
 async function bundle(): Promise<void> {
-  const { Inventory } = await import('./libraries/inventory.js');
   const inventory = new Inventory();
   const unfinished = join(dist, `.bundled.${process.pid}`);
   try {
@@ -85,11 +68,11 @@ const sourceMaps: Plugin = {
   name: 'source-maps',
   load: {
     filter: { id: /\/dist\/.*\.js$/ },
-    async handler(id) {
+    handler(id) {
       if (!id.startsWith(dist)) return null;
-      return { code: await readFile(id, 'utf8'), map: await readFile(`${id}.map`, 'utf8') };
+      return { code: readFileSync(id, 'utf8'), map: readFileSync(`${id}.map`, 'utf8') };
     },
   },
 };
 
-if (await isStale()) await bundle();
+await bundle();

@@ -6,8 +6,8 @@ import { brotliCompress, constants, gzip } from 'node:zlib';
 const textExtensions: ReadonlySet<string> = new Set(['.html', '.js', '.css', '.svg', '.json', '.txt']);
 /** Smaller files fit into one or two packets. */
 const minBytes = 1_024;
-// Level 11 takes ten times as long for 10 % less.
-const brotliQuality = 9;
+// Higher levels take several times as long, and save a few percent.
+const brotliQuality = 5;
 
 export interface Sizes {
   readonly bytes: number;
@@ -32,7 +32,7 @@ async function compressFile(path: string): Promise<Sizes> {
   if (!textExtensions.has(extname(path)) || bytes < minBytes) return { bytes, compressedBytes: bytes };
   const [brotli, gzipped] = await Promise.all([
     promisify(brotliCompress)(content, { params: { [constants.BROTLI_PARAM_QUALITY]: brotliQuality } }),
-    promisify(gzip)(content, { level: 9 }),
+    promisify(gzip)(content),
   ]);
   await Promise.all([writeFile(`${path}.br`, brotli), writeFile(`${path}.gz`, gzipped)]);
   return { bytes, compressedBytes: brotli.length };
