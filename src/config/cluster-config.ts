@@ -24,14 +24,20 @@ export async function readClusterConfig(path: string): Promise<ClusterDefinition
   return parseClusterConfig(path, await readConfigText(path));
 }
 
+/** Several watchers read each saved file, and a reload of the project's code reads the unchanged file again. */
+let lastParsed: { readonly text: string; readonly cluster: ClusterDefinition } | undefined;
+
 /**
  * Parses the content of the config.yaml at `path`.
  * @throws ConfigError with all problems
  */
 export function parseClusterConfig(path: string, text: string): ClusterDefinition {
+  if (lastParsed?.text === text && lastParsed.cluster.path === path) return lastParsed.cluster;
+
   const definition = parseDefinition(path, text);
   if (definition.kind === 'invalid') throw createConfigError(path, definition.problems);
-  return { path, ...definition.cluster };
+  lastParsed = { text, cluster: { path, ...definition.cluster } };
+  return lastParsed.cluster;
 }
 
 /**

@@ -1,6 +1,7 @@
+import { LRUCache } from 'lru-cache';
 import {
-  type Alias,
   type Document,
+  type Node,
   type Pair,
   type Scalar,
   LineCounter,
@@ -31,8 +32,13 @@ type ReportProblem = (offset: number, problem: string) => void;
 /** How often aliases may be expanded. The limit is high because many declared spaces can share their fields. */
 const maxAliasCount = 100_000;
 
-/** Parses the first document of the text. */
-export function parseTarantoolYaml(source: string): ParsedYaml {
+/** Several modules read the same file, and a reload compares the file with its previous version. */
+const recentFiles = new LRUCache<string, ParsedYaml>({ max: 3, memoMethod: parseText });
+
+/** Parses the first document of the text. Callers share the result, and must not change it. */
+export const parseTarantoolYaml = (source: string): ParsedYaml => recentFiles.memo(source);
+
+function parseText(source: string): ParsedYaml {
   // Tarantool accepts the line ends of every system; the library does not accept a lone CR.
   const text = source.replace(/\r\n?/g, '\n');
   const lineCounter = new LineCounter();
@@ -115,9 +121,14 @@ function hasAddedLineBreak(scalar: Scalar, text: string): boolean {
 
 /** Must run after `convertScalars`, because the validity of aliases and keys depends on the types of scalars. */
 function reportInvalidAliasesAndKeys(document: Document, report: ReportProblem): void {
+  // `alias.resolve` would search the whole document for each alias.
+  const nodesByAnchor = new Map<string, Node>();
   visit(document, {
+    Value(_key, node) {
+      if (node.anchor !== undefined) nodesByAnchor.set(node.anchor, node);
+    },
     Alias(_key, alias) {
-      if (canTarantoolResolve(alias, document)) return;
+      if (canTarantoolResolve(nodesByAnchor.get(alias.source))) return;
       const offset = alias.range?.[0] ?? 0;
       report(
         offset,
@@ -134,11 +145,10 @@ function reportInvalidAliasesAndKeys(document: Document, report: ReportProblem):
 }
 
 /**
- * True if Tarantool finds the anchor of an alias. It remembers only the anchors of maps, of lists, and of strings that
+ * True if Tarantool finds the target of an alias. It remembers only the anchors of maps, of lists, and of strings that
  * are neither empty nor tagged as `!!str`.
  */
-function canTarantoolResolve(alias: Alias, document: Document): boolean {
-  const target = alias.resolve(document);
+function canTarantoolResolve(target: Node | undefined): boolean {
   if (target === undefined) return false;
   if (!isScalar(target)) return true;
   const isEmpty = target.value === '' && target.type === 'PLAIN';

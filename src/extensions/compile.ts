@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { TransformOptions, TransformResult } from 'jiti';
+import { LRUCache } from 'lru-cache';
 
 /** The parts of Babel's `NodePath` that this file uses. */
 interface SyntaxPath<Node = unknown> {
@@ -36,12 +37,25 @@ export class CompileError extends Error {
   }
 }
 
+/** Compiled code by its source and options, so that a reload compiles only the changed files. The limit is in characters. */
+const compiledModules = new LRUCache<string, TransformResult>({
+  maxSize: 10_000_000,
+  sizeCalculation: ({ code }, key) => key.length + code.length,
+});
+
 /**
  * Compiles a file for the module loader jiti, with the Babel that jiti includes. Line numbers stay unchanged, so that stack
  * traces match the source.
  * @throws CompileError
  */
 export function compileModule(babel: Compiler, options: TransformOptions): TransformResult {
+  const key = JSON.stringify(options);
+  const compiled = compiledModules.get(key) ?? runBabel(babel, options);
+  compiledModules.set(key, compiled);
+  return compiled;
+}
+
+function runBabel(babel: Compiler, options: TransformOptions): TransformResult {
   const { filename = '' } = options;
   // Only the extensions .jsx and .tsx end with an x.
   const isJsx = filename.endsWith('x');

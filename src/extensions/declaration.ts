@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { memoize } from '../base/memoize.js';
 import { isPermission } from '../records/declaration/declared-entries.js';
 import { isNameOfSpace, listSpaceNames } from '../records/model/former-names.js';
 import { listDeclaredFieldPermissions } from '../records/model/permissions.js';
@@ -190,6 +191,13 @@ function buildOperationSchema(root: CustomOperation['root'], spaces: readonly Sp
   });
 }
 
+/** Building a schema takes far longer than using it, so all operations of a project share these schemas. */
+const operationSchemas = {
+  Query: memoize((spaces: readonly Space[]) => buildOperationSchema('Query', spaces)),
+  Mutation: memoize((spaces: readonly Space[]) => buildOperationSchema('Mutation', spaces)),
+  Field: memoize((spaces: readonly Space[]) => buildOperationSchema('Field', spaces)),
+};
+
 /** Keys that api.ts adds. Messages omit them from paths, because they do not appear in the project's code. */
 const internalKeys = ['declaration', 'of', 'kind'];
 
@@ -207,7 +215,7 @@ export function parseCustomOperation(
   project: { readonly spaces: readonly Space[]; readonly isolation?: Isolation | undefined },
 ): CustomOperation | string[] {
   const { root, origin, place } = given;
-  const { data, error } = buildOperationSchema(root, project.spaces).safeParse(given);
+  const { data, error } = operationSchemas[root](project.spaces).safeParse(given);
   if (error !== undefined) return describeProblems(error, given);
 
   const { declaration, ...operation } = data;

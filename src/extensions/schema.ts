@@ -1,12 +1,7 @@
-import type { GraphQLSchema } from 'graphql';
-import {
-  callCost,
-  applySchemaAdditions,
-  createFixedListSize,
-  type FieldCost,
-  type SchemaMember,
-} from '../records/api/feature.js';
+import { OperatorError } from '../base/errors.js';
+import { callCost, createFixedListSize, type FieldCost, type SchemaMember } from '../records/api/feature.js';
 import { semanticNonNull } from '../records/api/rows.js';
+import type { SchemaDraft } from '../records/api/schema-draft.js';
 import { fieldScalars } from '../records/values/field-types.js';
 import { createComputedFieldResolver } from './computed-fields.js';
 import { requestBudget } from './database/read-budget.js';
@@ -27,27 +22,36 @@ import { parseOperationArguments } from './values.js';
  * permissions, and its cost, by which the gateway refuses expensive queries before it executes them.
  */
 
-/** Returns the schema, extended with the operations. The schema must already have the types of the rows. */
-export function addOperations(schema: GraphQLSchema, operations: readonly CustomOperation[]): GraphQLSchema {
-  if (operations.length === 0) return schema;
+/**
+ * Adds the operations to a draft that already has the types of the rows.
+ * @throws OperatorError if a name is taken, for example by a resolver class
+ */
+export function addOperations(draft: SchemaDraft, operations: readonly CustomOperation[]): void {
+  if (operations.length === 0) return;
 
   const shapes = operations.flatMap(listOperationShapes);
-  const schemaHasType = (name: string): boolean => schema.getType(name) !== undefined;
+  const schemaHasType = (name: string): boolean => draft.has(name);
   const usesScalar = (name: string): boolean =>
     shapes.some((shape) => shape.kind === 'scalar' && shape.name === name);
   const missingScalars = [...fieldScalars].filter(({ name }) => usesScalar(name) && !schemaHasType(name));
 
   // Computed fields can have `@semanticNonNull`, which marks a field that is null only after an error.
   const hasComputedFields = operations.some(({ space }) => space !== undefined);
-  const needsDirective = hasComputedFields && !schema.getDirective('semanticNonNull');
+  const needsDirective = hasComputedFields && !draft.has('@semanticNonNull');
 
-  const extension = {
-    typeDefs: printOperationTypeDefs(operations, schemaHasType),
+  const typeDefs = printOperationTypeDefs(operations, schemaHasType);
+  const conflicts = draft
+    .findRedefinedNames(typeDefs)
+    .map((name) => `${name} already exists in the schema: use another name`);
+  if (conflicts.length > 0) throw new OperatorError('Invalid operations', conflicts);
+
+  const addition = {
+    typeDefs,
     shared: needsDirective ? { semanticNonNull } : {},
     types: missingScalars,
     members: buildMembersByCoordinate(operations, shapes),
   };
-  return applySchemaAdditions(schema, [extension], { assumeValidSDL: false });
+  draft.add([addition]);
 }
 
 /** Builds a member for each operation, and for each field of the object types in the results. */

@@ -86,7 +86,7 @@ export function findNameConflicts(
   operations: readonly CustomOperation[],
   spaces: readonly Space[],
 ): string[] {
-  const names = new NameRegistry(listGatewayNames(operations, spaces));
+  const names = new NameRegistry(new Set(listGatewayNames(operations, spaces)));
   for (const space of spaces) claimEnumNames(space, names);
 
   const problems: string[] = [];

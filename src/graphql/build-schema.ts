@@ -25,9 +25,9 @@ import type { CustomOperation } from '../extensions/declaration.js';
 import { addOperations } from '../extensions/schema.js';
 import { listOperationShapes } from '../extensions/type-defs.js';
 import { addSubgraphDirectives, defineSubgraphQueries } from '../records/api/entities.js';
-import { addFeatures, applySchemaAdditions } from '../records/api/feature.js';
 import { addFormerNames } from '../records/api/former-names.js';
-import { avoidTakenNames, getTopologiesQueryName } from '../records/model/names.js';
+import { SchemaDraft } from '../records/api/schema-draft.js';
+import { avoidTakenNames, getTopologiesQueryName, NameRegistry } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
 import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import type { FieldAuthContext } from './authorization/field-authorization.js';
@@ -75,7 +75,7 @@ export function buildGatewaySchema(
   renameConflictingTypes(listProjectTypeNames(spaces, operations));
   renameTopologiesQuery(getTopologiesQueryName(spaces));
 
-  let schema = buildSchemaSync({
+  const classSchema = buildSchemaSync({
     ...typeGraphqlOptions,
     resolvers: [LeadershipResolver, ...resolverClasses],
     orphanedTypes: rowTypesOf(spaces),
@@ -83,18 +83,19 @@ export function buildGatewaySchema(
 
   // A feature adds generated types and fields. The first features have fixed names; the later features choose names
   // that the project's operations have left free.
-  schema = addFeatures(schema, spaces, firstFeatures);
-  schema = addOperations(schema, operations);
-  schema = addFeatures(schema, spaces, laterFeatures);
-  schema = addFormerNames(schema);
-  schema = addMonitoringTypes(schema);
+  const draft = new SchemaDraft(classSchema);
+  draft.addFeatures(spaces, firstFeatures);
+  addOperations(draft, operations);
+  draft.addFeatures(spaces, laterFeatures);
+  addMonitoringTypes(draft);
+  const schema = addFormerNames(draft.build());
   if (!federation) return schema;
 
   // A subgraph serves the text of its schema, which needs a permission unless the schema is public.
   const requires = introspection ? [] : [subgraphPermission];
   const printSdl = () => printSubgraph(schema, spaces);
   const federationFeature = () => defineSubgraphQueries(spaces, { requires, printSdl });
-  return addFeatures(schema, spaces, [federationFeature]);
+  return new SchemaDraft(schema).addFeatures(spaces, [federationFeature]).build();
 }
 
 function listProjectTypeNames(spaces: readonly Space[], operations: readonly CustomOperation[]): string[] {
@@ -105,11 +106,11 @@ function listProjectTypeNames(spaces: readonly Space[], operations: readonly Cus
 }
 
 /** Adds the types for the health of nodes and for the archive, under names that are still free: their usual names are not reserved. */
-function addMonitoringTypes(schema: GraphQLSchema): GraphQLSchema {
-  const takenNames = Object.keys(schema.getTypeMap());
-  const allocateName = (wantedName: string) => avoidTakenNames(wantedName, takenNames);
+function addMonitoringTypes(draft: SchemaDraft): void {
+  const names = new NameRegistry(draft);
+  const allocateName = (wantedName: string) => names.allocate(wantedName, { meaning: wantedName });
   const typeDefs = printHealthTypes(allocateName) + printArchiveTypes(allocateName);
-  return applySchemaAdditions(schema, [{ typeDefs, members: {} }], { assumeValidSDL: true });
+  draft.add([{ typeDefs, members: {} }]);
 }
 
 /** Renames built-in types whose names the project uses, in the global metadata of type-graphql. */

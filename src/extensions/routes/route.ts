@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { memoize } from '../../base/memoize.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import type { Space } from '../../records/model/space.js';
 import {
@@ -97,11 +98,13 @@ function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) 
   );
 }
 
+const getDeclarationSchema = memoize(buildDeclarationSchema);
+
 /** Validates what `route` has returned. Returns the route, or a message for each problem. */
 export function parseRoute(given: NamedCode, project: RouteProject): Route | string[] {
   const schema = z.object({
     name: nameSchema,
-    declaration: buildDeclarationSchema(project),
+    declaration: getDeclarationSchema(project),
     run: buildFunctionSchema('must be a function'),
   });
   const { data, error } = schema.safeParse(given);

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { getErrorMessage } from '../../base/errors.js';
+import { memoize } from '../../base/memoize.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
 import type { QueueLimits } from '../../records/query/tasks.js';
 import { parseDerivedOption } from '../database/derived-values.js';
@@ -158,6 +159,8 @@ function buildScheduleSchema(spaces: readonly Space[]) {
   });
 }
 
+const declarationSchemas = { Task: memoize(buildTaskSchema), Schedule: memoize(buildScheduleSchema) };
+
 interface TaskProject {
   readonly spaces: readonly Space[];
   readonly isolation?: Isolation | undefined;
@@ -188,7 +191,7 @@ export function parseTaskKind(
   if (project.isSelectOnly === true)
     return [`${place}: ${name}: tasks are stored by the role roles.records, which the nodes lack`];
 
-  const declaration = root === 'Task' ? buildTaskSchema(project.spaces) : buildScheduleSchema(project.spaces);
+  const declaration = declarationSchemas[root](project.spaces);
   const schema = z.object({ name: nameSchema, declaration, run: buildFunctionSchema('must be a function') });
   const { data, error } = schema.safeParse(given);
   if (error !== undefined) return describeProblems(error, given);

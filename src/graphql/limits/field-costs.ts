@@ -6,6 +6,7 @@ import {
   isUnionType,
   type GraphQLSchema,
 } from 'graphql';
+import { memoize } from '../../base/memoize.js';
 import {
   callCost,
   iterateMemberExtensions,
@@ -31,14 +32,14 @@ const clusterFieldCosts: Readonly<Record<string, FieldCost>> = {
 };
 
 /** Collects the costs of the cluster's fields, of introspection, and of all fields that have `extensions.cost`. */
-export function collectFieldCosts(schema: GraphQLSchema): FieldCosts {
+export const collectFieldCosts = memoize((schema: GraphQLSchema): FieldCosts => {
   const builtInCosts = { ...clusterFieldCosts, ...estimateIntrospectionCosts(schema) };
   const costs = new Map(Object.entries(builtInCosts));
   for (const [coordinate, { cost }] of iterateMemberExtensions(schema)) {
     if (cost != null) costs.set(coordinate, cost);
   }
   return costs;
-}
+});
 
 /** Returns the cost of a list of average size: for example, all fields of the schema (`items`) divided by all types (`owners`). */
 const estimateAverageList = (items: readonly unknown[], owners: readonly unknown[]): FieldCost => ({

@@ -1,15 +1,13 @@
 import {
-  extendSchema,
-  GraphQLSchema,
   isEnumType,
   isInputObjectType,
   isObjectType,
-  parse,
   type GraphQLFieldExtensions,
   type GraphQLNamedType,
   type GraphQLResolveInfo,
+  type GraphQLSchema,
 } from 'graphql';
-import { NameRegistry } from '../model/names.js';
+import type { NameRegistry } from '../model/names.js';
 import { toFormerField } from '../model/former-names.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { UnparsedRow } from '../query/children.js';
@@ -185,57 +183,6 @@ export function buildFieldDeprecation(
   if (field.renamedFrom !== null) member.formerName = toMemberName(toFormerField(field));
   if (field.deprecation !== null) member.deprecation = field.deprecation;
   return member;
-}
-
-/** Returns a schema that also has these features. Without any space, nothing is added. */
-export function addFeatures(
-  schema: GraphQLSchema,
-  spaces: readonly Space[],
-  features: readonly SchemaFeature[],
-): GraphQLSchema {
-  const names = new NameRegistry(listTakenNames(schema));
-  const additions = spaces.length === 0 ? [] : features.flatMap((feature) => feature({ spaces, names }));
-  // Generated definitions are always valid, and validation is slow with many spaces.
-  return applySchemaAdditions(schema, additions, { assumeValidSDL: true });
-}
-
-/** Returns the names of all types, and the coordinates of all fields of object types. */
-function listTakenNames(schema: GraphQLSchema): readonly string[] {
-  return Object.values(schema.getTypeMap()).flatMap((type) => {
-    const fieldNames = isObjectType(type) ? Object.keys(type.getFields()) : [];
-    return [type.name, ...fieldNames.map((field) => `${type.name}.${field}`)];
-  });
-}
-
-/** Returns a schema with the types, resolvers and metadata of the additions. @throws Error if a member is not in the schema */
-export function applySchemaAdditions(
-  schema: GraphQLSchema,
-  additions: readonly SchemaAddition[],
-  options: { readonly assumeValidSDL: boolean },
-): GraphQLSchema {
-  const addedTypes = new Set(additions.flatMap((addition) => addition.types ?? []));
-  const config = schema.toConfig();
-  let extended = new GraphQLSchema({ ...config, types: [...config.types, ...addedTypes] });
-
-  const sharedTypeDefs = new Map(additions.flatMap((addition) => Object.entries(addition.shared ?? {})));
-  const sdl = [...sharedTypeDefs.values(), ...additions.map(({ typeDefs }) => typeDefs)].join('\n');
-  if (sdl.trim() !== '') extended = extendSchema(extended, parse(sdl, { noLocation: true }), options);
-
-  for (const { members } of additions) {
-    for (const [coordinate, member] of Object.entries(members)) attachMember(extended, coordinate, member);
-  }
-  return extended;
-}
-
-/** Sets the resolvers of the member at `coordinate`, and merges the metadata into its extensions. */
-function attachMember(schema: GraphQLSchema, coordinate: string, member: SchemaMember): void {
-  const target = findMember(schema, coordinate);
-  if (target === undefined) throw new Error(`${coordinate} is not in the schema`);
-
-  const { resolve, subscribe, ...extensions } = member;
-  if (resolve) Object.assign(target, { resolve });
-  if (subscribe) Object.assign(target, { subscribe });
-  target.extensions = { ...target.extensions, ...extensions };
 }
 
 /** Returns the member at a coordinate, or undefined if the schema has no such member. */

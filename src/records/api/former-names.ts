@@ -15,7 +15,8 @@ import {
 import { asObject } from '../../base/json.js';
 import { createBothNamesError } from '../model/former-names.js';
 import type { Input } from '../query/inputs.js';
-import { applySchemaAdditions, type SchemaAddition } from './feature.js';
+import type { SchemaAddition } from './feature.js';
+import { SchemaDraft } from './schema-draft.js';
 
 /*
  * Keeps old clients working after a field is renamed in config.yaml. A member of the schema (a field, an input field or
@@ -57,7 +58,7 @@ const hasRenamedField = (fields: GraphQLInputFieldMap): boolean =>
 
 function addEnumAliases(schema: GraphQLSchema): GraphQLSchema {
   const additions = Object.values(schema.getTypeMap()).filter(isEnumType).flatMap(defineEnumAliases);
-  return additions.length === 0 ? schema : applySchemaAdditions(schema, additions, { assumeValidSDL: true });
+  return additions.length === 0 ? schema : new SchemaDraft(schema).add(additions).build();
 }
 
 function defineEnumAliases(type: GraphQLEnumType): readonly SchemaAddition[] {

@@ -73,15 +73,17 @@ function findValueProblem(value: unknown): string | null {
  * of the enum or of its filter inputs, the name gets a trailing underscore.
  */
 export function nameEnums(spaces: readonly Space[]): readonly Space[] {
-  const names = new NameRegistry([
-    ...listFixedNames(spaces),
-    // The schema also has these types, which `listFixedNames` omits.
-    ...spaces.map((space) => `${space.names.type}Change`),
-    'ChangeKind',
-    'DeclarationProblem',
-    'ShardBuckets',
-    'TopologySnapshot',
-  ]);
+  const names = new NameRegistry(
+    new Set([
+      ...listFixedNames(spaces),
+      // The schema also has these types, which `listFixedNames` omits.
+      ...spaces.map((space) => `${space.names.type}Change`),
+      'ChangeKind',
+      'DeclarationProblem',
+      'ShardBuckets',
+      'TopologySnapshot',
+    ]),
+  );
 
   const addEnumName = (space: Space, field: SpaceField): SpaceField => {
     if (field.values === null) return field;

@@ -56,7 +56,7 @@ export function addReferrers(
   const context: LinkContext = {
     spaces,
     referrersByTarget: new Map(spaceNames.map((name) => [name, []])),
-    takenNames: new NameRegistry([...builtInNames, ...reservedNames]),
+    takenNames: new NameRegistry(new Set([...builtInNames, ...reservedNames])),
     report: ignoreFormerSpaces(spaces, report),
   };
 

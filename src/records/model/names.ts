@@ -46,6 +46,8 @@ interface NameOwner {
   readonly meaning?: string | undefined;
 }
 
+type TakenNames = Pick<ReadonlySet<string>, 'has'>;
+
 interface AllocationOptions extends NameOwner {
   /** Lists all names that a candidate would occupy, such as a type and its filter. The default is only the candidate. */
   readonly needs?: (candidate: string) => readonly string[];
@@ -53,15 +55,16 @@ interface AllocationOptions extends NameOwner {
 
 /** The taken names of a schema: types, and fields as `Type.field`. Every name is claimed or allocated here. */
 export class NameRegistry {
-  readonly #owners: Map<string, NameOwner>;
+  readonly #taken: TakenNames;
+  readonly #owners = new Map<string, NameOwner>();
 
   /** @param taken the names that the gateway itself uses */
-  constructor(taken: Iterable<string>) {
-    this.#owners = new Map(Array.from(taken, (name) => [name, {}]));
+  constructor(taken: TakenNames = new Set()) {
+    this.#taken = taken;
   }
 
   has(name: string): boolean {
-    return this.#owners.has(name);
+    return this.#owners.has(name) || this.#taken.has(name);
   }
 
   /** Registers exactly this name. Returns null on success, or the place of the definition that it conflicts with. */
@@ -90,14 +93,14 @@ export class NameRegistry {
 
   #isAvailable(name: string, { meaning }: NameOwner): boolean {
     const currentOwner = this.#owners.get(name);
-    if (currentOwner === undefined) return true;
+    if (currentOwner === undefined) return !this.#taken.has(name);
     return meaning !== undefined && currentOwner.meaning === meaning;
   }
 }
 
 /** Returns the name, with `_` appended until it differs from all taken names. */
 export const avoidTakenNames = (name: string, taken: readonly string[]): string =>
-  new NameRegistry(taken).allocate(name);
+  taken.includes(name) ? avoidTakenNames(`${name}_`, taken) : name;
 
 export const deriveSpaceNames = ({ plural, singular }: { plural: string; singular: string }): SpaceNames => ({
   one: camelCase(singular),

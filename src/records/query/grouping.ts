@@ -95,7 +95,7 @@ export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
   // If a field or relation already has the name of a period's key, that key gets a suffix.
   const fieldNames = keys.flatMap(({ name, graphqlName }) => [name, graphqlName]);
   const relationNames = fields.filter(({ references }) => references !== null).map(getRelationName);
-  const names = new NameRegistry([...fieldNames, ...relationNames]);
+  const names = new NameRegistry(new Set([...fieldNames, ...relationNames]));
   const formerNames = [...getFormerNameMap(space).keys(), ...fields.map(toFormerField).map(getOrderName)];
 
   for (const field of fields) {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { executePlan } from '../../../src/graphql/execution/execute-plan.js';
 import { planOperation } from '../../../src/graphql/execution/plan.js';
-import { applySchemaAdditions } from '../../../src/records/api/feature.js';
+import { SchemaDraft } from '../../../src/records/api/schema-draft.js';
 import { recordOwnResolvers } from '../../../src/records/api/own-resolvers.js';
 import { parseRows } from '../../../src/records/model/row.js';
 import { everyRow } from '../../../src/records/query/filter.js';
@@ -31,7 +31,7 @@ function buildSchema(): GraphQLSchema {
     typeDefs: 'extend type Film { teaser: String }',
     members: { 'Film.teaser': { resolve: () => '' } },
   };
-  const built = applySchemaAdditions(buildGatewaySchema(spaces), [customField], { assumeValidSDL: true });
+  const built = new SchemaDraft(buildGatewaySchema(spaces)).add([customField]).build();
   recordOwnResolvers(built);
   return built;
 }

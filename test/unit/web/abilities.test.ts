@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
-import { applySchemaAdditions, type SchemaMembers } from '../../../src/records/api/feature.js';
+import type { SchemaMembers } from '../../../src/records/api/feature.js';
+import { SchemaDraft } from '../../../src/records/api/schema-draft.js';
 import { listFilterFields } from '../../../web/console/state/conditions.js';
 import { listEditableFields, parseForm } from '../../../web/console/state/record-form.js';
 import { buildEditorExamples } from '../../../web/examples.js';
@@ -14,9 +15,7 @@ function describeWithout(...coordinates: readonly string[]) {
   const members: SchemaMembers = Object.fromEntries(
     coordinates.map((each) => [each, { requires: ['missing'] }]),
   );
-  const schema = applySchemaAdditions(buildGatewaySchema(spaces), [{ typeDefs: '', members }], {
-    assumeValidSDL: true,
-  });
+  const schema = new SchemaDraft(buildGatewaySchema(spaces)).add([{ typeDefs: '', members }]).build();
   const all = describeSpaces({ spaces, schema }, { has: (permission) => permission !== 'missing' });
   const [departments, people] = all;
   if (departments === undefined || people === undefined) throw new Error('A space cannot be read');

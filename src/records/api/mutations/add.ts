@@ -1,3 +1,4 @@
+import { memoize } from '../../../base/memoize.js';
 import { describeFieldConstraints } from '../../model/constraint-texts.js';
 import { startsAtNow } from '../../model/initial-values.js';
 import { listDeclaredFieldPermissions, listPermissionsToReveal } from '../../model/permissions.js';
@@ -44,13 +45,13 @@ export const addRowFeature: SpaceFeature = (space, api) => {
 };
 
 /** Returns the input fields and permissions that all mutations which take a new row have in common. */
-export const buildNewRowSpec = (space: Space) => ({
+export const buildNewRowSpec = memoize((space: Space) => ({
   kind: 'add' as const,
   fields: printLines(listInputFields(space), (field) => printNewRowField(space, field)),
   // An error such as EMPLOYEE_EXISTS reveals the values of a whole unique key, even of fields that the input omits.
   requires: listPermissionsToReveal(space.unique.flat()),
   listFieldPermissions: listNewValuePermissions,
-});
+}));
 
 /**
  * Returns the permissions to give a value for a field. If the field is unique, the client must be allowed to read it, because

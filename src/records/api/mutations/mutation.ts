@@ -130,7 +130,7 @@ export interface MutationSpec {
  */
 export const withFixedNames = ({ spaces }: FeatureContext): FeatureContext => ({
   spaces,
-  names: new NameRegistry([]),
+  names: new NameRegistry(),
 });
 
 /** Allocates a type name in such a way that repeated calls return the same name. */

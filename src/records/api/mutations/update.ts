@@ -1,3 +1,4 @@
+import { memoize } from '../../../base/memoize.js';
 import { describeFieldConstraints } from '../../model/constraint-texts.js';
 import { listConstraintPermissions } from '../../model/constraints.js';
 import { toSomeRowsPermissions, listPermissionsToReveal } from '../../model/permissions.js';
@@ -80,7 +81,7 @@ export function listChangePermissions(space: Space, field: SpaceField): readonly
 }
 
 /** Returns the specification of the mutation that updates one row. */
-export function buildUpdateSpec(space: Space): MutationSpec {
+export const buildUpdateSpec = memoize((space: Space): MutationSpec => {
   const { one, type, code } = space.names;
   return {
     kind: 'update',
@@ -94,7 +95,7 @@ export function buildUpdateSpec(space: Space): MutationSpec {
     listFieldPermissions: (field) => listChangePermissions(space, field),
     parse: (input) => [parseUpdate(space, input, 'input')],
   };
-}
+});
 
 function defineExpectedInput(space: Space): SchemaAddition {
   const input = `Expected${space.names.type}Input`;

@@ -14,7 +14,7 @@ const nameUniqueKey = (key: readonly SpaceField[]): string => key.map(getOrderNa
 
 /** Returns the keys by which an upsert can find a row, by their enum values. `ID` is the primary key. */
 function collectKeysByName(space: Space): ReadonlyMap<string, NonEmptyFields> {
-  const names = new NameRegistry([]);
+  const names = new NameRegistry();
   const keysByName = new Map<string, NonEmptyFields>();
   for (const key of listUpsertKeys(space)) {
     const wantedName = key === space.key ? 'ID' : nameUniqueKey(key);

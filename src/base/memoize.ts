@@ -1,0 +1,11 @@
+/** Returns a function that calls `compute` once for each object. A result is kept only as long as its object. */
+export function memoize<Key extends object, Result extends object>(
+  compute: (key: Key) => Result,
+): (key: Key) => Result {
+  const results = new WeakMap<Key, Result>();
+  return (key) => {
+    const result = results.get(key) ?? compute(key);
+    results.set(key, result);
+    return result;
+  };
+}
