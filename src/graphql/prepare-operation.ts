@@ -6,7 +6,6 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { asError } from '../base/errors.js';
-import { getOperationKind } from '../base/operation-kind.js';
 import type { Space } from '../records/model/space.js';
 import { createOperationAuthorizer } from './authorization/operation-authorization.js';
 import type { FieldPermissions } from './authorization/permission-table.js';
@@ -128,7 +127,7 @@ export function createOperationPreparer(
     valid: ValidOperation,
     { context, charge }: PendingRequest,
   ): Pick<PreparedOperation, 'budget' | 'live'> | GraphQLError {
-    const transportError = checkOperationType(getOperationKind(valid.operation), context);
+    const transportError = checkOperationType(valid.operation, context);
     if (transportError !== null) return transportError;
 
     const live = inspectLive(valid);

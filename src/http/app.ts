@@ -26,6 +26,8 @@ interface AppOptions {
   readonly logger: Logger;
   /** The allowed methods by path, for responses with status 405. */
   readonly methods: ReadonlyMap<string, string>;
+  /** The path that responses with status 404 point to. */
+  readonly graphqlPath: string;
   readonly maxRequestBytes: number;
   readonly keepAliveTimeoutMs: number;
   readonly isStopping: () => boolean;
@@ -53,7 +55,7 @@ const buildDisabledCompiler = () => () => {
 
 /** Creates the Fastify app with what all routes share: request ids, limits, and errors in the format of GraphQL. */
 export function createApp(options: AppOptions): FastifyInstance {
-  const { methods, maxRequestBytes, keepAliveTimeoutMs, isStopping } = options;
+  const { maxRequestBytes, keepAliveTimeoutMs, isStopping } = options;
   const app = Fastify({
     // Only errors are logged, by `addErrorHandler`.
     logger: false,
@@ -91,7 +93,7 @@ export function createApp(options: AppOptions): FastifyInstance {
   });
 
   addErrorHandler(app, options);
-  addNotFoundHandler(app, methods);
+  addNotFoundHandler(app, options);
   closeUnusedConnections(app);
   return app;
 }
@@ -163,13 +165,15 @@ function classifyError(error: FastifyError, maxRequestBytes: number): Rejection 
 const lastPathSegment = /[^/]+$/;
 
 /** Responds with 405 if the path exists for other methods, and otherwise with 404. */
-function addNotFoundHandler(app: FastifyInstance, methods: AppOptions['methods']): void {
+function addNotFoundHandler(app: FastifyInstance, { methods, graphqlPath }: AppOptions): void {
+  const notFoundMessage = `Not found. For GraphQL, POST to ${graphqlPath} with a JSON body such as {"query": "{ __typename }"}`;
   app.setNotFoundHandler((request, reply) => {
     const path = getRoutePath(request.url);
     // A path such as `/export/employees.csv` is listed as `/export/:file`.
     const fileRoute = path.replace(lastPathSegment, ':file');
     const allowedMethods = methods.get(path) ?? methods.get(fileRoute);
-    if (allowedMethods === undefined) return reply.code(404).send(buildErrorBody('NOT_FOUND', 'Not found'));
+    if (allowedMethods === undefined)
+      return reply.code(404).send(buildErrorBody('NOT_FOUND', notFoundMessage));
 
     const message = `Method ${request.method} not allowed; use ${allowedMethods}`;
     return reply

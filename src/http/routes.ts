@@ -55,6 +55,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   const { api, authenticator, origins, rateLimiter, localNodes, unreadTimeoutMs } = options;
   const app = createApp({
     ...options,
+    graphqlPath,
     methods: new Map([
       [graphqlPath, 'GET, POST'],
       [streamPath, 'GET, POST, PUT, DELETE'],

@@ -33,6 +33,9 @@ interface SocketServerOptions {
   readonly logger: Logger;
 }
 
+// The reason in a close frame can have 123 bytes.
+const noProtocolReason = `Name the subprotocol: new WebSocket(url, "${GRAPHQL_TRANSPORT_WS_PROTOCOL}")`;
+
 const goingAwayCloseCode = 1001;
 const tooLargeCloseCode = 1009;
 // Proxies close silent connections after 30 s or more. A lost client is detected within two intervals.
@@ -127,6 +130,8 @@ export class SocketServer {
     socket.on('pong', () => this.#responsiveSockets.add(socket));
     // After an invalid or oversized frame, `ws` itself closes the socket with the right code.
     socket.on('error', (error) => logger.debug({ err: error }, 'WebSocket error'));
+
+    if (socket.protocol === '') return socket.close(CloseCode.SubprotocolNotAcceptable, noProtocolReason);
 
     const onError = (error: unknown): void => this.#closeWithError(messages, error);
     const isLegacy = socket.protocol === legacyProtocol;
@@ -257,7 +262,7 @@ function cancelIfComplete(operations: ActiveOperations, text: string): void {
   if (typeof message['id'] === 'string') operations.cancel(message['id']);
 }
 
-/** Prefers the current protocol. Returns false if neither is offered; graphql-ws then closes the socket with a reason. */
+/** Prefers the current protocol. Returns false if neither is offered; the socket is then closed with a reason. */
 function chooseProtocol(offered: ReadonlySet<string>): string | false {
   if (offered.has(GRAPHQL_TRANSPORT_WS_PROTOCOL)) return GRAPHQL_TRANSPORT_WS_PROTOCOL;
   return offered.has(legacyProtocol) ? legacyProtocol : false;

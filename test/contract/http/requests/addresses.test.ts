@@ -78,7 +78,7 @@ describe('an event stream at /graphql', () => {
     const response = await post('/graphql', { accept: both }, watch);
     expect([response.status, await response.text()]).toEqual([
       405,
-      expect.stringContaining('send the header accept: text/event-stream'),
+      expect.stringContaining('Send the header accept: text/event-stream'),
     ]);
   });
 

@@ -64,6 +64,23 @@ describe('GraphQL over HTTP', () => {
     expect(codesOf(body)).toEqual(['METHOD_NOT_ALLOWED']);
   });
 
+  test.each([
+    ['query @live { employees { totalCount } }', /^Write subscription \{ live \{/],
+    ['subscription { live { employees { totalCount } } }', /^Send the header accept: text\/event-stream/],
+  ])('the refusal of %s begins with what to type', async (query, advice) => {
+    const { body } = await gateway.post(query);
+    expect(body).toMatchObject({ errors: [{ message: expect.stringMatching(advice) }] });
+  });
+
+  test.each(['/', '/v1/graphql', '/api/graphql', '/playground'])(
+    'a POST to %s is told the path of the API',
+    async (path) => {
+      const response = await fetch(gateway.url + path, { method: 'POST', headers: json, body: '{}' });
+      expect(response.status).toBe(404);
+      expect(await response.text()).toContain('POST to /graphql');
+    },
+  );
+
   test('rejects a mutation by GET with 405, and applies nothing', async () => {
     const query = encodeURIComponent('mutation { removeEmployee(input: {id: 1}) { employee { id } } }');
     const response = await fetch(`${gateway.url}/graphql?query=${query}`);

@@ -46,9 +46,12 @@ describe('a socket is closed', () => {
     expect(await socket.closed).toEqual({ code: 4401, reason: 'Unauthorized' });
   });
 
-  test('with 4406 for an unknown sub-protocol', async () => {
+  test('with 4406 and the subprotocol to name, if the client names none', async () => {
     const socket = await openSocket(gateway.socketUrl, { protocols: [] });
-    expect((await socket.closed).code).toBe(4406);
+    expect(await socket.closed).toEqual({
+      code: 4406,
+      reason: 'Name the subprotocol: new WebSocket(url, "graphql-transport-ws")',
+    });
   });
 
   test('with 4408 without `connection_init` for 3 s', async () => {
