@@ -12,7 +12,7 @@ import {
 import { LRUCache } from 'lru-cache';
 import type { ErrorCode } from './errors/error-codes.js';
 import { GraphQLHttpError } from './errors/http-error.js';
-import { addNestingHint } from './errors/nesting-hint.js';
+import { addSyntaxHint } from './hints/syntax-hints.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
 import type { OperationLimits } from './limits/limits.js';
 import { addLiveHint } from './live/live-hints.js';
@@ -95,7 +95,7 @@ export function createDocumentCache(
   function annotateError(error: GraphQLError, text: string, defaultCode: ErrorCode): void {
     const visibleSchema = hidesSuggestions(options) ? null : schema;
     addLiveHint(error, text, visibleSchema);
-    addNestingHint(error, visibleSchema);
+    addSyntaxHint(error, text, visibleSchema);
     if (error.extensions['code'] === undefined) error.extensions['code'] = defaultCode;
   }
 

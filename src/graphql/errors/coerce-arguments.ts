@@ -41,7 +41,8 @@ const intLimit = 2 ** 31;
 // The longest path in an error. The limit ends the recursion in a deeply nested variable, and shortens the name of an unknown field.
 const maxPathLength = 1000;
 
-const scalarRules: Readonly<Record<string, string>> = {
+/** What a value of each scalar must be, as the rest of a sentence that begins with the name of the value. */
+export const scalarRules: Readonly<Record<string, string>> = {
   Base64: 'must be Base64, such as "aGk="',
   BigInt: 'must be a whole number, such as "42"',
   Boolean: 'must be true or false',

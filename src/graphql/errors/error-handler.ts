@@ -5,9 +5,11 @@ import { getErrorMessage } from '../../base/errors.js';
 import { redactTuples } from '../../observability/log.js';
 import { describeOperation } from '../../observability/operation-log.js';
 import { MutationOutcomeUnknownError } from '../../records/model/errors.js';
+import type { Space } from '../../records/model/space.js';
 import { OutcomeUnknownError, TransferUnconfirmedError } from '../../replicaset/errors.js';
 import type { FieldPermissions } from '../authorization/permission-table.js';
 import { hidesSuggestions, type SchemaVisibility } from '../documents.js';
+import { addHints } from '../hints/hints.js';
 import type { OperationTracker } from '../operation-tracker.js';
 import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js';
 import { explainLateCall } from './deadline.js';
@@ -37,16 +39,17 @@ export interface FailedOperation {
 export type ErrorHandler = (errors: readonly GraphQLError[], operation: FailedOperation) => void;
 
 interface ErrorHandlerOptions extends SchemaVisibility {
+  readonly spaces: readonly Space[];
   readonly logger: Logger;
   readonly requestTimeoutMs: number;
   readonly permissions: FieldPermissions;
 }
 
 export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerOptions): ErrorHandler {
-  const { logger, permissions, requestTimeoutMs } = options;
+  const { logger, permissions, requestTimeoutMs, spaces } = options;
   const hideSuggestions = hidesSuggestions(options);
 
-  /** Adds the paths of invalid input values, and the reasons, to the errors about those values. */
+  /** Adds the paths of invalid input values, the reasons, and the forms to write to the errors about the request. */
   function addInputDetails(errors: readonly GraphQLError[], failed: FailedOperation): void {
     const { tracker, identity, document, variables, operationName } = failed;
     if (document == null) return;
@@ -62,6 +65,7 @@ export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerO
       return required.every((permission) => identity?.permissions.has(permission));
     };
     addInputErrors(errors, { ...operation, definition, isPermitted });
+    if (!hideSuggestions) addHints(errors, { ...operation, definition, spaces });
   }
 
   /** Logs a write that may or may not have been applied. Every such write is logged, because an operator may have to check it. */

@@ -20,6 +20,8 @@ export function addLiveHint(
   }
 }
 
+export const hasLiveHint = ({ message }: GraphQLError): boolean => message.endsWith(syntaxHint);
+
 /** True if the error is about the directive `@live` or the field `live` in a wrong place. */
 function isMisplacedLive(error: GraphQLError, documentText: string): boolean {
   const { message } = error;

@@ -36,6 +36,7 @@ test('a linearizable read, and a read with a bookmark, forbid caching', async ()
 
 test.each([
   { query: '{ employee(id: 1) { nmae } }' },
+  { query: '{ leader }' },
   {
     query: 'query ($read: ReadOptions) { employee(id: 1, read: $read) { name } }',
     variables: { read: { nod: 'a' } },
@@ -49,7 +50,7 @@ test.each([
       await socket.run(operation),
     ];
     socket.dispose();
-    return results.map((result) => JSON.stringify(result).includes('Did you mean'));
+    return results.map((result) => /Did you mean|Write:/.test(JSON.stringify(result)));
   };
   expect(await ask([{}])).toEqual([true, true]);
   expect(await ask([ApolloServerPluginDisableSuggestions()])).toEqual([false, false]);

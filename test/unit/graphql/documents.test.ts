@@ -41,15 +41,3 @@ test('the least recently used documents are removed when the cache is full', () 
   expect(prepare('{ first: name }').document).toBe(first);
   expect(prepare('{ second: name }').document).not.toBe(second);
 });
-
-test('the error of a field that is one level too high names its place, if clients may read the schema', () => {
-  const grouped = buildSchema(`
-    type Query { groups: [SaleGroup] }
-    type SaleGroup { by: Sale, max: Sale, count: Int }
-    type Sale { country: String }`);
-  const errorsOf = (introspection: boolean) =>
-    createDocumentCache(grouped, { introspection, limits: defaultLimits })('{ groups { country } }');
-  const message = expect.stringContaining('Select it as by { country } or max { country }.');
-  expect(errorsOf(true)).toMatchObject({ errors: [{ message }] });
-  expect(errorsOf(false)).toMatchObject({ errors: [{ message: expect.not.stringContaining('Select it') }] });
-});

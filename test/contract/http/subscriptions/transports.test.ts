@@ -256,3 +256,26 @@ describe.each(transports.filter(({ name }) => name !== 'http'))('over $name: a s
     transport.dispose();
   });
 });
+
+test.each<[Operation, string]>([
+  [{ query: '{ leader }' }, 'Write: topology { leader {'],
+  [{ query: 'select * from employees' }, 'For example: query { employees {'],
+  [
+    { query: '{ employees(orderBy: salary) { totalCount } }' },
+    'Write: employees(orderBy: { field: SALARY })',
+  ],
+  [
+    {
+      query: 'query ($f: EmployeeFilter) { employees(filter: $f) { totalCount } }',
+      variables: { f: { name: 'Ann' } },
+    },
+    'Write: "f": {"name":{"eq":"Ann"}}',
+  ],
+])('the error for %j shows the form to write once, unless introspection is off', async (operation, hint) => {
+  const introductions = /Write:|For example:/g;
+  const { http, others } = await resultsOf(operation);
+  expect(http).toMatchObject([{ errors: [{ message: expect.stringContaining(hint) }] }]);
+  expect(JSON.stringify(http).match(introductions)).toHaveLength(1);
+  expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http, oneStream: http });
+  expect(JSON.stringify(await resultsWithoutIntrospection(operation)).match(introductions)).toBeNull();
+});

@@ -1,0 +1,135 @@
+import { OperationTypeNode, type GraphQLCompositeType, type GraphQLSchema } from 'graphql';
+import type { SpaceNames } from '../../records/model/names.js';
+import { isList, isRequired, listFields, type Field } from './forms.js';
+import { fieldSynonyms, findByName, normalizeName } from './vocabulary.js';
+
+/* Finds the field that a client means by an unknown name. */
+
+export interface Api {
+  readonly schema: GraphQLSchema;
+  readonly spaces: readonly { readonly names: SpaceNames }[];
+}
+
+export interface IntendedField {
+  readonly field: Field;
+  /** What to write around the field: another field, or the type of an operation. */
+  readonly within?: string;
+  /** The subfield that the name asks for, such as `totalCount`. */
+  readonly subfield?: Field | undefined;
+}
+
+interface RootPattern {
+  /** Matches a normalized name in which `1` replaces the singular of a space, or `N` its plural. */
+  readonly pattern: RegExp;
+  readonly getName: (names: SpaceNames) => string;
+  readonly subfield?: string;
+}
+
+const buildMutationPatterns = (verb: string, synonyms: string): readonly RootPattern[] => [
+  { pattern: new RegExp(`^(${verb}|${synonyms})(N|many[1N]|Nmany)$`), getName: ({ types }) => verb + types },
+  {
+    pattern: new RegExp(`^(${verb}|${synonyms})(one)?[1N](one|bypk|byid)?$`),
+    getName: ({ type }) => verb + type,
+  },
+];
+
+const rootPatterns: readonly RootPattern[] = [
+  ...buildMutationPatterns('add', 'create|insert|new'),
+  ...buildMutationPatterns('update', 'edit|change|modify|patch|set'),
+  ...buildMutationPatterns('remove', 'delete|destroy'),
+  ...buildMutationPatterns('upsert', 'save|put'),
+  { pattern: /^(get|find|fetch)?[1N]by(pk|id)$|^(get|find|fetch)(unique|one)?1$/, getName: ({ one }) => one },
+  {
+    pattern: /^(get|find|fetch|list|search|select)?(all|many|first)?[1N](list|connection|collection)?$/,
+    getName: ({ many }) => many,
+  },
+  { pattern: /^count[1N]$|^[1N]count$/, getName: ({ many }) => many, subfield: 'totalCount' },
+  { pattern: /^(aggregate|groupby)[1N]$|^[1N]aggregate$/, getName: ({ many }) => many, subfield: 'groups' },
+  {
+    pattern: /^(on)?[1N](added|created|updated|removed|deleted|change[ds]?|stream)$/,
+    getName: ({ changed }) => changed,
+  },
+];
+
+const maxAlternatives = 3;
+
+/** Returns the fields that the name can mean on this type, the most likely first. */
+export function findIntendedFields(
+  guess: string,
+  parent: GraphQLCompositeType,
+  api: Api,
+): readonly IntendedField[] {
+  const fields = listFields(parent);
+  const sibling = findByName(fields, guess, fieldSynonyms);
+  if (sibling !== undefined) return [{ field: sibling }];
+
+  const isRoot = Object.values(OperationTypeNode).some((type) => api.schema.getRootType(type) === parent);
+  const renamed = isRoot ? guessRootField(guess, parent, api) : guessRelation(guess, parent);
+  if (renamed !== null) return [renamed];
+
+  // No mutation is suggested only because its result has a field of this name.
+  if (parent === api.schema.getMutationType()) return [];
+  return findNestedFields(guess, fields).slice(0, isRoot ? 1 : maxAlternatives);
+}
+
+function guessRootField(
+  guess: string,
+  parent: GraphQLCompositeType,
+  { schema, spaces }: Api,
+): IntendedField | null {
+  const misplaced = findRootField(guess, parent, schema);
+  if (misplaced !== null) return misplaced;
+
+  const normalized = normalizeName(guess);
+  for (const { names } of spaces) {
+    const shapes = [
+      normalized.replace(normalizeName(names.many), 'N'),
+      normalized.replace(normalizeName(names.one), '1'),
+    ];
+    const match = rootPatterns.find(({ pattern }) => shapes.some((shape) => pattern.test(shape)));
+    if (match === undefined) continue;
+
+    const found = findRootField(match.getName(names), parent, schema);
+    if (found === null) continue;
+    return { ...found, subfield: listFields(found.field.type).find(({ name }) => name === match.subfield) };
+  }
+  return null;
+}
+
+function findRootField(
+  name: string,
+  parent: GraphQLCompositeType,
+  schema: GraphQLSchema,
+): IntendedField | null {
+  for (const operation of Object.values(OperationTypeNode)) {
+    const root = schema.getRootType(operation);
+    const field = root == null ? undefined : findByName(listFields(root), name);
+    if (field === undefined) continue;
+    if (root === parent) return { field };
+
+    const isLiveQuery = operation === OperationTypeNode.QUERY && parent === schema.getSubscriptionType();
+    return { field, within: isLiveQuery ? 'live' : operation };
+  }
+  return null;
+}
+
+/** Finds the relation for `departmentByDepartmentId` or `employees_aggregate`, and the rows of a payload for `returning`. */
+function guessRelation(guess: string, parent: GraphQLCompositeType): IntendedField | null {
+  const relations = listFields(parent).filter(({ type }) => listFields(type).length > 0);
+  const asksForWrittenRows =
+    parent.name.endsWith('Payload') && ['returning', 'affected_rows'].includes(guess);
+  const stem = guess.replace(/(By[A-Z]\w*|Connection|List|_aggregate)$/, '');
+  const field = asksForWrittenRows ? relations[0] : findByName(relations, stem);
+  return field === undefined ? null : { field };
+}
+
+/** Finds a field that is selected one level too high. Single objects come before lists. */
+function findNestedFields(guess: string, wrappers: readonly Field[]): readonly IntendedField[] {
+  return wrappers
+    .filter(({ args }) => !args.some(isRequired))
+    .toSorted((first, second) => Number(isList(first.type)) - Number(isList(second.type)))
+    .flatMap((wrapper) => {
+      const field = findByName(listFields(wrapper.type), guess);
+      return field === undefined ? [] : [{ field, within: wrapper.name }];
+    });
+}

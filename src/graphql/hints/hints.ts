@@ -1,0 +1,218 @@
+import {
+  getNullableType,
+  GraphQLNonNull,
+  isInputType,
+  Kind,
+  typeFromAST,
+  TypeInfo,
+  valueFromASTUntyped,
+  visit,
+  visitWithTypeInfo,
+  type ASTNode,
+  type DocumentNode,
+  type FieldNode,
+  type GraphQLCompositeType,
+  type GraphQLError,
+  type OperationDefinitionNode,
+  type ValueNode,
+  type VariableDefinitionNode,
+} from 'graphql';
+import { isExactNumber } from '../../records/values/exact-number.js';
+import { hasLiveHint } from '../live/live-hints.js';
+import { Correction } from './correction.js';
+import { findIntendedFields, type Api, type IntendedField } from './fields.js';
+import {
+  listFields,
+  listNames,
+  printCall,
+  printSelection,
+  Variable,
+  type Field,
+  type Values,
+} from './forms.js';
+
+/*
+ * graphql-js says what is wrong with a request; a hint adds the form to write. "Write:" precedes the client's own input in
+ * the gateway's terms. "For example:" precedes a form that differs from that input, after notes that name the differences.
+ * Hints are computed only after a refusal, so that valid requests cost nothing.
+ */
+
+interface RefusedRequest extends Api {
+  readonly document: DocumentNode;
+  readonly definition: OperationDefinitionNode;
+  readonly variables: Values;
+}
+
+/** A field in the document. */
+interface Selection {
+  readonly node: FieldNode;
+  readonly parent: GraphQLCompositeType;
+  /** Null if the type has no such field. */
+  readonly field: Field | null;
+}
+
+interface Hint {
+  readonly text: string;
+  /** False to remove "Did you mean …?" of graphql-js. graphql-js compares only letters, and offers `lte` for `like`. */
+  readonly keepsSuggestion: boolean;
+}
+
+// A longer input comes from a program, and its form would be too long to read. The limits also bound the CPU time.
+const maxInputLength = 1000;
+const maxFormLength = 2000;
+const maxHints = 10;
+const maxNotes = 4;
+
+/** Matches the errors of graphql-js that another name, value or type of a variable resolves, apart from BAD_USER_INPUT. */
+const correctablePattern =
+  /^(Cannot query field|Unknown argument|Unknown type)|is not defined by type|was not provided|must have a selection|used in position/;
+
+/** Appends the form to write to the messages of errors that refuse a request. The forms reveal names of the schema. */
+export function addHints(errors: readonly GraphQLError[], request: RefusedRequest): void {
+  const correctable = errors.filter(isCorrectable).slice(0, maxHints);
+  if (correctable.length === 0) return;
+
+  const selections = mapNodesToSelections(request);
+  const hints = new Map<Selection | VariableDefinitionNode, Hint | null>();
+  for (const error of correctable) {
+    const node = error.nodes?.at(-1);
+    if (node === undefined) continue;
+
+    const subject = node.kind === Kind.VARIABLE_DEFINITION ? node : selections.get(node);
+    if (subject === undefined) continue;
+    if (!hints.has(subject)) {
+      hints.set(
+        subject,
+        'kind' in subject ? buildVariableHint(subject, request) : buildFieldHint(subject, request),
+      );
+    }
+
+    const hint = hints.get(subject);
+    if (hint != null) error.message = appendHint(error.message, hint);
+  }
+}
+
+function isCorrectable(error: GraphQLError): boolean {
+  if (error.path !== undefined || hasLiveHint(error)) return false;
+
+  const { code } = error.extensions;
+  if (code === 'BAD_USER_INPUT') return true;
+  return code === 'GRAPHQL_VALIDATION_FAILED' && correctablePattern.test(error.message);
+}
+
+function appendHint(message: string, { text, keepsSuggestion }: Hint): string {
+  const problem = keepsSuggestion ? message : message.replace(/ Did you mean [\w ",{}.]+\?$/, '');
+  return /[.?]$/.test(problem) ? `${problem} ${text}` : `${problem}. ${text}`;
+}
+
+/** Maps the node of each field, the nodes in its arguments, and the declared types of its variables to that field. */
+function mapNodesToSelections(request: RefusedRequest): ReadonlyMap<ASTNode, Selection> {
+  const selections = new Map<ASTNode, Selection>();
+  const declaredTypes = new Map(
+    request.definition.variableDefinitions?.map(({ variable, type }) => [variable.name.value, type]),
+  );
+
+  function assign(root: ASTNode, selection: Selection): void {
+    visit(root, {
+      enter(node) {
+        selections.set(node, selection);
+        const type = node.kind === Kind.VARIABLE ? declaredTypes.get(node.name.value) : undefined;
+        if (type !== undefined && !selections.has(type)) assign(type, selection);
+      },
+    });
+  }
+
+  const typeInfo = new TypeInfo(request.schema);
+  const visitor = visitWithTypeInfo(typeInfo, {
+    Field(node) {
+      const parent = typeInfo.getParentType();
+      if (parent == null) return;
+
+      const selection = { node, parent, field: typeInfo.getFieldDef() ?? null };
+      selections.set(node, selection);
+      for (const argument of node.arguments ?? []) assign(argument, selection);
+    },
+  });
+  visit(request.document, visitor);
+  return selections;
+}
+
+function buildVariableHint(
+  definition: VariableDefinitionNode,
+  { schema, variables }: RefusedRequest,
+): Hint | null {
+  const name = definition.variable.name.value;
+  const value = Object.hasOwn(variables, name) ? variables[name] : null;
+  const type = typeFromAST(schema, definition.type);
+  if (!isInputType(type) || JSON.stringify(value ?? null).length > maxInputLength) return null;
+
+  const correction = new Correction(schema);
+  const corrected = correction.correct(value, type, name);
+  return buildHint(`"${name}": ${JSON.stringify(corrected)}`, correction);
+}
+
+function buildFieldHint({ node, parent, field }: Selection, request: RefusedRequest): Hint | null {
+  const { name, arguments: args = [] } = node;
+  const lastNode = args.at(-1) ?? name;
+  const length = (lastNode.loc?.end ?? 0) - (name.loc?.start ?? 0);
+  if (length > maxInputLength) return null;
+
+  const given = Object.fromEntries(
+    args.map((argument) => [argument.name.value, readLiteral(argument.value, request)]),
+  );
+  const correction = new Correction(request.schema);
+  const printCorrectedCall = (called: Field) =>
+    printCall(called, correction.correctMembers(given, called.args, called.name));
+  if (field !== null && node.selectionSet !== undefined)
+    return buildHint(printCorrectedCall(field), correction);
+
+  const intended = field === null ? findIntendedFields(name.value, parent, request) : [{ field }];
+  if (intended.length === 0) return listAvailableFields(parent);
+
+  const forms = intended.map((candidate) => printInPlace(printCorrectedCall(candidate.field), candidate));
+  return buildHint(forms.join(' or '), correction);
+}
+
+function listAvailableFields(type: GraphQLCompositeType): Hint | null {
+  const names = listNames(listFields(type));
+  return names === '' ? null : { text: `${type.name} has ${names}.`, keepsSuggestion: true };
+}
+
+/** Adds a selection set to a call, and encloses the call in the fields or the operation that it belongs in. */
+function printInPlace(call: string, { field, subfield, within }: IntendedField): string {
+  const selection =
+    subfield === undefined
+      ? printSelection(field.type)
+      : ` { ${subfield.name}${printSelection(subfield.type)} }`;
+  return within === undefined ? call + selection : `${within} { ${call}${selection} }`;
+}
+
+/** Converts a literal to JSON. Variables stay variables, and a number that JSON would round becomes a string. */
+function readLiteral(node: ValueNode, request: RefusedRequest): unknown {
+  if (node.kind === Kind.VARIABLE) return readVariable(node.name.value, request);
+  if (node.kind === Kind.LIST) return node.values.map((item) => readLiteral(item, request));
+  if (node.kind === Kind.OBJECT) {
+    return Object.fromEntries(
+      node.fields.map(({ name, value }) => [name.value, readLiteral(value, request)]),
+    );
+  }
+
+  const isNumber = node.kind === Kind.INT || node.kind === Kind.FLOAT;
+  return isNumber && !isExactNumber(Number(node.value)) ? node.value : valueFromASTUntyped(node);
+}
+
+function readVariable(name: string, { schema, definition }: RefusedRequest): Variable {
+  const declaration = definition.variableDefinitions?.find(({ variable }) => variable.name.value === name);
+  const type = declaration === undefined ? undefined : typeFromAST(schema, declaration.type);
+  if (type === undefined || declaration?.defaultValue === undefined) return new Variable(name, type);
+  // A variable with a default can stand where a value is required.
+  return new Variable(name, new GraphQLNonNull(getNullableType(type)));
+}
+
+function buildHint(form: string, { notes, hasTypo }: Correction): Hint | null {
+  if (form.length > maxFormLength) return null;
+
+  const introduction = notes.size === 0 ? 'Write:' : 'For example:';
+  const shownNotes = [...notes].slice(0, maxNotes);
+  return { text: [...shownNotes, introduction, form].join(' '), keepsSuggestion: hasTypo };
+}
