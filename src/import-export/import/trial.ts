@@ -168,6 +168,8 @@ function explainTakenKey(plan: ImportPlan, row: FileRow, key: NonEmptyFields): F
   if (!canSuggestUpsert) return plan.createProblem(row, key, 'is already taken by another row');
 
   const flag = key === plan.space.key ? '--upsert' : `--by ${upsertBy}`;
-  const problem = plan.createProblem(row, key, `is already taken: to update its row, use ${flag}`);
+  // Equal keys do not prove that two rows mean the same thing, as with two people of one name.
+  const advice = `a new row needs another value. To overwrite the stored row, use ${flag}`;
+  const problem = plan.createProblem(row, key, `is already taken: ${advice}`);
   return { ...problem, upsertBy };
 }

@@ -120,8 +120,8 @@ const mixed = ['id,SKU,Price,Brand Id', '1, B-1 ,5,', '3,a-1,5,', '4,C-1,x,7', '
 test('a dry run lists all problems by line and column, and an import with problems writes nothing', async () => {
   const dry = await upload(bob, 'products.csv?dry-run', mixed);
   expect(placesOf(dry)).toEqual([
-    '2 id: 1 is already taken: to update its row, use the parameter upsert',
-    '3 SKU: "a-1" is already taken: to update its row, use the parameter by=sku',
+    '2 id: 1 is already taken: a new row needs another value. To overwrite the stored row, use the parameter upsert',
+    '3 SKU: "a-1" is already taken: a new row needs another value. To overwrite the stored row, use the parameter by=sku',
     expect.stringMatching(/^4 Price: /),
     '4 Brand Id: 7 does not exist in brands',
     '5 Price: A value is required',
