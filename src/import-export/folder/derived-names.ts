@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import anyAscii from 'any-ascii';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { camelCase, snakeCase } from '../../records/model/names.js';
 
@@ -19,26 +20,55 @@ const asciiSpellings: ReadonlyMap<string, string> = new Map(
   Object.entries({ ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i' }),
 );
 
-/**
- * Returns `unit_price` for `UnitPrice` and `Unit price (€)`. A hash of the text stands for the letters of other scripts, so that
- * different texts keep different names, in whatever order they come.
- */
-export function toNameStem(text: string): string {
+/** Turns a text into the main part of a name. */
+export type Naming = (text: string) => string;
+
+function simplifyLatinLetters(text: string): string {
   const withoutAccents = text.normalize('NFKD').replaceAll(/[\p{M}'’]/gu, '');
-  const latin = snakeCase(withoutAccents).replaceAll(
-    /\p{L}/gu,
-    (letter) => asciiSpellings.get(letter) ?? letter,
+  return snakeCase(withoutAccents).replaceAll(/\p{L}/gu, (letter) => asciiSpellings.get(letter) ?? letter);
+}
+
+const nonAsciiLetter = /(?![a-z])\p{L}/u;
+
+/** Matches the places where a word can end without a space: before a capital letter, and around a Chinese character. */
+const wordBoundaries = /(?<=[\p{Ll}\p{Lo}\p{Lm}])(?=\p{Lu})|(?=\p{sc=Han})|(?<=\p{sc=Han})/gu;
+
+/** Matches the prefix of a unit such as `µg`. As a Greek letter, it would turn micrograms into `mg`. */
+const microPrefix = /\u03BC(?=[a-zA-Z])/g;
+
+function transliterate(text: string): string {
+  const words = text.normalize('NFKC').replaceAll(microPrefix, 'u').replaceAll(wordBoundaries, ' ');
+  // The library writes some letters as punctuation, which would split their word.
+  return words.replaceAll(/[\p{L}\p{M}\p{N}]+/gu, (word) =>
+    anyAscii(word).replaceAll(/\W/g, '').toLowerCase(),
   );
+}
+
+/** Returns `unit_price` for `UnitPrice` and `Unit price (€)`, and `data_rozhdeniya` for `Дата рождения`. */
+export function toNameStem(text: string): string {
+  if (!nonAsciiLetter.test(simplifyLatinLetters(text))) return toLatinStem(text);
+  return toLatinStem(transliterate(text) || text);
+}
+
+/** Like `toNameStem`, but a hash of the text stands for the letters of other scripts. */
+export function toLatinStem(text: string): string {
+  const latin = simplifyLatinLetters(text);
   const words = latin.match(/[a-z\d]+/g) ?? [];
   const stem = words.join('_').slice(0, maxStemLength).replace(/_$/, '');
 
-  const isIncomplete = /(?![a-z])\p{L}/u.test(latin) || (stem === '' && text !== '');
+  const isIncomplete = nonAsciiLetter.test(latin) || (stem === '' && text !== '');
   if (!isIncomplete) return stem;
 
   const hash = hashText(text);
   // A name cannot begin with a digit, so a bare hash always gets the prefix `table_` or `column_`.
   return stem === '' ? `0${hash}` : `${stem}_${hash}`;
 }
+
+/**
+ * The namings that an import tries, in this order. Versions 0.6 and 0.7 have declared the names with hashes. A hash means only one
+ * text, whereas several texts can have the same transliteration.
+ */
+export const namings: readonly Naming[] = [toLatinStem, toNameStem];
 
 /** Tests names with the parser of declarations, which knows the reserved ones. */
 function canDeclare(spaceName: string, fieldName: string): boolean {
@@ -50,18 +80,21 @@ function canDeclare(spaceName: string, fieldName: string): boolean {
 const sortingPrefix = /^\d{1,3}_(?=[a-z])/;
 
 /** `title` is the name of a file without its ending, or the name of a sheet. */
-export function deriveSpaceName(title: string): string {
-  const stem = toNameStem(title).replace(sortingPrefix, '');
+export function deriveSpaceName(title: string, toStem: Naming = toNameStem): string {
+  const stem = toStem(title).replace(sortingPrefix, '');
   return canDeclare(stem, 'id') ? stem : `table_${stem || 0}`;
 }
 
 const symbolWords: Readonly<Record<string, string>> = { '€': 'eur', $: 'usd', '£': 'gbp', '%': 'percent' };
 
 /** Returns the names that a header can have, each more specific than the last: `price`, `price_eur` and `price_4f1c2` for `Price (€)`. */
-export function listHeaderStems(header: string): readonly [plain: string, spelled: string, hashed: string] {
-  const stem = toNameStem(header);
+export function listHeaderStems(
+  header: string,
+  toStem: Naming = toNameStem,
+): readonly [plain: string, spelled: string, hashed: string] {
+  const stem = toStem(header);
   const spelledHeader = header.replaceAll(/[€$£%]/g, (symbol) => ` ${symbolWords[symbol]} `);
-  return [stem, toNameStem(spelledHeader), `${stem}_${hashText(header)}`];
+  return [stem, toStem(spelledHeader), `${stem}_${hashText(header)}`];
 }
 
 /** True if the plain name of a header lacks a symbol, or the end of the text. */

@@ -1,12 +1,16 @@
 import { toPresentSpaceName } from '../../records/model/former-names.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { normalizeHeader } from '../read/headers.js';
-import { deriveSpaceName } from './derived-names.js';
+import { deriveSpaceName, namings, type Naming } from './derived-names.js';
 
 /** Finds the space `order_items` for the titles `order_items`, `Order Items` and `OrderItem`, and for a former name of the space. */
 export function findSpaceByTitle(title: string, spaces: readonly Space[]): Space | undefined {
+  return namings.map((naming) => findByNaming(title, spaces, naming)).find((space) => space !== undefined);
+}
+
+function findByNaming(title: string, spaces: readonly Space[], naming: Naming): Space | undefined {
   const declaredSpaces = listDeclaredSpaces(spaces);
-  const derivedName = deriveSpaceName(title);
+  const derivedName = deriveSpaceName(title, naming);
   const presentName = toPresentSpaceName(derivedName, spaces);
   const exactMatch = declaredSpaces.find(({ name }) => name === presentName);
   if (exactMatch !== undefined) return exactMatch;

@@ -1,5 +1,4 @@
 import { BadInputError } from '../../base/errors.js';
-import { formatPositionName, isPositionName } from './ignored-columns.js';
 
 /* The option `columns` of an import: a list with a field for each position (`a,b,-,c`), or pairs (`Header=field,#3=field`). */
 
@@ -55,3 +54,8 @@ function parsePairs(parts: readonly string[]): readonly MappedColumn[] {
     throw new BadInputError('columns', 'must be a list such as a,b,-,c, or only pairs such as Header=a,#3=b');
   return columns;
 }
+
+/** Returns the name that selects a CSV column by its position: `#1` for the index 0. */
+export const formatPositionName = (index: number): string => `#${index + 1}`;
+
+export const isPositionName = (name: string): boolean => /^#[1-9]\d*$/.test(name);

@@ -1,6 +1,6 @@
 import { quoteForShell } from '../../base/shell-words.js';
-import { toNameStem, listHeaderStems, isShortenedInName } from '../folder/derived-names.js';
-import { skipTarget } from './column-mapping.js';
+import { toNameStem, listHeaderStems, isShortenedInName, namings } from '../folder/derived-names.js';
+import { formatPositionName, isPositionName, skipTarget } from './column-mapping.js';
 import { ignoreCell, type ColumnReader, type FileReadContext } from './columns.js';
 import type { CsvHeader } from './csv-header.js';
 import {
@@ -12,13 +12,7 @@ import {
   type HeaderMatcher,
   type ColumnTarget,
 } from './headers.js';
-import {
-  findColumnIndexes,
-  findIgnoredColumns,
-  isPositionName,
-  formatPositionName,
-  type FileColumns,
-} from './ignored-columns.js';
+import { findColumnIndexes, findIgnoredColumns, type FileColumns } from './ignored-columns.js';
 import { maxProblemsPerLine, quoteExcerpt, type FileProblem } from './row-file.js';
 
 /** A column of a file, or a key of JSON, with the field that it fills and the functions that read its cells. */
@@ -77,7 +71,9 @@ function createTargetFinder({ headers, warnings }: FileReadContext) {
 
     const count = (counts.get(name) ?? 0) + 1;
     counts.set(name, count);
-    const numbered = listHeaderStems(name).flatMap((stem) => headers.findDerived(`${stem}_${count}`) ?? []);
+    // The last match counts, so the stems are listed by rising priority.
+    const stems = namings.toReversed().flatMap((naming) => listHeaderStems(name, naming));
+    const numbered = stems.flatMap((stem) => headers.findDerived(`${stem}_${count}`) ?? []);
     if (count === 1 || numbered.length === 0)
       return headers.find(name) ?? headers.findDerived(toNameStem(name));
 

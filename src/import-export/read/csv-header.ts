@@ -1,7 +1,6 @@
-import type { ColumnMapping } from './column-mapping.js';
+import { formatPositionName, isPositionName, type ColumnMapping } from './column-mapping.js';
 import { countFilledCells, isBlank, type CsvRecord, type CsvDialect } from './csv-records.js';
 import { normalizeHeader, type HeaderMatcher } from './headers.js';
-import { formatPositionName, isPositionName } from './ignored-columns.js';
 import { quoteExcerpt, createUnreadableError, type FileReadOptions, type ReadChoice } from './row-file.js';
 import { detectShape, judgeFirst, canBeRow, type GridStart, type TableShape } from './table-shape.js';
 

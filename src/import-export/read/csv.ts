@@ -6,7 +6,7 @@ import { isBlank, type CsvRecord } from './csv-records.js';
 import { GridCells } from './grid-cells.js';
 import type { GridBody } from './grid.js';
 import { getFilledField } from './headers.js';
-import { formatPositionName } from './ignored-columns.js';
+import { formatPositionName } from './column-mapping.js';
 import {
   placeholders,
   askAboutNull,

@@ -2,7 +2,7 @@ import { hiddenMarker, incompleteMarker, unescapeMarker, unescapeText } from '..
 import { findQuotedCells, type CellKind, type CsvRecord } from './csv-records.js';
 import { unescapeDumpCell } from './dumps.js';
 import type { GridBody } from './grid.js';
-import { formatPositionName } from './ignored-columns.js';
+import { formatPositionName } from './column-mapping.js';
 import { listNamedMarkers } from './null-markers.js';
 import { createIncompleteExportError, quoteExcerpt, type FileReading } from './row-file.js';
 

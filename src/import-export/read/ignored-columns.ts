@@ -1,12 +1,8 @@
+import { isPositionName } from './column-mapping.js';
 import { normalizeHeader, type HeaderMatcher } from './headers.js';
 import { quoteExcerpt } from './row-file.js';
 
 /* Resolves the option `ignore` of an import, which lists the columns to skip by their headers or positions. */
-
-/** Returns the name that selects a CSV column by its position: `#1` for the index 0. */
-export const formatPositionName = (index: number): string => `#${index + 1}`;
-
-export const isPositionName = (name: string): boolean => /^#[1-9]\d*$/.test(name);
 
 /** The columns of a file that `ignore` can name. */
 export interface FileColumns {

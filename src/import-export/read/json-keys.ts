@@ -1,6 +1,6 @@
 import type { FileReadContext } from './columns.js';
 import { matchNames, type ColumnMatch } from './csv-columns.js';
-import { isPositionName } from './ignored-columns.js';
+import { isPositionName } from './column-mapping.js';
 import type { JsonRecords } from './json-records.js';
 import { openJsonTable } from './table.js';
 

@@ -12,6 +12,11 @@ describe('derived names', () => {
     ['InvoiceLine', 'invoice_line'],
     ['order-details', 'order_details'],
     ['01_Größen', 'grossen'],
+    ['сотрудники', 'sotrudniki'],
+    ['Районы'.normalize('NFD'), 'rayony'],
+    ['ЦЕНЫ ЖКХ', 'tseny_zhkkh'],
+    ['ШтатныеДолжности', 'shtatnye_dolzhnosti'],
+    ['Doses (µg)', 'doses_ug'],
     ['2019', 'table_2019'],
     ['requests', 'table_requests'],
   ])('the file %s gives the space %s', (title, name) => {
@@ -27,11 +32,7 @@ describe('derived names', () => {
 
   test('a header in another script keeps its name in any position', () => {
     const names = deriveFieldNames(['ID клиента', 'ID заказа', '名前']);
-    expect(names).toEqual([
-      expect.stringMatching(/^id_\w{5}$/),
-      expect.stringMatching(/^id_\w{5}$/),
-      expect.stringMatching(/^column_\w{6}$/),
-    ]);
+    expect(names).toEqual(['id_klienta', 'id_zakaza', 'ming_qian']);
     expect(deriveFieldNames(['名前', 'ID заказа', 'ID клиента'])).toEqual(names.toReversed());
   });
 
@@ -66,6 +67,15 @@ test('each import finds the fields that are named after its headers', () => {
   const space = findSpace('rows', parseDeclaration({ rows: { fields } }).spaces);
   const matcher = new HeaderMatcher(space, space.fields);
   expect(headers.map((header) => matcher.find(header))).toEqual(space.fields);
+});
+
+test('a file still finds the names with hashes that version 0.7.0 has declared', () => {
+  const fields = ['column_0bd391', 'fio'].map((name) => ({ name, type: 'string' }));
+  const { spaces } = parseDeclaration({ table_055223: { fields }, sotrudniki: { fields } });
+  const space = findSpace('table_055223', spaces);
+  expect(findSpaceByTitle('сотрудники', spaces)).toBe(space);
+  const matcher = new HeaderMatcher(space, space.fields);
+  expect(['ФИО', 'FIO'].map((header) => matcher.find(header))).toEqual(space.fields);
 });
 
 describe('the order of files', () => {

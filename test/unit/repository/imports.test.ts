@@ -52,7 +52,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^@apollo\/(?!client)/, ['src/graphql', 'src/http']],
   [/^(@apollo\/client|rxjs)\b/, ['src/client/apollo']],
   [/^csv-(parse|stringify)\b/, ['src/import-export']],
-  [/^(hucre|yauzl|saxen)\b/, ['src/import-export']],
+  [/^(hucre|yauzl|saxen|any-ascii)\b/, ['src/import-export']],
   [/^commander$/, ['src/cli']],
   [/^(jiti|croner)$/, ['src/extensions']],
   [/^jose$/, ['src/auth']],
@@ -76,11 +76,11 @@ const readTexts = (folders: readonly string[]): ReadonlyMap<string, string> =>
 /** `target` is a file, or a library. */
 const listImports = (sources: ReadonlyMap<string, string>) =>
   [...sources].flatMap(([file, text]) =>
-    Array.from(text.matchAll(importStatement), ([, type, from, bare]) => {
+    Array.from(text.matchAll(importStatement), ([statement, type, from, bare]) => {
       const name = from ?? bare ?? '';
       const path = posix.join(posix.dirname(file), name).replace(/\.js$/, '.ts');
       const target = name.startsWith('.') ? (sources.has(`${path}x`) ? `${path}x` : path) : name;
-      return { file, target, isType: type !== undefined };
+      return { file, target, isType: type !== undefined, isLazy: statement.startsWith('import(') };
     }),
   );
 
@@ -127,6 +127,21 @@ test('each library is known only to its folders', () => {
     !isType &&
     libraries.some(([library, parts]) => library.test(target) && !parts.some((part) => isIn(file, part)));
   expect(imports.filter(isForbidden)).toEqual([]);
+});
+
+test('a gateway starts without the tables for transliteration', () => {
+  const eagerImports = imports.filter(({ isType, isLazy }) => !isType && !isLazy);
+  const loaded = new Set([
+    'src/cli/employee-gateway.ts',
+    'src/cli/start.ts',
+    'src/cli/serve.ts',
+    'src/gateway.ts',
+  ]);
+  for (const importer of loaded) {
+    for (const { target } of eagerImports.filter(({ file }) => file === importer)) loaded.add(target);
+  }
+  expect(loaded).toContain('fastify');
+  expect(loaded).not.toContain('any-ascii');
 });
 
 test('resolvers, own operations and files reach rows only through a Store', () => {

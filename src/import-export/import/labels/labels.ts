@@ -1,5 +1,5 @@
 import type { FileJob } from '../../file-job.js';
-import { openFile, type OpenOptions } from '../../read/open-file.js';
+import type { OpenOptions } from '../../read/open-file.js';
 import type { ByteSource, FileRow, LabelTarget, RowFile } from '../../read/row-file.js';
 import { LabelColumn } from './label-column.js';
 import { listLabelTargets } from './label-targets.js';
@@ -21,6 +21,8 @@ export async function openFileWithLabels(
   source: ByteSource,
   { labelFallback: fallback, unresolvedLines, ...options }: LabeledFileOptions,
 ): Promise<RowFile> {
+  // The readers are loaded on first use, so that their transliteration tables do not slow the start of a gateway.
+  const { openFile } = await import('../../read/open-file.js');
   const labels = listLabelTargets(job);
   const file = await openFile(job.space, source, { ...options, labels });
   if (labels.length === 0) return file;

@@ -25,6 +25,11 @@ test('similar headers find their proposed fields in any order, and without each 
     '+/-',
     'A+',
     'A-',
+    'Мать',
+    'Мат',
+    'Mat',
+    'Цена ($)',
+    'Цена (€)',
     `${long} cats`,
     `${long} dogs`,
   ];
