@@ -1,5 +1,5 @@
 import type { SpaceDraft } from '../admin/adopt/files/draft.js';
-import { findFieldCandidate, hasLocalTimes } from '../admin/adopt/files/field-types.js';
+import { describeCell, findFieldCandidate, hasLocalTimes } from '../admin/adopt/files/field-types.js';
 import { proposeFromFiles, type FilesProposal } from '../admin/adopt/files/proposal.js';
 import { renderSpaces } from '../admin/adopt/files/spaces-text.js';
 import { DisposeStack } from '../base/dispose-stack.js';
@@ -80,7 +80,9 @@ const toNullOption = (marker: string): GivenOption => ({ name: '--null', value: 
 function renderReport({ spaces, leftOut }: FilesProposal, notices: readonly string[]): string {
   const table = alignColumns([['Space', 'Rows', 'Key', 'Refers to'], ...spaces.map(describeSpace)]);
   const warnings = spaces.flatMap((space) =>
-    listWarnings(space).map((warning) => `${space.survey.file.location}: warning: ${warning}`),
+    [...listWarnings(space), ...listPaddingWarnings(space)].map(
+      (warning) => `${space.survey.file.location}: warning: ${warning}`,
+    ),
   );
   const problems = leftOut.flatMap(({ table: { location }, problems: tableProblems }) => [
     ...tableProblems.map((problem) => renderProblem(location, problem)),
@@ -119,6 +121,20 @@ function listWarnings({ survey }: SpaceDraft): readonly string[] {
     );
   }
   return warnings;
+}
+
+/** Says what becomes of the spaces around values. A long `text` keeps them, as its users expect. */
+function listPaddingWarnings({ fields, key }: SpaceDraft): readonly string[] {
+  return fields.flatMap((field) => {
+    const { name, type, multiline, trim, references } = field.entry;
+    const cell = field.column?.profile.paddedCell;
+    if (cell == null || type !== 'string' || (multiline && !trim)) return [];
+
+    const holdsIds = key.includes(field) || references !== undefined;
+    return holdsIds
+      ? `The ids in ${name} keep their outer spaces: ${describeCell(cell)}. If they are not meant, remove them from the file`
+      : `The values of ${name} are trimmed: ${describeCell(cell)}. To keep outer spaces, declare trim: false`;
+  });
 }
 
 function renderImportAdvice({ spaces }: FilesProposal, folder: string, args: CommandArguments): string {

@@ -35,7 +35,7 @@ async function adopt(files: Files, options: readonly GivenOption[] = []) {
 async function adoptColumn(header: string, cells: readonly string[]) {
   const lines = cells.map((cell, index) => `${index + 1};${cell}`);
   const { spaces } = await adopt({ 'things.csv': [`id;${header}`, ...lines].join('\n') });
-  const { name: _name, ...options } = spaces.things.fields[1];
+  const { name: _name, collation: _collation, ...options } = spaces.things.fields[1];
   return options;
 }
 
@@ -74,7 +74,13 @@ describe('types', () => {
     ['at', ['2026-01-31', '2026-01-31 13:05'], { type: 'datetime' }],
     ['token', [crypto.randomUUID()], { type: 'uuid' }],
     ['note', ['"a\nb"', 'x'.repeat(300)], { type: 'text' }],
-    ['city', ['Edinburgh '], { type: 'string', trim: false }],
+    ['city', ['Edinburgh '], { type: 'string' }],
+    ['city', ['"Edinburgh\n"'], { type: 'string' }],
+    ['host', ['198.151.100.101', '198.151.100.102'], { type: 'string' }],
+    ['revenue', ['1.151.100.101', '1.200.000.000'], { type: 'integer' }],
+    ['version', ['1.2.10', '1.3.11'], { type: 'string' }],
+    ['Телефон', ['79161234567'], { type: 'string' }],
+    ['邮编', ['100080'], { type: 'string' }],
     ['city', ['""', '', 'Rome'], { type: 'string', is_nullable: true, min: 0 }],
     ['city', ['NULL', 'Rome'], { type: 'string', is_nullable: true }],
   ])('%s with %j is %j', async (header, cells, expected) => {
@@ -104,7 +110,7 @@ describe('keys', () => {
       'name,CustomerID\nAnn,7\nBob,9',
       [
         { name: 'customer_id', type: 'unsigned' },
-        { name: 'name', type: 'string' },
+        { name: 'name', type: 'string', collation: 'unicode_ci' },
       ],
     ],
     [
@@ -125,13 +131,59 @@ describe('keys', () => {
       'name,n\nAnn,1\nAnn,5',
       [
         { name: 'id', type: 'unsigned' },
-        { name: 'name', type: 'string' },
+        { name: 'name', type: 'string', collation: 'unicode_ci' },
         { name: 'n', type: 'integer' },
       ],
     ],
   ])('of %j', async (text, fields) => {
     const { spaces } = await adopt({ 'customers.csv': text });
     expect(spaces.customers.fields).toEqual(fields);
+  });
+
+  test.each([
+    ['Name,EmpID,Salary\nAnn Lee,17,5\nBob Roy,23,6', 'emp_id'],
+    ['NAME,EMPID\nANN,17\nBOB,23', 'empid'],
+    ['Name,Badge,Salary\nAnn,E001,5\nBob,E007,6', 'badge'],
+    ['ФИО;Табельный номер\nАнна;17\nИван;23', 'tabelnyy_nomer'],
+    ['Part,Price\nA-17,5\nB-2,6', 'part'],
+    ['Invoice #,Total\n1001,5\n1007,6', 'invoice'],
+    ['OrderID,Line,Price\n1,1,5\n1,2,6', 'order_id with line'],
+  ])('the key of %j is %s', async (content, key) => {
+    const { text } = await adopt({ 'staff.csv': content });
+    expect(text).toContain(`the key is ${key},`);
+  });
+
+  test.each([
+    'Name,Paid\nAnn Lee,5\nBob Roy,6',
+    'Name,DeptID,Phone number,Zip code\nAnn,1,5550100,98122\nBob,2,5550101,98123',
+    'Date,Item,Amount\n2025-01-01,Pen,3\n2025-01-02,Ink,4',
+    'Date,CustomerID,Amount\n2025-01-01,1,3\n2025-01-02,2,4',
+    'Jahr,Summe\n2023,5\n2024,6\n2025,7',
+    'Quartal,Summe\n2024-Q1,5\n2024-Q2,6',
+    'Caller,Minutes\n0301234567,5\n0301234568,6',
+  ])('a column of %j that is unique by chance is no key', async (content) => {
+    const { report } = await adopt({ 'things.csv': content });
+    expect(report).toContain('id (new)');
+  });
+
+  test('a name is a key if another file refers to it, but not if that file only lists the same names', async () => {
+    const { spaces } = await adopt({
+      'departments.csv': 'Name,Floor\nSales,1\nLegal,2',
+      'employees.csv': 'Name,Department\nAnn,Sales\nBob,Legal',
+      'guests.csv': 'Name,Age\nAnn,30\nBob,40',
+    });
+    expect(spaces.departments.fields[0]).toEqual({ name: 'name', type: 'string' });
+    expect(spaces.employees.fields).toMatchObject([{ name: 'id' }, {}, { references: 'departments' }]);
+  });
+
+  test.each([
+    ['customers', 'Name,CustID\nAnn,4\nBob,7', 'Item,CustID\nPen,4\nInk,7'],
+    ['отделы', 'Название;Код отдела\nСбыт;4\nЦех;7', 'Товар;Код отдела\nСтол;4\nСтул;7'],
+    ['products', 'SKU,Price\nA-1,4\nB-2,7', 'Buyer,SKU,Count\nAnn,A-1,1\nBob,B-2,1'],
+  ])('a reference to %s that is unique by chance is no key', async (title, content, sales) => {
+    const { spaces } = await adopt({ [`${title}.csv`]: content, 'sales.csv': sales });
+    expect(spaces.sales.fields[0].name).toBe('id');
+    expect(spaces.sales.fields[2]).toHaveProperty('references');
   });
 
   test('a column id that repeats gets another name, which the advised command maps', async () => {
@@ -192,7 +244,7 @@ describe('references', () => {
       'kunden.csv': 'Kundennr.;Name\n7;Ann\n',
       'orders.csv': 'id,sku,Kundennummer\n1,B-2,7\n',
     });
-    expect(spaces.products.fields[1]).toEqual({ name: 'name', type: 'string' });
+    expect(spaces.products.fields[1]).toEqual({ name: 'name', type: 'string', collation: 'unicode_ci' });
     expect(spaces.orders.fields.slice(1)).toEqual([
       { name: 'sku_id', type: 'string', references: 'products' },
       { name: 'kundennummer_id', type: 'unsigned', references: 'kunden' },
@@ -246,6 +298,38 @@ describe('references', () => {
     expect(spaces.notes.fields[2]).toMatchObject({ name: 'post_ref_id', references: 'posts' });
     expect(text).toContain('the name post is taken');
   });
+});
+
+test.each([
+  ['Estado Civil,Nome Completo\nCasado,Álvaro Reis\nSolteiro,Zé Lima', ['nome_completo']],
+  ['Stav,Kontakt,Pracovník\nženatý,a@example.com,Čeněk\nženatý,b@example.com,Adam', ['pracovnik']],
+  ['Job Title,Worker\nCook,Ann\nCook,Bob\nPilot,Eve', ['worker']],
+  ['Anrede,Nachname,Vorname\nFrau,Özer,Ada\nHerr,Zett,Udo', ['vorname', 'nachname']],
+])('the rows of %j are labeled by %j, which sorts without accents', async (content, label) => {
+  const { spaces } = await adopt({ 'staff.csv': content });
+  expect(spaces.staff.label).toEqual(label);
+  for (const name of label)
+    expect(spaces.staff.fields).toContainEqual({ name, type: 'string', collation: 'unicode_ci' });
+});
+
+test('a stray line break changes neither the label nor the trimming', async () => {
+  const { spaces } = await adopt({ 'staff.csv': 'Estado Civil,Nome,n\nCasado,"Ana\nReis",1\nCasado,Zé ,2' });
+  const declaration = parseDeclaration(spaces);
+  expect(declaration.problems).toEqual([]);
+  expect(findSpace('staff', declaration.spaces).label).toMatchObject([
+    { name: 'nome', keepsEnds: false, collation: 'unicode_ci' },
+  ]);
+});
+
+test('the report says what becomes of outer spaces', async () => {
+  const { report } = await adopt({ 'staff.csv': 'code,team\nA1,Sales \nB2 ,Sales' });
+  expect(report).toContain('The values of team are trimmed: line 2 has "Sales "');
+  expect(report).toContain('The ids in code keep their outer spaces: line 3 has "B2 "');
+});
+
+test('files whose names have the same transliteration get a space each', async () => {
+  const { spaces } = await adopt({ '公式.csv': 'id,n\n1,5', '公示.csv': 'id,n\n1,5' });
+  expect(Object.keys(spaces)).toHaveLength(2);
 });
 
 test('the advised command has the options that the proposal has assumed', async () => {
@@ -358,8 +442,7 @@ test('values decide on keys and references', async () => {
     'sprint_results.csv': 'resultId,constructorId\n1,1\n2,1',
   });
   expect(spaces.flights).toMatchObject({
-    key: ['year', 'day'],
-    fields: [{}, {}, { references: 'airlines' }, { references: 'airports' }],
+    fields: [{ name: 'id' }, {}, {}, { references: 'airlines' }, { references: 'airports' }],
   });
   expect(spaces.sprint_results).toEqual({
     fields: [

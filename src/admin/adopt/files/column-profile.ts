@@ -6,6 +6,7 @@ import type { TypeName } from '../../../records/values/field-types.js';
 import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
 import { NumberProfile, type Cell } from './number-profile.js';
 import { cellTypes, createProbe, TypeCandidate, type CellType } from './probes.js';
+import { TextProfile } from './text-profile.js';
 
 const allMarkers = new Set(cellsForNull);
 
@@ -15,7 +16,7 @@ export interface Misfit extends Cell {
   readonly valuesAbove: number;
 }
 
-/** Collects what the cells of one column have in common. The size of a profile does not depend on the number of rows. */
+/** Collects what the cells of one column have in common. The size of a profile is bounded for any number of rows. */
 export class ColumnProfile {
   /** The number of cells with a visible character. */
   valueCount = 0;
@@ -31,6 +32,7 @@ export class ColumnProfile {
   /** The first characters of the cells that are JSON objects or arrays. Any other value adds the empty string. */
   readonly jsonBrackets = new Set<string>();
   readonly numbers = new NumberProfile();
+  readonly texts = new TextProfile();
   readonly #candidates: Map<TypeName, TypeCandidate>;
 
   constructor(header: string, settings: CellSettings) {
@@ -76,7 +78,8 @@ export class ColumnProfile {
     const untrimmedText = storedText === text ? text : normalizeWithoutTrimming(text);
     if (untrimmedText !== storedText) this.paddedCell ??= cell;
     this.longestLength = Math.max(this.longestLength, untrimmedText.length);
-    this.isMultiline ||= /[\n\t]/.test(untrimmedText);
+    this.isMultiline ||= /[\n\t]/.test(storedText);
+    this.texts.add(storedText);
   }
 
   #narrowTypes(cell: Cell): void {

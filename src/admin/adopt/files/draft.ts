@@ -14,7 +14,8 @@ export interface DraftFieldEntry {
   min?: number | undefined;
   max?: number | undefined;
   multiline?: true | undefined;
-  trim?: false | undefined;
+  trim?: true | undefined;
+  collation?: 'unicode_ci' | undefined;
   references?: string | undefined;
   inverse?: string | undefined;
 }
@@ -56,7 +57,7 @@ const listNames = (fields: readonly FieldDraft[]): readonly string[] => fields.m
 
 /** Writes a multiline string as `type: text`. `min: 1` stays where `""` in the file means null. */
 function shortenText(entry: DraftFieldEntry): Omit<DraftFieldEntry, 'type'> & { type: string } {
-  const { multiline, trim: _trim, min, max = 0, ...otherKeys } = entry;
+  const { multiline, min, max = 0, ...otherKeys } = entry;
   if (multiline !== true || entry.references !== undefined) return entry;
   return {
     ...otherKeys,
@@ -67,9 +68,21 @@ function shortenText(entry: DraftFieldEntry): Omit<DraftFieldEntry, 'type'> & { 
 }
 
 export function buildFieldEntry({ entry }: FieldDraft): object {
-  const { name, type, generated, is_nullable, min, max, multiline, trim, references, inverse } =
+  const { name, type, generated, is_nullable, min, max, multiline, trim, collation, references, inverse } =
     shortenText(entry);
-  const orderedEntry = { name, type, generated, is_nullable, min, max, multiline, trim, references, inverse };
+  const orderedEntry = {
+    name,
+    type,
+    generated,
+    is_nullable,
+    min,
+    max,
+    multiline,
+    trim,
+    collation,
+    references,
+    inverse,
+  };
   return Object.fromEntries(Object.entries(orderedEntry).filter(([, value]) => value !== undefined));
 }
 

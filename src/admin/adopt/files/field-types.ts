@@ -5,6 +5,7 @@ import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import { isIntegerType } from '../../../records/values/field-types.js';
 import { fitsInt } from '../../../records/values/number-types.js';
 import { textType } from '../../../records/values/text-type.js';
+import { codeName } from './column-names.js';
 import type { ColumnProfile } from './column-profile.js';
 import type { DraftFieldEntry, FieldDraft } from './draft.js';
 import type { Cell } from './number-profile.js';
@@ -18,18 +19,12 @@ interface TypeChoice {
   readonly guesses: readonly string[];
 }
 
-/** Matches the names of columns whose digits are not a quantity. A later value can begin with a zero, or have a letter. */
-const codeName =
-  /(^|_)(zip(code)?|post(al)?_?code|postal|plz|postleitzahl|cep|(tele|cell)?phone(number)?|tel|telefoo?n[oe]?|movil|celular|mobile|fax|extension|isbn\d*|issn|ean\d*|upc|gtin|barcode|sku|iban|ssn|version|(dial|dialing|calling)_code)(_(number|no|nr|code))?_?\d*$/;
-
 /** Amounts of money have up to this many digits after the point. More digits suggest a measurement. */
 const maxMoneyFraction = 4;
 /** A column that has had so many values of one type was probably meant to have only such values. */
 const minValuesForMisfitNote = 5;
 
-export const trimAdvice = 'trim: false keeps such outer spaces';
-
-const describeCell = ({ line, text }: Cell): string => `line ${line} has ${quoteExcerpt(text)}`;
+export const describeCell = ({ line, text }: Cell): string => `line ${line} has ${quoteExcerpt(text)}`;
 
 export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDraft {
   const { profile } = column;
@@ -106,6 +101,9 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
   }
 
   const type = (['uuid', 'date', 'datetime'] as const).find((each) => profile.findCandidate(each));
+  // The version `1.2.10` fits a date.
+  if (type === 'date' && codeName.test(column.name) && profile.findCandidate(type)?.questions.size !== 0)
+    return chooseStringBecause('its name suggests a code, not a date');
   if (type !== undefined) return { options: { type }, guesses: [] };
 
   const { misfit } = profile;
@@ -135,6 +133,7 @@ function findObstacleToNumber(
 ): string | null {
   if (numbers.codeCell !== null) return describeCell(numbers.codeCell);
   if (codeName.test(name)) return 'its name suggests a code, not a quantity';
+  if (numbers.hasOnlyIpAddresses) return 'its values are IP addresses';
   if (numbers.hasOnlyGroups && String(numbers.min).length === String(numbers.max).length)
     return 'its digits are grouped like codes';
 
@@ -179,23 +178,25 @@ function chooseJson({ jsonBrackets }: ColumnProfile): TypeChoice {
 
 /** `reason` says why the field has no other type, if that is not obvious. */
 function chooseString(profile: ColumnProfile, { hasNulls }: TableSurvey, reason: string | null): TypeChoice {
-  const { longestLength, paddedCell } = profile;
+  const { longestLength } = profile;
   const guesses = reason === null ? [] : [`a string, because ${reason}`];
 
   const max = chooseMaxLength(longestLength);
   if (max !== undefined) guesses.push(`the longest value has ${longestLength} characters`);
-  if (paddedCell !== null) guesses.push(`${describeCell(paddedCell)}: ${trimAdvice}`);
 
   // A file without any null, such as one that quotes all cells, writes `""` for null.
   const hasEmptyStrings = profile.blankCount > 0 && hasNulls;
   if (hasEmptyStrings) guesses.push('min: 0 keeps empty strings apart from null');
+
+  // A `text` keeps its outer spaces by default. That suits prose and code, but not short values with a stray line break.
+  const needsTrim = profile.isMultiline && profile.paddedCell !== null && max === undefined;
 
   const options = {
     type: 'string',
     min: hasEmptyStrings ? 0 : undefined,
     max,
     multiline: profile.isMultiline || undefined,
-    trim: paddedCell === null ? undefined : false,
+    trim: needsTrim || undefined,
   } as const;
   return { options, guesses };
 }

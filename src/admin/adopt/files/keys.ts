@@ -3,22 +3,12 @@ import { CellMistake } from '../../../import-export/read/row-file.js';
 import type { TableRecord } from '../../../import-export/read/table.js';
 import type { NonEmptyFields } from '../../../records/model/space.js';
 import type { FieldDraft, SpaceDraft } from './draft.js';
-import { trimAdvice, listRespellings } from './field-types.js';
+import { listRespellings } from './field-types.js';
+import { listKeyCandidates } from './key-candidates.js';
 import { verbatimField } from './probes.js';
 import type { SurveyedColumn } from './survey.js';
 
-/* Chooses the primary key of a table. The candidates are the columns named as its ids, and then its first columns. Their values decide. */
-
-/** Matches the last word in the name of a column that identifies something, as in `customer_id`, `country_code` and `kundennr`. */
-const identifierEnding = /(?:^|_)(?:id|uuid|guid|key|code|sku|ref|fk|no|nr|num|number)$|_?(?:nr|nummer)$/;
-
-/** Returns `customer` for `customer_id`, `customerid` and `id_customer`, and '' for `id`. Null if the name suggests no identifier. */
-export function findIdentifiedNoun(name: string, knownNouns: readonly string[]): string | null {
-  if (identifierEnding.test(name)) return name.replace(identifierEnding, '');
-  if (name.startsWith('id_')) return name.slice('id_'.length);
-  // Words such as `paid` end in `id` too, so without an underscore, the noun must be known.
-  return knownNouns.find((noun) => name === `${noun.replaceAll('_', '')}id`) ?? null;
-}
+/* Chooses the primary key of a table: the first candidate that no two rows share. */
 
 export type KeyType = 'integer' | 'uuid' | 'string';
 
@@ -43,30 +33,47 @@ export function createKeyReader({ position, profile }: SurveyedColumn, type: Key
   };
 }
 
-/**
- * Sets the key of the draft. Resolves to the line of each id, if the table has its ids in a single column: only then can other
- * tables refer to its rows. `nouns` has the noun of each space.
- */
-export async function chooseKey(draft: SpaceDraft, nouns: readonly string[]): Promise<KeyIndex | null> {
-  const isNamedAsId = ({ entry }: FieldDraft) => findIdentifiedNoun(entry.name, nouns) !== null;
-  for (const key of listCandidateKeys(draft, nouns)) {
-    // A later column that is unique by itself, such as an amount, would make any columns before it a key.
-    const lastPart = key.slice(1).slice(-1);
-    if (!lastPart.every(isNamedAsId) && (await indexRows(draft, lastPart)) instanceof KeyIndex) continue;
+/** A space that has its ids in a single column. */
+export interface Target {
+  readonly draft: SpaceDraft;
+  readonly keyField: FieldDraft;
+  readonly ids: KeyIndex;
+}
 
-    const indexOrLine = await indexRows(draft, key);
-    if (typeof indexOrLine === 'number') {
-      if (key.every(isNamedAsId))
-        draft.guesses.push(
-          `${describeKey(key)} cannot be the key, because line ${indexOrLine} repeats a value`,
-        );
+interface Folder {
+  readonly drafts: readonly SpaceDraft[];
+  readonly isReferredTo: (target: Target) => Promise<boolean>;
+}
+
+const clueTexts = {
+  name: 'by its name',
+  code: 'whose values look like codes',
+  reference: 'to which another file refers',
+} as const;
+
+/** Sets the key of the draft. Resolves to null unless the ids are in a single column: only then can other tables refer to its rows. */
+export async function chooseKey(draft: SpaceDraft, { drafts, isReferredTo }: Folder): Promise<Target | null> {
+  const repeatingKeys = new Set<string>();
+  for (const { key, clue } of listKeyCandidates(draft, drafts)) {
+    const keyName = describeKey(key);
+    if (repeatingKeys.has(keyName) || !key.every((field) => canBeKey(field, draft))) continue;
+    if (clue === 'reference' && drafts.length === 1) continue;
+
+    const ids = await indexRows(draft, key);
+    if (typeof ids === 'number') {
+      repeatingKeys.add(keyName);
+      if (clue === 'name')
+        draft.guesses.push(`${keyName} cannot be the key, because line ${ids} repeats a value`);
       continue;
     }
 
+    const [keyField] = key;
+    const target = keyField !== undefined && key.length === 1 ? { draft, keyField, ids } : null;
+    if (clue === 'reference' && target !== null && !(await isReferredTo(target))) continue;
+
     setKey(draft, key);
-    const evidence = draft.survey.rowCount === 0 ? 'by its name' : 'which no two rows share';
-    draft.guesses.push(`the key is ${describeKey(key)}, ${evidence}`);
-    return key.length === 1 ? indexOrLine : null;
+    draft.guesses.push(`the key is ${keyName}, ${clueTexts[clue]}`);
+    return target;
   }
 
   setKey(draft, [{ entry: { name: 'id', type: 'unsigned' }, column: null, guesses: [] }]);
@@ -76,59 +83,11 @@ export async function chooseKey(draft: SpaceDraft, nouns: readonly string[]): Pr
 
 const describeKey = (key: readonly FieldDraft[]): string => key.map(({ entry }) => entry.name).join(' with ');
 
-/** A link table has its references in the first columns. More columns would be unique by chance. */
-const maxKeyFields = 3;
-
-/** Lists the possible keys, the most likely first. */
-function listCandidateKeys(draft: SpaceDraft, nouns: readonly string[]): readonly (readonly FieldDraft[])[] {
-  const findNoun = ({ entry }: FieldDraft) => findIdentifiedNoun(entry.name, nouns);
-  const areNamedAsIds = (key: readonly FieldDraft[]) => key.every((field) => findNoun(field) !== null);
-  // `number` or `code` in a later column can be a house number or a status.
-  const ownIds = draft.fields.filter(
-    (field) =>
-      field.entry.name.endsWith('id') &&
-      ['', draft.noun, draft.name].some((noun) => noun === findNoun(field)),
-  );
-
-  const firstFields = draft.fields.slice(0, maxKeyFields);
-  const prefixes = firstFields.map((_, index) => firstFields.slice(0, index + 1));
-  const likelyPrefixes = prefixes.filter(
-    (key) => areNamedAsIds(key) || (key.length < maxKeyFields && draft.survey.rowCount > 1),
-  );
-
-  // In a link table, the first reference can be unique by chance.
-  const [first, second] = firstFields;
-  const startsWithReference =
-    first !== undefined &&
-    nouns.some((noun) => noun !== draft.noun && noun === findNoun(first)) &&
-    !numbersOwnRows(first, draft);
-  const isLinkTable =
-    startsWithReference && second !== undefined && areNamedAsIds([second]) && canBeKey(second, draft);
-  const skipsFirst = isLinkTable || ownIds.some((field) => field === first);
-
-  const keys = [...ownIds.map((field) => [field]), ...likelyPrefixes.slice(skipsFirst ? 1 : 0)];
-  return keys.filter((key) => key.every((field) => canBeKey(field, draft)));
-}
-
-/** Fewer rows can have the numbers from 1 on by chance. */
-const minNumberedRows = 3;
-
-/** True if a column counts the rows of its table. Such numbers are ids of any longer table too, which proves no reference. */
-export function numbersOwnRows({ entry, column }: FieldDraft, { noun, survey }: SpaceDraft): boolean {
-  const { min, max } = column?.profile.numbers ?? {};
-  const isNamedAfterTable = `${noun}_id`.endsWith(`_${entry.name}`);
-  return min === 1 && (isNamedAfterTable || (max === survey.rowCount && max >= minNumberedRows));
-}
-
 function canBeKey(field: FieldDraft, { survey }: SpaceDraft): boolean {
   if (survey.rowCount === 0) return true;
   const { is_nullable: isNullable, multiline } = field.entry;
   const isComplete = !isNullable && field.column?.profile.valueCount === survey.rowCount;
-  return (
-    isComplete &&
-    !multiline &&
-    (findKeyType(field) !== null || ['date', 'datetime'].includes(field.entry.type))
-  );
+  return isComplete && !multiline && findKeyType(field) !== null;
 }
 
 /** Resolves to the index, or to the first line that repeats a key. */
@@ -166,11 +125,8 @@ function adaptToKey(field: FieldDraft, { isWholeKey }: { isWholeKey: boolean }):
     return;
   }
 
-  // A key is stored exactly as given, so it needs neither `trim` nor `min`.
-  if (type === 'string') {
-    field.entry = { name, type, max };
-    field.guesses = field.guesses.filter((guess) => !guess.endsWith(trimAdvice));
-  }
+  // A key is never empty, so it needs no `min`.
+  if (type === 'string') field.entry = { name, type, max };
   if (type !== 'integer') return;
 
   field.guesses = [...listRespellings(field.entry, profile)];

@@ -1,9 +1,7 @@
 import { KeyIndex } from '../../../import-export/import/key-index.js';
 import type { TableRecord } from '../../../import-export/read/table.js';
-import { chooseLabelFields } from '../../../records/model/label.js';
-import type { Space } from '../../../records/model/space.js';
+import { privateField } from './column-names.js';
 import type { FieldDraft, SpaceDraft } from './draft.js';
-import { namingField } from './label.js';
 import { verbatimField } from './probes.js';
 import type { TableSurvey } from './survey.js';
 
@@ -17,18 +15,12 @@ const maxTextLength = 40;
 const minDistinctShare = 0.95;
 
 const editionField = /(^|_)(year|season|edition|version|volume)$/;
-/** A label appears wherever its row is referred to, so it must not spread such values. */
-const privateField =
-  /birth|born|passw|secret|token|hash|salary|phone|mail|address|(^|_)(dob|ssn|iban|pin|card)(_|$)/;
 
-/** If rows have equal labels, adds a field to the label that tells them apart. `space` is the parsed draft. */
-export async function distinguishNamesakes(draft: SpaceDraft, space: Space): Promise<void> {
-  const names = chooseLabelFields(space, () => true).map(({ name }) => name);
-  const label = names.flatMap((name) => draft.fields.filter(({ entry }) => entry.name === name));
-  // In a table such as a log, the label is just the first string, and no other space shows it.
-  const isUsedAsName = space.referrers.length > 0 || names.some((name) => namingField.test(name));
+/** If rows have equal labels, adds a field to the label that tells them apart. */
+export async function distinguishNamesakes(draft: SpaceDraft, label: readonly FieldDraft[]): Promise<void> {
+  const names = label.map(({ entry }) => entry.name);
   const hasKey = draft.key.every((field) => label.includes(field));
-  if (label.length === 0 || hasKey || !isUsedAsName) return;
+  if (label.length === 0 || hasKey) return;
 
   const namesakes = await findNamesakes(draft.survey, label);
   if (namesakes.length === 0) return;

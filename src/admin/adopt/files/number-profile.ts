@@ -1,3 +1,4 @@
+import { isIPv4 } from 'node:net';
 import { CellMistake } from '../../../import-export/read/row-file.js';
 import type { Probe, ProbeResult } from './probes.js';
 
@@ -26,6 +27,8 @@ export class NumberProfile {
   readonly decimalSigns = new Set<string>();
   /** True while all cells have three or more groups of digits with spaces between them, as phone numbers do. */
   hasOnlyGroups = true;
+  /** True while all cells are like `198.151.100.101`, whose points could also separate thousands. */
+  hasOnlyIpAddresses = true;
   readonly currencySymbols = new Set<string>();
 
   /** `value` is the cell as the import reads it for a `decimal`. */
@@ -38,6 +41,7 @@ export class NumberProfile {
     if (symbol !== undefined) this.currencySymbols.add(symbol);
     if (codeSpelling.test(cell.text)) this.codeCell ??= cell;
 
+    this.hasOnlyIpAddresses &&= isIPv4(cell.text.trim());
     this.hasOnlyGroups &&= /^\d+\s\d+\s[\d\s]+$/.test(cell.text);
     if (typeof value === 'string' && value.includes('.'))
       this.decimalSigns.add(/,[^.]*$/.test(cell.text) ? ',' : '.');

@@ -1,5 +1,5 @@
 import { OperatorError } from '../../../base/errors.js';
-import { deriveSpaceName } from '../../../import-export/folder/derived-names.js';
+import { deriveSpaceName, toLatinStem, toNameStem } from '../../../import-export/folder/derived-names.js';
 import type { FolderTable } from '../../../import-export/folder/folder.js';
 import { UnreadableFileError, type FileProblem } from '../../../import-export/read/row-file.js';
 import { normalizeHeader } from '../../../import-export/read/headers.js';
@@ -7,10 +7,9 @@ import { hasDoubtfulSingular, singularize } from '../../../records/model/plurals
 import { findSpace } from '../../../records/model/space.js';
 import { breakCycles } from './cycles.js';
 import { listDraftProblems, parseDrafts, type SpaceDraft } from './draft.js';
-import { chooseKey } from './keys.js';
+import { chooseKey, type Target } from './keys.js';
 import { chooseLabel } from './label.js';
-import { distinguishNamesakes } from './namesakes.js';
-import { declareReference, findReferences, type Reference, type Target } from './references.js';
+import { declareReference, findReferences, isReferredTo, type Reference } from './references.js';
 import { draftFields, type TableFields, type TableReading } from './table-fields.js';
 
 /*
@@ -37,15 +36,17 @@ export interface FilesProposal {
 export async function proposeFromFiles(reading: FolderReading): Promise<FilesProposal> {
   const { drafts, leftOut } = await draftSpaces(reading);
 
-  const nouns = drafts.map(({ noun }) => noun);
   const targets: Target[] = [];
   for (const draft of drafts) {
-    const ids = await chooseKey(draft, nouns);
-    const [keyField] = draft.key;
-    if (ids !== null && keyField !== undefined) targets.push({ draft, keyField, ids });
+    const target = await chooseKey(draft, {
+      drafts,
+      isReferredTo: (candidate) => isReferredTo(candidate, drafts),
+    });
+    if (target !== null) targets.push(target);
     renameFalseId(draft);
   }
 
+  const nouns = drafts.map(({ noun }) => noun);
   const references: Reference[] = [];
   for (const draft of drafts) {
     for (const reference of await findReferences(draft, targets, nouns)) {
@@ -54,13 +55,11 @@ export async function proposeFromFiles(reading: FolderReading): Promise<FilesPro
   }
 
   const spaces = breakCycles(drafts, references);
-  for (const draft of spaces) chooseLabel(draft);
-
   if (spaces.length === 0) return { spaces, leftOut };
   const { spaces: declaredSpaces, problems } = parseDrafts(spaces);
   if (problems.length > 0) throw new OperatorError('The files make no valid declaration', problems);
 
-  for (const draft of spaces) await distinguishNamesakes(draft, findSpace(draft.name, declaredSpaces));
+  for (const draft of spaces) await chooseLabel(draft, findSpace(draft.name, declaredSpaces));
   return { spaces, leftOut };
 }
 
@@ -86,7 +85,12 @@ function chooseSpaceName(table: FolderTable, tables: readonly FolderTable[]): st
   const hasNamesake = tables.some(
     (other) => other !== table && normalizeHeader(other.title) === normalizeHeader(table.title),
   );
-  return deriveSpaceName(hasNamesake ? table.name : table.title);
+  if (hasNamesake) return deriveSpaceName(table.name);
+
+  // Different words can have the same transliteration, as `公式` and `公示` do. Their hashes differ.
+  const stem = toNameStem(table.title);
+  const hasHomophone = tables.some((other) => other !== table && toNameStem(other.title) === stem);
+  return deriveSpaceName(table.title, hasHomophone ? toLatinStem : toNameStem);
 }
 
 /** @throws UnreadableFileError */

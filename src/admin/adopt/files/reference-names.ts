@@ -1,5 +1,5 @@
+import { findIdentifiedNoun } from './column-names.js';
 import type { FieldDraft, SpaceDraft } from './draft.js';
-import { findIdentifiedNoun } from './keys.js';
 
 /*
  * Says which spaces a column can refer to, judging by names. Values alone prove little, because the small numbers of any

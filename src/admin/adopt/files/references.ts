@@ -1,21 +1,14 @@
-import type { KeyIndex } from '../../../import-export/import/key-index.js';
 import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import type { TableRecord } from '../../../import-export/read/table.js';
 import { listDraftProblems, type FieldDraft, type SpaceDraft } from './draft.js';
 import { findFieldCandidate } from './field-types.js';
-import { createKeyReader, findKeyType, numbersOwnRows, type KeyType } from './keys.js';
+import { numbersOwnRows } from './key-candidates.js';
+import { createKeyReader, findKeyType, type KeyType, type Target } from './keys.js';
 import type { Cell } from './number-profile.js';
 import { findNameClue, nameClues, type NameClue } from './reference-names.js';
 import type { SurveyedColumn } from './survey.js';
 
 /* Finds the references between tables: the name of a column suggests a target, and each of its values must be an id there. */
-
-/** A space that has its ids in a single column. */
-export interface Target {
-  readonly draft: SpaceDraft;
-  readonly keyField: FieldDraft;
-  readonly ids: KeyIndex;
-}
 
 export interface Reference {
   readonly source: SpaceDraft;
@@ -32,6 +25,8 @@ class ReferenceTrial {
   readonly reference: Reference;
   /** The first value that is no id of the target. */
   danglingCell: Cell | null = null;
+  /** True if several rows refer to the same row. */
+  hasRepeats = false;
   readonly #readKey: (record: TableRecord) => string | null;
   readonly #usedLines = new Set<number>();
 
@@ -46,6 +41,7 @@ class ReferenceTrial {
 
     const targetLine = this.reference.target.ids.findLine([text]);
     if (targetLine === null) this.danglingCell = { line: record.line, text };
+    else if (this.#usedLines.has(targetLine)) this.hasRepeats = true;
     else if (this.#usedLines.size < maxCountedRows) this.#usedLines.add(targetLine);
   }
 
@@ -78,7 +74,33 @@ export async function findReferences(
     targets.flatMap((target) => createTrial({ source, field, target }, nouns) ?? []),
   );
 
-  let openTrials = trialsByField.flat();
+  await runTrials(trialsByField.flat(), source);
+  return trialsByField.flatMap((trials) => chooseReference(trials) ?? []);
+}
+
+/** Resolves to true if another table would refer to the space, if `keyField` became its key. */
+export async function isReferredTo(candidate: Target, drafts: readonly SpaceDraft[]): Promise<boolean> {
+  const nouns = drafts.map(({ noun }) => noun);
+  const target = { ...candidate, draft: { ...candidate.draft, key: [candidate.keyField] } };
+  for (const source of drafts.filter((draft) => draft !== candidate.draft)) {
+    const filledFields = source.fields.filter(({ column }) => column?.profile.valueCount);
+    const trials = filledFields.flatMap((field) => createTrial({ source, field, target }, nouns) ?? []);
+    await runTrials(trials, source);
+    if (trials.some(provesKey)) return true;
+  }
+  return false;
+}
+
+/** Two lists of the same people have equal values too. Unless a name says so, only a first column is taken for a list of all values. */
+function provesKey({ reference: { clue, target }, isConfirmed, hasRepeats }: ReferenceTrial): boolean {
+  if (!isConfirmed || clue === 'id') return false;
+  const namesSpace = clue !== 'key' && clue !== 'values';
+  return namesSpace || (hasRepeats && target.keyField.column?.position === 0);
+}
+
+async function runTrials(trials: readonly ReferenceTrial[], source: SpaceDraft): Promise<void> {
+  if (trials.length === 0) return;
+  let openTrials = trials;
   for await (const records of source.survey.records()) {
     if (openTrials.length === 0) break;
     const alignedRecords = records.filter(({ line }) => !source.survey.overlongLines.has(line));
@@ -87,7 +109,6 @@ export async function findReferences(
     }
     openTrials = openTrials.filter(({ danglingCell }) => danglingCell === null);
   }
-  return trialsByField.flatMap((trials) => chooseReference(trials) ?? []);
 }
 
 function createTrial(link: Omit<Reference, 'clue'>, nouns: readonly string[]): ReferenceTrial | null {
