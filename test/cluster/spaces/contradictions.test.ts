@@ -81,6 +81,25 @@ test('the leader reports the rows by their ids, without a value', async () => {
   ]);
 });
 
+/** Replaces the declaration during a pass over the spaces, as a reload does. Returns the number of problems right after that pass. */
+const interruptPass = `
+  local schema = require('records.schema.schema')
+  local spaces, vinyl_writes = require('records.catalog.spaces'), require('records.write.vinyl_writes')
+  local parsed, ensure = spaces.parsed, vinyl_writes.ensure
+  local fiber = require('fiber')
+  local own_id = fiber.id()
+  vinyl_writes.ensure = function()
+    if fiber.id() == own_id then spaces.parsed = table.copy(parsed) end
+  end
+  schema.ensure({}, {}, function() end)
+  spaces.parsed, vinyl_writes.ensure = parsed, ensure
+  return #schema.problems()
+`;
+
+test('a reload during the check of the rows does not make the problems disappear', async () => {
+  expect(await cluster().evaluate(await cluster().waitForLeader(), interruptPass)).toBe(2);
+});
+
 test('the rules hold for every new write and for all other rows', async () => {
   for (const [name, input, extensions] of [
     ['removeDepartment', { id: 1 }, { code: 'DEPARTMENT_IN_USE' }],

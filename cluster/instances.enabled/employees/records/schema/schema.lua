@@ -311,7 +311,10 @@ function schema.ensure(function_names, renamed, ensure_again)
     -- Before the steps: an owner can create a space between them.
     local has_differences = next(spaces.differences()) ~= nil
     local is_complete, has_changed = ensure_spaces(function() ensure_functions(function_names, renamed) end, found, ensure_again)
-    report(found)
+    -- A reload ends the pass before it has checked all rows. The known problems then stay until the next pass.
+    if parsed == spaces.parsed then
+        report(found)
+    end
     migrate()
     if has_changed then
         -- A step can make room for others.
