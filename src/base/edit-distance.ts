@@ -25,3 +25,19 @@ export function countEdits(from: string, to: string): number {
   }
   return getDistance(from.length, to.length);
 }
+
+/** The most edits that count as a typo. A name that is further from every known name probably means something else. */
+const maxEdits = 2;
+/** In shorter names, only one edit counts as a typo. */
+const minLengthForMaxEdits = 12;
+
+/** Returns the known name of which the given name is probably a typo; null if no known name is similar. */
+export function findSimilarName(given: string, knownNames: readonly string[]): string | null {
+  const spelling = given.toLowerCase().replaceAll('-', '_');
+  const candidates = knownNames.filter((name) => Math.abs(name.length - spelling.length) <= maxEdits);
+  const closeName = candidates.find((name) => countEdits(spelling, name) <= 1);
+  if (closeName !== undefined) return closeName;
+
+  const longNames = candidates.filter((name) => name.length >= minLengthForMaxEdits);
+  return longNames.find((name) => countEdits(spelling, name) === maxEdits) ?? null;
+}

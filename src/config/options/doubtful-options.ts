@@ -1,4 +1,4 @@
-import { countEdits } from '../../base/edit-distance.js';
+import { findSimilarName } from '../../base/edit-distance.js';
 import { asObject } from '../../base/json.js';
 import { type ConfigMap, asText } from '../scopes.js';
 import { enterpriseOptions, laterOptions, optionNames } from './option-names.js';
@@ -149,20 +149,4 @@ function findRestrictions(schemaPath: string, value: unknown): readonly Doubt[] 
   // The Community edition accepts an Enterprise option as long as its value is null.
   if (value !== null && enterpriseOptions.test(schemaPath)) doubts.push({ kind: 'enterprise' });
   return doubts;
-}
-
-/** The most edits that count as a typo. A name that is further from every known name could be an option of a future release. */
-const maxEdits = 2;
-/** In shorter names, only one edit counts as a typo. */
-const minLengthForMaxEdits = 12;
-
-/** Returns the known name of which the given name is probably a typo; null if no known name is similar. */
-function findSimilarName(given: string, knownNames: readonly string[]): string | null {
-  const spelling = given.toLowerCase().replaceAll('-', '_');
-  const candidates = knownNames.filter((name) => Math.abs(name.length - spelling.length) <= maxEdits);
-  const closeName = candidates.find((name) => countEdits(spelling, name) <= 1);
-  if (closeName !== undefined) return closeName;
-
-  const longNames = candidates.filter((name) => name.length >= minLengthForMaxEdits);
-  return longNames.find((name) => countEdits(spelling, name) === maxEdits) ?? null;
 }

@@ -5,7 +5,7 @@ import type { Space } from '../model/space.js';
 import { findPatternDoubt } from '../values/patterns.js';
 import { parseConstraints } from './declared-constraints.js';
 import { addDerivedFields, addImplicitFields } from './declared-derived.js';
-import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
+import { asDeclaredList, isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { addParsedRules } from './declared-rules.js';
 import { parseSpace } from './declared-space.js';
 import { nameEnums } from './declared-values.js';
@@ -52,10 +52,13 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   const withFormerSpaces = addFormerSpaces(namedSpaces, declaration);
   const withEnumNames = nameEnums(withFormerSpaces);
   const withReferrers = addReferrers(withEnumNames, declaration, report);
-  const withDerived = addDerivedFields(withReferrers, declaration, report);
+  // A field with an invalid name or type is left out. Formulas and constraints would report that it does not exist.
+  const areFieldsComplete = declaredSpaces.every((space) => hasAllFields(space, declaration));
+  const reportIfComplete = areFieldsComplete ? report : () => {};
+  const withDerived = addDerivedFields(withReferrers, declaration, reportIfComplete);
   const withConstraints = withDerived.map((space) => {
     // A former space has the same constraints as its renamed space, whose problems are reported.
-    const reportOnce = space.renamedTo === null ? report : () => {};
+    const reportOnce = space.renamedTo === null ? reportIfComplete : () => {};
     const constraints = parseConstraints({ space, spaces: withDerived, declaration, report: reportOnce });
     return { ...space, constraints };
   });
@@ -68,6 +71,11 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   checkTreeShards(spaces, report);
   checkLowercaseClaims(spaces, report);
   return { spaces, problems, warnings: [...warnings, ...declaredSpaces.flatMap(warnOfPatterns)] };
+}
+
+function hasAllFields({ name, fields }: Space, declaration: DeclaredMap): boolean {
+  const declaredFields = asDeclaredList(asObject(declaration[name])['fields']);
+  return fields.length >= declaredFields.length;
 }
 
 function warnOfPatterns({ name, fields }: Space): readonly string[] {

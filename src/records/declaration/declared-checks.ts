@@ -8,6 +8,7 @@ import { toLowercase } from '../values/lowercase.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { findDerivedNameProblem } from './stored-fields.js';
+import { hintAtName } from './hints.js';
 
 /*
  * Parses one entry of `checks` in config.yaml: a filter on the fields of a row, in which `{ field: … }` stands for the value of another
@@ -74,11 +75,11 @@ function parseList(kind: 'and' | 'or', given: unknown, context: CheckContext, de
 function parseConditions(fieldName: string, given: unknown, context: CheckContext): Check | null {
   const field = context.fields.find(({ name }) => name === fieldName);
   if (field === undefined) {
-    const names = context.fields.map(({ name }) => name).join(', ');
+    const names = context.fields.map(({ name }) => name);
     return refuse(
       context,
       findDerivedNameProblem([fieldName], context.entry) ??
-        `is unknown; a check reads only its own row: use ${names}, and, or, not`,
+        `is unknown; a check reads only its own row: use ${names.join(', ')}, and, or, not${hintAtName(fieldName, names)}`,
     );
   }
   if (!isNonEmptyMap(given)) return refuse(context, 'must be a condition, such as { gt: 0 }');

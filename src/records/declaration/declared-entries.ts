@@ -1,5 +1,6 @@
 import { isObject } from '../../base/json.js';
 import type { KeyDefinitions, ValueTypes } from './key-definition.js';
+import { hintAtKey } from './hints.js';
 
 /* Basic checks for the maps, lists and names in a declaration. */
 
@@ -56,7 +57,10 @@ export function checkDeclaredKeys(
 
 function findKeyProblem(key: string, value: unknown, schema: KeyDefinitions): string | null {
   const expectedType = Object.hasOwn(schema, key) ? schema[key]?.type : undefined;
-  if (expectedType === undefined) return `is unknown; use ${Object.keys(schema).join(', ')}`;
+  if (expectedType === undefined) {
+    const knownKeys = Object.keys(schema);
+    return `is unknown; use ${knownKeys.join(', ')}${hintAtKey(key, knownKeys)}`;
+  }
   if (hasType(value, expectedType)) return null;
   return expectedType === 'boolean' ? 'must be true or false, in lower case' : `must be a ${expectedType}`;
 }

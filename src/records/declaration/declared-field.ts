@@ -27,6 +27,7 @@ import {
   type DeclaredFieldLocation,
 } from './field-keys.js';
 import type { SpaceOutline } from './space-outline.js';
+import { hintAtType } from './hints.js';
 
 /*
  * Parses one field of a space in config.yaml. A field is "serial" if it is a primary key that the database generates, or a reference to
@@ -201,7 +202,7 @@ function findTypeProblem(
   if (isTypeName(type)) return null;
 
   const intendedType = typeNames.find((name) => type !== undefined && fieldTypes[name].alias === type);
-  if (intendedType === undefined) return `must be one of ${declarableTypes.join(', ')}`;
+  if (intendedType === undefined) return `must be one of ${declarableTypes.join(', ')}${hintAtType(type)}`;
   return `must be ${intendedType}, not ${String(type)}`;
 }
 

@@ -25,6 +25,7 @@ import {
   type ParsedRule,
 } from './inherited-rules.js';
 import { isRowState, parseUpdateCases, summarizeCases } from './update-cases.js';
+import { hintAtName } from './hints.js';
 
 /*
  * Parses the row-level security rules of a space in config.yaml. A rule is true, false, or a filter that can refer to the permissions and
@@ -236,7 +237,7 @@ function parseKey(name: string, value: unknown, context: RuleContext): Rule {
       'is only for the rule update of a space, and can be nested only in `and` and `or`',
     );
   const allowedKeys = [...listAllowedKeys(filterKeys), ...(isInRule(context) ? ['permission'] : [])];
-  return recordMistake(context, `is unknown; use ${allowedKeys.join(', ')}`);
+  return recordMistake(context, `is unknown; use ${allowedKeys.join(', ')}${hintAtName(name, allowedKeys)}`);
 }
 
 export const isTreeRelation = (name: string): boolean => name === 'ancestors' || name === 'descendants';

@@ -19,6 +19,7 @@ import type { FirstRows } from './first-rows.js';
 import { spaceKeys } from './space-keys.js';
 import { findFieldPositions, readSpaceOutline } from './space-outline.js';
 import { findDerivedNameProblem } from './stored-fields.js';
+import { hintAtFieldList } from './hints.js';
 
 /*
  * Parses one space in config.yaml. A space with `existing: true` belongs to another program. Each
@@ -231,7 +232,7 @@ function parseCompositeIndexes(
       report(
         indexPath,
         findDerivedNameProblem(fieldNames, keys) ??
-          'must be a list of 2 or more different fields of the space',
+          `must be a list of 2 or more different fields of the space${hintAtFieldList(fieldNames, keys['fields'])}`,
       );
 
     const parts = pickFields(positions, fields);
@@ -288,7 +289,8 @@ function parseSearch({
 }
 
 const explainInvalidList = (names: unknown, keys: DeclaredMap): string =>
-  findDerivedNameProblem(names, keys) ?? 'must be a list of different fields of the space';
+  findDerivedNameProblem(names, keys) ??
+  `must be a list of different fields of the space${hintAtFieldList(names, keys['fields'])}`;
 
 /** Returns the fields that a YAML key lists, or null if the key is absent or invalid. */
 function parseFieldList(

@@ -11,6 +11,7 @@ import {
 import { getRelationName, type Referrer, type Space, type SpaceField } from '../model/space.js';
 import { listDerivedNames } from './declared-derived.js';
 import type { DeclaredMap, ReportProblem } from './declared-entries.js';
+import { hintAtName } from './hints.js';
 
 /*
  * Links the declared spaces by their references, and checks that all GraphQL names are unique. A referrer of a space is a field that
@@ -118,7 +119,8 @@ function registerReferences(space: Space, context: LinkContext): void {
     const hasCompositeKey = context.spaces.some(({ name, key }) => name === target && key.length > 1);
 
     if (referrers === undefined) {
-      context.report(`${path}.references`, `there is no space ${target}`);
+      const spaceNames = context.spaces.map(({ name }) => name);
+      context.report(`${path}.references`, `there is no space ${target}${hintAtName(target, spaceNames)}`);
     } else if (hasCompositeKey) {
       context.report(`${path}.references`, `the key of ${target} must be a single field`);
     } else if (!snakeCase(field.name).endsWith('_id')) {

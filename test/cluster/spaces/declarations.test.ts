@@ -715,7 +715,9 @@ describe('the node and the gateway report all problems of a declaration, with th
   test.each(declarations.map(([what, yaml, problems], index) => ({ what, yaml, problems, index })))(
     '$what',
     ({ yaml, problems, index }) => {
-      expect(parseDeclaration(parseTarantoolYaml(yaml).value).problems).toEqual(problems);
+      const onGateway = parseDeclaration(parseTarantoolYaml(yaml).value).problems;
+      // Only the gateway adds hints.
+      expect(onGateway.map((problem) => problem.replace(/ \(hint: .*/, ''))).toEqual(problems);
       expect(onNode[index]).toEqual(problems);
     },
   );
