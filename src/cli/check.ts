@@ -27,6 +27,7 @@ import { OperatorError } from '../base/errors.js';
 import { openTerminal } from '../base/terminal.js';
 import { checkAccessMode } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
+import type { LocateMessage } from '../config/message-locations.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
 import type { CustomOperation } from '../extensions/declaration.js';
 import { loadProject } from '../extensions/load.js';
@@ -38,6 +39,7 @@ import type { CommandArguments } from './command-arguments.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { exitCodes } from './exit-codes.js';
 import { readOrReport } from './run-command.js';
+import { readMessageLocator } from './problem-locations.js';
 
 export const replicaSetChecks = { ...clusterChecks, ...healthChecks, ...nodeConfigChecks, ...storageChecks };
 export const wholeClusterChecks = { ...shardingChecks, ...releaseChecks, ...timingChecks };
@@ -50,7 +52,10 @@ export async function runCheckCommand(args: CommandArguments): Promise<number> {
   const facts = await readOrReport(() => readSettingsFacts(args.environmentFile));
   if (facts === null) return exitCodes.invalidUsage;
 
-  const settingsFindings = runChecks(settingsChecks, facts);
+  const settingsFindings = locateFindings(
+    runChecks(settingsChecks, facts),
+    await readMessageLocator(facts.cluster),
+  );
   const clusterFindings = args.has('--settings')
     ? runChecks(optionChecks, { cluster: facts.cluster, versions: [] })
     : await checkRunningNodes(facts, facts.tasks);
@@ -106,8 +111,17 @@ async function checkRunningNodes(
 
   const facts = await gatherClusterFacts(configuration, systemClock);
   const taskFacts = await gatherTaskFacts(configuration, facts, tasks);
-  return [...checkEachReplicaSet(facts), ...checkWholeCluster(facts), ...runChecks(taskChecks, taskFacts)];
+  const findings = [
+    ...checkEachReplicaSet(facts),
+    ...checkWholeCluster(facts),
+    ...runChecks(taskChecks, taskFacts),
+  ];
+  const statuses = listReachableNodes(facts).map(({ status }) => status);
+  return locateFindings(findings, await readMessageLocator(configuration.cluster, statuses));
 }
+
+const locateFindings = (findings: readonly CheckFinding[], locate: LocateMessage): readonly CheckFinding[] =>
+  findings.map((finding) => ({ ...finding, text: locate(finding.text) }));
 
 /** Nodes without the gateway's Lua role (`isSelectOnly`) report less, and have their own checks. With sharding, a finding names its shard. */
 function checkEachReplicaSet(facts: ClusterFacts): readonly CheckFinding[] {

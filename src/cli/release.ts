@@ -5,7 +5,7 @@ import type { NodeSteps } from '../admin/node-steps.js';
 import { findSchemaBreaks } from '../admin/release/breaks.js';
 import type { ReleasedCode } from '../admin/release/newer-keys.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
-import { planRelease, type ReleasePlan } from '../admin/release/plan.js';
+import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
 import { OperatorError } from '../base/errors.js';
 import { closedToVisitorsWarning } from '../config/access-mode.js';
@@ -25,6 +25,7 @@ import type { CommandArguments } from './command-arguments.js';
 import { exitCodes } from './exit-codes.js';
 import { parseTimeoutMs } from './nodes/timeout.js';
 import { readOrReport, type Shutdown } from './run-command.js';
+import { readMessageLocator } from './problem-locations.js';
 
 /* The plan of a release lists the steps, the warnings, and the obstacles that prevent the release. */
 
@@ -65,7 +66,9 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
     const outcome = await terminal.showProgress('Completing', release.finish());
 
     const remainingWork = describeRemainingWork(release, outcome, nodes);
-    for (const line of [...outcome.problems, ...remainingWork]) terminal.say(terminal.paint('yellow', line));
+    const locate = await readMessageLocator(connection.configuration.cluster);
+    for (const line of [...outcome.problems.map(locate), ...remainingWork])
+      terminal.say(terminal.paint('yellow', line));
     if (remainingWork.length > 0) {
       terminal.say(
         `Released ${hash} in part. The remaining steps run automatically when all nodes and gateways have the file`,
@@ -125,7 +128,8 @@ function runWithPrintedPlan(
       ...planOfLeaders.warnings,
       ...(await warnOfReturningKinds(connection.shards, project.tasks)),
     ];
-    const plan = addLocalFindings({ ...planOfLeaders, warnings }, { nodes, cluster, project });
+    const completePlan = addLocalFindings({ ...planOfLeaders, warnings }, { nodes, cluster, project });
+    const plan = locatePlanMessages(completePlan, await readMessageLocator(cluster));
     const breaks = findSchemaBreaks(plan.currentSpaces, cluster.spaces);
     terminal.say(`Plan for ${cluster.path}\n`);
     terminal.say(renderPlan(plan, { breaks, paint: terminal.paint }));

@@ -1,6 +1,7 @@
 import { ClusterConnection, hasPolledAllNodes } from '../admin/cluster-connection.js';
 import { openTerminal, type Paint } from '../base/terminal.js';
 import type { Configuration } from '../config/configuration.js';
+import type { LocateMessage } from '../config/message-locations.js';
 import { findMemberId, findUnlistedMembers } from '../replicaset/members.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { type BucketReport, reportBuckets } from '../shards/bucket-report.js';
@@ -11,6 +12,8 @@ import { exitCodes } from './exit-codes.js';
 import type { Shutdown } from './run-command.js';
 import { renderSummaryLine } from './topology-summary.js';
 import { renderTopology } from './topology-text.js';
+import { readMessageLocator } from './problem-locations.js';
+import { findLeaderStatus } from '../shards/observed-shards.js';
 
 /** The observed state of one replica set. A cluster without sharding is a single shard. */
 interface ShardView {
@@ -34,9 +37,18 @@ export async function runTopologyCommand(
   const { bucketCount } = configuration.cluster;
   const bucketReport = bucketCount === null ? null : reportBuckets(bucketCount, shards);
 
+  const statuses = shards.flatMap(({ view }) => findLeaderStatus(view) ?? []);
+  const locate = await readMessageLocator(configuration.cluster, statuses);
+
   const terminal = openTerminal(process.stdout, process.env);
   terminal.say(
-    args.has('--json') ? renderJson(shards, bucketReport) : renderText(shards, bucketReport, terminal.paint),
+    args.has('--json')
+      ? renderJson(shards, bucketReport)
+      : renderText(
+          shards.map((shard) => locateProblems(shard, locate)),
+          bucketReport,
+          terminal.paint,
+        ),
   );
 
   const isWritable = shards.every(({ view }) => explainNotWritable(view) === null);
@@ -56,6 +68,15 @@ async function observeShards(
 /** True if the replica set has a writable leader (`led`), and each node is known to be reachable or unreachable. */
 function isSettled(view: ReplicaSetView): boolean {
   return view.state === 'led' && hasPolledAllNodes(view);
+}
+
+/** Returns a shard for display, in which the paths of problems have their lines. */
+function locateProblems({ name, view }: ShardView, locate: LocateMessage): ShardView {
+  const declarationProblems = view.declarationProblems?.map((problem) => ({
+    ...problem,
+    path: locate(problem.path),
+  }));
+  return { name, view: { ...view, declarationProblems } };
 }
 
 function renderText(shards: readonly ShardView[], bucketReport: BucketReport | null, paint: Paint): string {

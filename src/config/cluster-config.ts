@@ -2,6 +2,7 @@ import { asError, ConfigError } from '../base/errors.js';
 import { TextFileError, readTextFile } from '../base/text-file.js';
 import { type DefinitionResult, type ClusterContent, defineCluster } from './definition.js';
 import { parseTarantoolYaml } from './tarantool-yaml.js';
+import { createMessageLocator } from './message-locations.js';
 
 /** The nodes, users and spaces of a Tarantool cluster, as its config.yaml describes them. */
 export interface ClusterDefinition extends ClusterContent {
@@ -30,8 +31,9 @@ export async function readClusterConfig(path: string): Promise<ClusterDefinition
  */
 export function parseClusterConfig(path: string, text: string): ClusterDefinition {
   const definition = parseDefinition(path, text);
-  if (definition.kind === 'invalid') throw createConfigError(path, definition.problems);
-  return { path, ...definition.cluster };
+  const locate = createMessageLocator(text);
+  if (definition.kind === 'invalid') throw createConfigError(path, definition.problems.map(locate));
+  return { path, ...definition.cluster, warnings: definition.cluster.warnings.map(locate) };
 }
 
 /**

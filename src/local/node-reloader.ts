@@ -4,13 +4,14 @@ import { type ClusterDefinition, readConfigText } from '../config/cluster-config
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../base/errors.js';
 import { NodeSteps } from '../admin/node-steps.js';
-import { planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
+import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { describeExpiry } from '../admin/release/plan-text.js';
 import { Release } from '../admin/release/release.js';
 import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { createConsoleEvaluator } from './node-console.js';
 import { prefixWithShard, listShardViews } from './shard-reports.js';
+import { createMessageLocator } from '../config/message-locations.js';
 
 interface NodeReloaderOptions {
   readonly shards: ObservedShards;
@@ -67,7 +68,8 @@ export class NodeReloader {
     const previousText = await readConfigText(getAppliedConfigPath(this.#dataDir));
     checkReloadable(cluster.path, { previousText, text });
     assertLeaders(this.#nodes.shards);
-    const plan = await planRelease(this.#nodes, cluster);
+    const planOfLeaders = await planRelease(this.#nodes, cluster, { startsNodes: true });
+    const plan = locatePlanMessages(planOfLeaders, createMessageLocator(text));
 
     let needsRestoreOnFailure = false;
     const release = new Release({
@@ -92,8 +94,13 @@ export class NodeReloader {
 
     // Some steps can run only after all nodes and gateways have the new configuration.
     const hasFinalSteps = plan.steps.some(({ stage }) => stage === releaseStages.allAgree);
-    if (hasFinalSteps) await release.finish();
-    return listWarnings(plan);
+    const waitingSteps = hasFinalSteps ? (await release.finish()).waiting : [];
+    const downNodes = release.outdatedNodes.filter((name) => !this.#nodes.isReachable(name));
+    return [
+      ...listWarnings(plan),
+      ...downNodes.map((name) => `${name} is down: it gets this change when it runs again`),
+      ...waitingSteps.map((step) => `Not done yet: ${step}`),
+    ];
   }
 
   /**

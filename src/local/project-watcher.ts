@@ -14,6 +14,7 @@ import { type ObservedShards, listReplicaSetViews } from '../shards/observed-sha
 import type { Terminal } from '../base/terminal.js';
 import { NodeReloader } from './node-reloader.js';
 import { describeUnsafeDeclarations } from './unsafe-declarations.js';
+import { omitLine } from '../config/message-locations.js';
 
 /** A saved file is reloaded within two intervals, because two polls in a row must see the same state. */
 const pollIntervalMs = 150;
@@ -54,7 +55,7 @@ export class ProjectWatcher {
     this.#options = options;
     this.#nodeReloader = new NodeReloader({ shards, signal, dataDir: configuration.settings.dataDir });
     // The launcher has already printed these warnings.
-    this.#printedWarnings = configuration.warnings;
+    this.#printedWarnings = configuration.warnings.map(omitLine);
   }
 
   /** Watches until the process shuts down. */
@@ -165,9 +166,9 @@ export class ProjectWatcher {
       ...unsafeDeclarations,
       ...gateway.operationWarnings,
     ];
-    const newWarnings = warnings.filter((warning) => !this.#printedWarnings.includes(warning));
+    const newWarnings = warnings.filter((warning) => !this.#printedWarnings.includes(omitLine(warning)));
     for (const warning of newWarnings) this.#print('yellow', warning);
-    this.#printedWarnings = warnings;
+    this.#printedWarnings = warnings.map(omitLine);
   }
 
   /** Returns a string that changes whenever a leader changes, or a node becomes reachable or unreachable. */

@@ -1,6 +1,7 @@
 import { parseAccess } from '../../auth/declared-access.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
+import type { LocateMessage } from '../../config/message-locations.js';
 import { OperatorError } from '../../base/errors.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
@@ -48,13 +49,15 @@ interface PlanOptions {
   readonly testsAllConstraints?: boolean;
   /** The project's custom code, to check that no node or gateway is too old for it. */
   readonly code?: ReleasedCode;
+  /** True if this process starts the nodes, so that a node that is down has the version of this process. */
+  readonly startsNodes?: boolean;
 }
 
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function planRelease(
   nodes: NodeSteps,
   { declaration, spaces, access, readOwnWrites }: ClusterDefinition,
-  { testsAllConstraints = false, code }: PlanOptions = {},
+  { testsAllConstraints = false, code, startsNodes = false }: PlanOptions = {},
 ): Promise<ReleasePlan> {
   assertNodesSupportReleases(nodes);
   const project = { ...code, declaration, spaces, readOwnWrites };
@@ -92,7 +95,7 @@ export async function planRelease(
       obstaclesOfLeaders.length > 0 ? obstaclesOfLeaders : await findMergedClaims(nodes, matches, layouts),
     warnings: [
       ...sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
-      ...versionWarnings,
+      ...(startsNodes ? [] : versionWarnings),
     ],
     layouts,
     currentSpaces,
@@ -102,6 +105,13 @@ export async function planRelease(
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
 }
+
+/** Returns the plan with the lines of config.yaml in its obstacles and warnings. */
+export const locatePlanMessages = (plan: ReleasePlan, locate: LocateMessage): ReleasePlan => ({
+  ...plan,
+  obstacles: plan.obstacles.map(locate),
+  warnings: plan.warnings.map(locate),
+});
 
 /** Drops the last known status of each unreachable node, which can have been upgraded since. */
 const listObservedNodes = (nodes: NodeSteps): readonly ObservedNode[] =>

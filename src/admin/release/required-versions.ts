@@ -59,7 +59,10 @@ export function checkVersionsKnowKeys(
 
   return nodes
     .filter(({ status }) => status === null)
-    .map(({ name }) => `The version of ${name} is unknown: it needs ${required} or later for this project`);
+    .map(
+      ({ name }) =>
+        `The version of ${name} cannot be checked while it is unreachable; this project needs ${required} or later`,
+    );
 }
 
 function identifyNode({ name, status }: ObservedNode): readonly Program[] {

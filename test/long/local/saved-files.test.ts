@@ -122,7 +122,7 @@ const setState = (state: string) =>
   place.query(`mutation { updateOrder(input: { id: 1, state: ${state} }) { order { state } } }`);
 
 test('values are added at once, and dropped only when no row has them', async () => {
-  const refusal = 'spaces.orders.fields[1]: state of row 1 is not among its values';
+  const refusal = ', field state: spaces.orders.fields[1]: state of row 1 is not among its values';
   await accept(() => declareOrders({}));
   await setState('"PAID"');
   expect(await outputAfter(launched, () => declareOrders({ values: ['NEW'] }))).toContain(refusal);
@@ -228,6 +228,19 @@ test('a node that is frozen during a save follows when it resumes', async () => 
   process.kill(pid, 'SIGSTOP');
   await accept(() => declareBooks(place, optionalText('genre'))).finally(() => process.kill(pid, 'SIGCONT'));
   await untilAllNodesServe('genre');
+});
+
+test('a save while a node is down says so, and does not doubt its version', async () => {
+  const [pid] = await followerPids();
+  process.kill(Number(pid), 'SIGKILL');
+  await launched.waitForOutput(new RegExp(`process ${pid}\\) was ended`));
+  const output = await outputAfter(launched, () =>
+    declareBooks(place, { ...optionalText('code'), lowercase: true }),
+  );
+  expect(output).toMatch(/instance00\d is down: it gets this change when it runs again/);
+  expect(output).not.toContain('version');
+  launched.signal('SIGUSR2');
+  await untilAllNodesServe('code');
 });
 
 test('a save without a leader is applied after the next election', async () => {

@@ -50,7 +50,7 @@ test('an unreachable node gives a warning, and only for a file with such keys', 
   ];
   expect(checkVersionsKnowKeys(declaring({}), nodes)).toEqual([]);
   expect(checkVersionsKnowKeys(declaring({ checks: {} }), nodes)).toEqual([
-    'The version of b is unknown: it needs 0.6.0 or later for this project',
+    'The version of b cannot be checked while it is unreachable; this project needs 0.6.0 or later',
   ]);
 });
 

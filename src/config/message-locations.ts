@@ -1,0 +1,100 @@
+/*
+ * A message about the declaration begins with a path, such as `spaces.deals.fields[10].type`. Nodes know only that path. This file adds what
+ * a person needs to find the place in config.yaml: `line 42, field amount: spaces.deals.fields[10].type: …`.
+ */
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  LineCounter,
+  parseDocument,
+  visit,
+} from 'yaml';
+
+/** Returns the message with its location; unchanged if it does not begin with a path of the file. */
+export type LocateMessage = (message: string) => string;
+
+const rolePrefix = 'roles_cfg["roles.records"].';
+
+/** A key of a map, or an item of a list. */
+interface Entry {
+  /** The entry's part of a path: `.key` or `[index]`. */
+  readonly step: string;
+  readonly offset: number;
+  readonly value: unknown;
+}
+
+/** Parses the text only when the first message with a path arrives. */
+export function createMessageLocator(configText: string): LocateMessage {
+  const lineCounter = new LineCounter();
+  let document: Document | undefined;
+
+  return (message) => {
+    const hasRolePrefix = message.startsWith(rolePrefix);
+    const text = hasRolePrefix ? message.slice(rolePrefix.length) : message;
+    if (!hasRolePrefix && !/^(?:spaces|access)\./.test(text)) return message;
+
+    document ??= parseDocument(configText.replaceAll(/\r\n?/g, '\n'), { schema: 'failsafe', lineCounter });
+    const entries = findEntries(document, text);
+    const innermost = entries.at(-1);
+    if (innermost === undefined) return message;
+
+    const { line } = lineCounter.linePos(innermost.offset);
+    const field = findFieldName(text, document);
+    return field === null ? `line ${line}: ${text}` : `line ${line}, field ${field}: ${text}`;
+  };
+}
+
+/** Returns a message without its line, which changes whenever lines above it are added. */
+export const omitLine = (message: string): string => message.replace(/^line \d+[,:] /, '');
+
+/** Follows the path of a message as far as the file has it. Each scope can have settings of the role: the longest match counts. */
+function findEntries(document: Document, message: string): readonly Entry[] {
+  let longest: readonly Entry[] = [];
+  visit(document, {
+    Pair(_, { key, value }) {
+      if (!isScalar(key) || key.value !== 'roles.records') return undefined;
+      const entries = followPath(value, `.${message}`, document);
+      if (entries.length > longest.length) longest = entries;
+      return visit.SKIP;
+    },
+  });
+  return longest;
+}
+
+/** The keys of the file are matched against the path, which cannot be split: a mistaken key can have dots and spaces. */
+function followPath(node: unknown, path: string, document: Document): readonly Entry[] {
+  const beginsPath = ({ step }: Entry) =>
+    path.startsWith(step) && /^(?:[.[: ]|$)/.test(path.slice(step.length));
+  const matches = listEntries(node, document).filter(beginsPath);
+  const [entry] = matches.toSorted((a, b) => b.step.length - a.step.length);
+  if (entry === undefined) return [];
+  return [entry, ...followPath(entry.value, path.slice(entry.step.length), document)];
+}
+
+function listEntries(nodeOrAlias: unknown, document: Document): readonly Entry[] {
+  const node = isAlias(nodeOrAlias) ? nodeOrAlias.resolve(document) : nodeOrAlias;
+  if (isSeq(node))
+    return node.items.map((value, index) => ({ step: `[${index}]`, offset: getOffset(value), value }));
+  if (isMap(node))
+    return node.items.map(({ key, value }) => ({ step: `.${String(key)}`, offset: getOffset(key), value }));
+  return [];
+}
+
+const getOffset = (node: unknown): number => (isNode(node) ? (node.range?.[0] ?? 0) : 0);
+
+/** Matches `spaces.x.fields[n]`, and `spaces.x.rows[r][n]`, which is a value of that field. */
+const fieldPath = /^(?<space>spaces\.[^.]+)\.(?:fields|rows\[\d+\])\[(?<position>\d+)\]/;
+
+/** Returns null if the message is not about a field, or if the field has no name. */
+function findFieldName(message: string, document: Document): string | null {
+  const { space, position } = fieldPath.exec(message)?.groups ?? {};
+  if (position === undefined) return null;
+
+  const name = findEntries(document, `${space}.fields[${position}].name`).at(-1);
+  if (name?.step !== '.name') return null;
+  return isScalar(name.value) && name.value.value !== '' ? String(name.value.value) : null;
+}
