@@ -23,6 +23,11 @@ export interface CommandDefinition {
   readonly options: OptionDefinitions;
   /** A typical command line, without the name of the program. */
   readonly example: string;
+  /**
+   * When the command gets the settings of `start`, including `.env`, unless the user gives explicit settings. Default: while `start`
+   * runs, so that a leftover `.env` cannot change a command in production.
+   */
+  readonly projectSettings?: 'always' | 'while start runs' | 'never';
   /** Imports the implementation, so that no command pays for loading the others. */
   readonly load: () => Promise<CommandHandler>;
 }

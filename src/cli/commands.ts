@@ -24,6 +24,7 @@ const developmentCommands: CommandDefinitions = {
       ...readingOptions,
     },
     example: 'init --from data',
+    projectSettings: 'never',
     load: async () => (await import('./init.js')).runInitCommand,
   },
   adopt: {
@@ -42,6 +43,7 @@ const developmentCommands: CommandDefinitions = {
       ...readingOptions,
     },
     example: 'adopt db1:3301 db2:3301 --user reader --password-file secret',
+    projectSettings: 'never',
     load: async () => (await import('./adopt.js')).runAdoptCommand,
   },
   start: {
@@ -56,6 +58,8 @@ const developmentCommands: CommandDefinitions = {
       ...restoreOptions,
     },
     example: 'start --from backups/monday',
+    // `start` loads .env itself, and takes no settings from another `start`.
+    projectSettings: 'never',
     load: async () => (await import('./start.js')).runStartCommand,
   },
   token: {
@@ -88,12 +92,14 @@ const developmentCommands: CommandDefinitions = {
     details: 'The file is operations/spaces.d.ts.',
     options: environmentOption,
     example: 'types',
+    projectSettings: 'always',
     load: async () => (await import('./types.js')).runTypesCommand,
   },
   schema: {
     summary: 'Print the GraphQL schema',
     options: environmentOption,
-    example: 'schema --environment-file .env',
+    example: 'schema',
+    projectSettings: 'always',
     load: async () => (await import('./schema.js')).runSchemaCommand,
   },
 };
@@ -134,6 +140,7 @@ const deploymentCommands: CommandDefinitions = {
       '--quiet': { description: 'Print only the written files and the problems' },
     },
     example: 'setup db1 --certificate /etc/ssl/private/api.pem',
+    projectSettings: 'never',
     load: async () => (await import('./setup.js')).runSetupCommand,
   },
   serve: {
@@ -141,6 +148,7 @@ const deploymentCommands: CommandDefinitions = {
     details: 'Settings come from environment variables: see docs/configuration.md.',
     options: {},
     example: 'serve',
+    projectSettings: 'never',
     load: async () => (await import('./serve.js')).runServeCommand,
   },
   check: {

@@ -2,6 +2,7 @@
 import { type CommandInvocation, parseCommandLine } from './command-line.js';
 import { exitCodes } from './exit-codes.js';
 import { runCommand } from './run-command.js';
+import { commandsByName } from './commands.js';
 
 // Stack traces have the lines of the TypeScript sources.
 process.setSourceMapsEnabled(true);
@@ -24,6 +25,12 @@ switch (commandLine.kind) {
 
 async function runAndExit({ command, load, args }: CommandInvocation): Promise<never> {
   await runCommand(async (shutdown) => {
+    const { projectSettings = 'while start runs' } = commandsByName.get(command) ?? {};
+    if (projectSettings !== 'never') {
+      const { loadProjectSettings } = await import('./project-settings.js');
+      await loadProjectSettings(projectSettings, args);
+    }
+
     const handler = await load();
     return handler(args, shutdown);
   });

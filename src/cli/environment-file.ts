@@ -56,7 +56,8 @@ export async function warnOfUnreadTargets(
   names: readonly string[] = targetVariables,
 ): Promise<void> {
   if (path !== undefined) return;
-  for (const warning of await warnOfDotEnv(process.env, names)) process.stderr.write(`${warning}\n`);
+  const warnings = await warnOfDotEnv(process.env, (name) => names.includes(name));
+  for (const warning of warnings) process.stderr.write(`${warning}\n`);
 }
 
 async function readVariables(path: string): Promise<EnvironmentFile> {

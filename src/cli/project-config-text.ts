@@ -1,5 +1,8 @@
+import { randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
+import { isPortFree } from '../local/ports.js';
+import { generateDevelopmentPassword } from '../config/access-mode.js';
 
 const installedDocsFolder = 'node_modules/employee-gateway/docs/';
 
@@ -27,17 +30,46 @@ const declaredSpaces = /(?<=^(?<indentation> +)spaces:\n).*?\n(?=\n)/ms;
 
 /**
  * Adapts the config.yaml of this package to a project that has installed the package. `spaceLines` replace the spaces of the
- * example.
+ * example. The project gets its own ports and passwords, so that it runs beside other projects, and cannot log in to their nodes.
  */
 export async function buildProjectConfigText(spaceLines?: readonly string[]): Promise<string> {
   const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
-  const projectText = moveSpacesToTop(addNewerSettings(shippedText));
+  const ownText = await replacePorts(replacePasswords(shippedText));
+  const projectText = moveSpacesToTop(addNewerSettings(ownText));
   const text = schemaComment + projectText.replaceAll('docs/', installedDocsFolder);
 
   return text.replace(declaredSpaces, (shippedSpaces, indentation: string) => {
     const indent = (lines: readonly string[]) => lines.map((line) => `${indentation}  ${line}\n`).join('');
     return spaceLines === undefined ? shippedSpaces + indent(sampleSpaceLines) : indent(spaceLines);
   });
+}
+
+function replacePasswords(configText: string): string {
+  return configText.replaceAll(/(?<=^ +password: ')[^']+/gm, generateDevelopmentPassword);
+}
+
+/** Ten ports per project leave room for further nodes. The range ends below the ports of test gateways, and of outgoing connections. */
+const portBlocks = { firstPort: 10_000, size: 10, count: 400 };
+const maxPortAttempts = 20;
+
+async function replacePorts(configText: string): Promise<string> {
+  let port = await choosePortBlock();
+  return configText.replaceAll(/(?<=uri: '127\.0\.0\.1:)\d+/g, () => {
+    port += 1;
+    return String(port);
+  });
+}
+
+/** Resolves to the first port of a free block. The choice is random, because the ports of stopped projects are free too. */
+async function choosePortBlock(): Promise<number> {
+  const { firstPort, size, count } = portBlocks;
+  for (let attempt = 1; ; attempt += 1) {
+    const blockStart = firstPort + size * randomInt(count);
+    const ports = Array.from({ length: size }, (_, offset) => blockStart + offset);
+    const areFree = await Promise.all(ports.map((port) => isPortFree({ host: '127.0.0.1', port })));
+    // A process that may not listen at all still gets its project.
+    if (areFree.every(Boolean) || attempt === maxPortAttempts) return blockStart;
+  }
 }
 
 /** Adds the settings that the package's own config.yaml must lack, because nodes of older versions read that file during an upgrade. */

@@ -15,7 +15,7 @@ const closeTimeoutMs = 3_000;
 
 /** `employee-gateway serve`: runs the gateway for nodes that are started elsewhere. */
 export async function runServeCommand(_args: CommandArguments, shutdown: Shutdown): Promise<number> {
-  const configuration = await readCommandConfiguration();
+  const configuration = await readCommandConfiguration(undefined, { listens: true });
   const log = await openLog(configuration.settings);
   try {
     await serveUntilShutdown(configuration, log, shutdown);

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { isLoopbackHost } from '../auth/loopback.js';
 import { OperatorError } from '../base/errors.js';
 import { pageNames, type PageName } from '../http/pages/page-names.js';
@@ -100,6 +101,13 @@ export const defaultCredentials: ReadonlyMap<string, string> = new Map([
   ['storage', 'storage'],
 ]);
 
+/** Returns a password for a new project. It has no character that Tarantool 2.6 would misread in the URI of a peer. */
+export const generateDevelopmentPassword = (): string => `development-${randomBytes(6).toString('hex')}`;
+
+/** True for a public password, and for a generated password, which is committed with the project and so is no secret either. */
+export const isDefaultPassword = (user: string, password: string): boolean =>
+  defaultCredentials.get(user) === password || /^development-[0-9a-f]{12}$/.test(password);
+
 /** Returns the Tarantool users, from config.yaml and the gateway's login, that still have their default password. */
 export function findUsersWithDefaultPassword(
   { users }: Pick<ClusterDefinition, 'users'>,
@@ -108,7 +116,7 @@ export function findUsersWithDefaultPassword(
   const passwordsByUser = new Map(users);
   passwordsByUser.set(login.user, login.password);
   return [...passwordsByUser]
-    .filter(([user, password]) => defaultCredentials.get(user) === password)
+    .filter(([user, password]) => password !== null && isDefaultPassword(user, password))
     .map(([user]) => user);
 }
 

@@ -3,7 +3,7 @@ import type { TrustedManifest } from '../graphql/trusted-documents.js';
 import { ConfigError } from '../base/errors.js';
 import { packageRoot } from '../base/package-root.js';
 import { type ClusterDefinition, type Login, readClusterConfig } from './cluster-config.js';
-import { cleanVariableValue } from './environment.js';
+import { isVariableSet } from './environment.js';
 import { readLogin } from './login.js';
 import { inspectPermissionSettings, warnOfPermissionSettings } from './permission-settings.js';
 import { type ProjectSearchResult, findNearestProject } from './project-config.js';
@@ -28,7 +28,7 @@ export interface Configuration {
  */
 export async function readSettings(environment: NodeJS.ProcessEnv) {
   const cwd = process.cwd();
-  const isConfigNamed = cleanVariableValue(environment['CLUSTER_CONFIG'] ?? '') !== '';
+  const isConfigNamed = isVariableSet(environment, 'CLUSTER_CONFIG');
   const project = isConfigNamed ? null : await findNearestProject(cwd);
   const settings = parseSettings(environment, { cwd, packageRoot, projectConfig: project?.path });
   return { cwd, project, settings };

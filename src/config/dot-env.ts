@@ -28,18 +28,18 @@ export async function loadDotEnv(environment: NodeJS.ProcessEnv): Promise<readon
 /**
  * Resolves to a warning if the project's `.env` has variables that `environment` lacks. Commands that also run in
  * production give this warning instead of loading the file: a `.env` that is left over from development must not
- * change their settings. `names` limits the warning to these variables. Never rejects.
+ * change their settings. `isRelevant` limits the warning to some variables. Never rejects.
  */
 export async function warnOfDotEnv(
   environment: Environment,
-  names?: readonly string[],
+  isRelevant: (name: string) => boolean = () => true,
 ): Promise<readonly string[]> {
   const path = await findDotEnv(environment);
   if (path === null) return [];
   const file = await readDotEnv(path).catch(() => null);
   if (file === null) return [];
 
-  const namesInFile = Object.keys(file.variables).filter((name) => names?.includes(name) ?? true);
+  const namesInFile = Object.keys(file.variables).filter(isRelevant);
   const unsetNames = namesInFile.filter((name) => environment[name] === undefined);
   if (unsetNames.length === 0) return [];
   return [

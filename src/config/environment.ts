@@ -99,6 +99,10 @@ export function cleanVariableValue(text: string): string {
   return insideQuotes === undefined ? trimmed : insideQuotes.trim();
 }
 
+/** An empty variable counts as unset. */
+export const isVariableSet = (environment: Environment, name: string): boolean =>
+  cleanVariableValue(environment[name] ?? '') !== '';
+
 /** Returns a warning if the name of a variable resembles a setting that is not set. */
 function warnIfMisspelled(name: string, unsetSettings: readonly string[]): readonly string[] {
   const synonym = unsetSettings.find((setting) => normalizeName(setting) === normalizeName(name));

@@ -50,7 +50,9 @@ const serverVariables = {
   // The port in the examples of Apollo Server.
   PORT: integerInRange({ min: 0, max: 65_535, note: ' (0: any free port)' })
     .default(4000)
-    .describe('The port to listen on. 0 takes any free port.'),
+    .describe(
+      'The port to listen on. 0 takes any free port. Without it, `start` takes the next free port if another `start` has the default.',
+    ),
   CORS_ORIGINS: httpOriginList
     .default([])
     .describe(
@@ -294,7 +296,7 @@ export function defineVariables(directories: Directories) {
 }
 
 /** Returns `.data` in the folder of the project, but never inside node_modules, which an upgrade replaces. */
-function chooseDefaultDataDir(cwd: string, projectConfig: string | undefined): string {
+export function chooseDefaultDataDir(cwd: string, projectConfig: string | undefined): string {
   const projectFolder = projectConfig === undefined ? cwd : dirname(projectConfig);
   const outsideNodeModules = projectFolder.replace(/\/node_modules(?:\/.*)?$/, '/');
   return join(outsideNodeModules, '.data');

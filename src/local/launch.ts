@@ -30,6 +30,10 @@ import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
 import { ProjectWatcher, type ReloadableGateway } from './project-watcher.js';
 import { createStartTimeoutError, listShardViews, reportShards } from './shard-reports.js';
 import { type TarantoolBinary, findTarantool } from '../node-setup/tarantool-binary.js';
+import { isVariableSet } from '../config/environment.js';
+import { assignGatewayPort } from './gateway-port.js';
+import { recordRunningStart } from './running-start.js';
+import { getAppliedConfigPath } from './applied-config.js';
 
 /** How long the cluster may take to become ready. Even a first start normally takes only two or three seconds. */
 const startTimeoutMs = 60_000;
@@ -85,6 +89,8 @@ interface LaunchContext {
   /** The cleanup steps, which run in reverse order when the launch ends. */
   readonly releases: DisposeStack;
   readonly backup: StartBackup | undefined;
+  /** True if the environment names config.yaml, so that the nodes need not be those of the working directory's project. */
+  readonly isConfigNamed: boolean;
 }
 
 /**
@@ -96,6 +102,7 @@ export async function launchLocalCluster(
   factory: ClusterServiceFactory,
   { backup }: { backup?: StartBackup | undefined } = {},
 ): Promise<number> {
+  const isConfigNamed = isVariableSet(process.env, 'CLUSTER_CONFIG');
   // .env is loaded into the environment of the process, because custom operations and nodes read it too.
   const dotEnvWarnings = await loadDotEnv(process.env);
   const terminal = openTerminal(process.stdout, process.env);
@@ -105,8 +112,8 @@ export async function launchLocalCluster(
   checkClusterIsLocal(configuration, backup?.folder);
   checkLogin(configuration);
 
-  const plan = { configuration, gateway: factory.getListenAddress(configuration.settings) };
-  const gatewayWarnings = plan.gateway === null ? [] : await prepareGateway(configuration);
+  const hasGateway = factory.getListenAddress(configuration.settings) !== null;
+  const gatewayWarnings = hasGateway ? await prepareGateway(configuration) : [];
   printWarnings(terminal, [...configuration.warnings, ...gatewayWarnings]);
 
   const tarantool = await findTarantool({
@@ -117,7 +124,21 @@ export async function launchLocalCluster(
 
   const releases = new DisposeStack();
   try {
-    await runCluster({ configuration, plan, factory, tarantool, terminal, shutdown, releases, backup });
+    const chosen = hasGateway
+      ? await assignGatewayPort(configuration, { terminal, releases })
+      : configuration;
+    const plan = { configuration: chosen, gateway: factory.getListenAddress(chosen.settings) };
+    await runCluster({
+      configuration: chosen,
+      plan,
+      factory,
+      tarantool,
+      terminal,
+      shutdown,
+      releases,
+      backup,
+      isConfigNamed,
+    });
     return 0;
   } finally {
     const released = releases.releaseAll();
@@ -150,6 +171,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
   const { configuration, plan, factory, tarantool, terminal, shutdown, releases } = context;
   const restoreBackup = await planBackupRestoration(context);
   const nodes = await prepareNodes(plan, { tarantool, terminal, releases });
+  if (!context.isConfigNamed) await recordRunningStart(configuration.settings, releases);
   await restoreBackup?.();
   shutdown.signal.throwIfAborted();
 
@@ -177,7 +199,12 @@ async function runCluster(context: LaunchContext): Promise<void> {
   printSummary(context, { service, nodes, startupSeconds });
   printWarnings(terminal, service.listWarnings?.() ?? []);
 
-  const stopReporting = reportShards(shards, { terminal, configPath: configuration.cluster.path });
+  const appliedPath = plan.gateway === null ? null : getAppliedConfigPath(configuration.settings.dataDir);
+  const stopReporting = reportShards(shards, {
+    terminal,
+    configPath: configuration.cluster.path,
+    appliedPath,
+  });
   releases.push(stopReporting);
   const stopSupervising = superviseNodes(nodes, context);
   releases.push(stopSupervising);

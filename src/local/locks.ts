@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { realpath } from 'node:fs/promises';
-import { connect, createServer } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { formatAddress } from '../base/address.js';
@@ -50,6 +50,22 @@ export async function lockDirectory(directory: string, options: LockOptions): Pr
   ]);
 }
 
+/** True if the process exists, and the data directory is locked. Needs no reply from the process, which can be busy. */
+export async function holdsDirectoryLock(pid: number, directory: string): Promise<boolean> {
+  try {
+    process.kill(pid, 0);
+    if (process.platform !== 'linux') return true;
+
+    const socket = connectToLock(await realpath(directory));
+    await once(socket, 'connect');
+    socket.destroy();
+    return true;
+  } catch {
+    // The process, the directory or the lock is gone.
+    return false;
+  }
+}
+
 /** Takes the lock of `key`: the real path of a data directory, or an address. Resolves to false if the lock is already held. */
 export async function tryLock(key: string, { cluster, releases }: LockOptions): Promise<boolean> {
   if (process.platform !== 'linux') return true;
@@ -77,7 +93,7 @@ const isAddressInUse = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
 
 /**
- * Resolves to one warning if another project has locked the address of a node, else to an empty list. All new projects have the
+ * Resolves to one warning if another project has locked the address of a node, else to an empty list. A copy of a project has the
  * same addresses and passwords, so a command would otherwise use the nodes of the other project unnoticed.
  */
 export async function findOtherProjectWarnings(cluster: ClusterDefinition): Promise<readonly string[]> {
@@ -101,9 +117,12 @@ function buildSocketPath(key: string): string {
   return `\0employee-gateway-${hash.slice(0, 32)}`;
 }
 
+const connectToLock = (key: string): Socket =>
+  connect({ path: buildSocketPath(key), signal: AbortSignal.timeout(holderTimeoutMs) });
+
 /** Asks the holder of a lock to identify itself. Resolves to null if the lock is free, or the holder does not reply. */
 async function readHolder(key: string): Promise<LockHolder | null> {
-  const socket = connect({ path: buildSocketPath(key), signal: AbortSignal.timeout(holderTimeoutMs) });
+  const socket = connectToLock(key);
   const reply = await text(socket).catch(() => '');
 
   // The reply is "<pid> <project folder>", or only "<pid>".

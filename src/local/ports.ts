@@ -22,12 +22,8 @@ const greetingTimeoutMs = 500;
  * its limit of open files.
  */
 export async function probePort({ host, port }: Address): Promise<PortState> {
-  const server = createServer();
   try {
-    server.listen({ host: host === '*' ? '0.0.0.0' : host, port });
-    await once(server, 'listening');
-    server.close();
-    await once(server, 'close');
+    await listenBriefly({ host, port });
     return { kind: 'free' };
   } catch (error) {
     const hasTooManyOpenFiles = explainOpenFileLimit(error) !== null;
@@ -39,6 +35,21 @@ export async function probePort({ host, port }: Address): Promise<PortState> {
     const byTarantool = await hasTarantoolGreeting({ host, port });
     return { kind: 'taken', byTarantool };
   }
+}
+
+/** True if this process could listen on the address. Unlike `probePort`, never connects to the program that has the port. */
+export const isPortFree = (address: Address): Promise<boolean> =>
+  listenBriefly(address).then(
+    () => true,
+    () => false,
+  );
+
+async function listenBriefly({ host, port }: Address): Promise<void> {
+  const server = createServer();
+  server.listen({ host: host === '*' ? '0.0.0.0' : host, port });
+  await once(server, 'listening');
+  server.close();
+  await once(server, 'close');
 }
 
 /** Connects to the address, and resolves to true if the server identifies itself as Tarantool. */

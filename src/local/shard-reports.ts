@@ -2,12 +2,16 @@
  * Reports the state of a local cluster on the terminal. Each shard is one replica set, and its view is the last known state of its
  * nodes. A sharded cluster distributes its rows in `bucketCount` buckets; without sharding, `bucketCount` is null.
  */
+import { readFileSync } from 'node:fs';
 import { OperatorError } from '../base/errors.js';
+import { decodeText } from '../base/text-file.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { countServedBuckets, type ObservedShards, findLeaderStatus } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
+import type { ReportedDeclarationProblem } from '../tarantool/node-status.js';
 import type { Terminal } from '../base/terminal.js';
 import { describeDeclarationProblems, describeLeadershipChange, type NamedShardView } from './messages.js';
+import { createMessageLocator } from '../config/message-locations.js';
 
 /** Returns the name of a shard for the output; null without sharding, where the only replica set needs no name. */
 const getDisplayName = ({ bucketCount }: ObservedShards, name: string): string | null =>
@@ -19,13 +23,19 @@ export const prefixWithShard = (shard: string | null, text: string): string =>
 export const listShardViews = (shards: ObservedShards): readonly NamedShardView[] =>
   shards.all.map(({ name, replicaSet }) => ({ ...replicaSet.view, shard: getDisplayName(shards, name) }));
 
+interface ConfigPaths {
+  readonly configPath: string;
+  /** The copy that the nodes read; null if they read config.yaml itself, which can have been edited since. */
+  readonly appliedPath: string | null;
+}
+
 /**
  * Prints each change of leadership. Also prints, now and whenever they change, the problems that keep the spaces from being as
  * config.yaml declares them, and the errors of the nodes' background jobs. Returns a function that stops the reports.
  */
 export function reportShards(
   shards: ObservedShards,
-  { terminal, configPath }: { terminal: Terminal; configPath: string },
+  { terminal, ...paths }: { terminal: Terminal } & ConfigPaths,
 ): () => void {
   return attachToShards(shards, ({ name, replicaSet }) => {
     const print = (text: string) => terminal.say(prefixWithShard(getDisplayName(shards, name), text));
@@ -35,7 +45,7 @@ export function reportShards(
     function printChangedProblems({ declarationProblems }: ReplicaSetView): void {
       if (declarationProblems === printedProblems) return;
       printedProblems = declarationProblems;
-      const text = describeDeclarationProblems(declarationProblems ?? [], configPath);
+      const text = describeServedProblems(declarationProblems ?? [], paths);
       const color = declarationProblems === undefined ? 'green' : 'yellow';
       print(terminal.paint(color, text));
     }
@@ -60,6 +70,32 @@ export function reportShards(
       stopLeadershipReports();
     };
   });
+}
+
+/** The nodes report on the applied configuration. After a refused save, that is not what config.yaml has. */
+function describeServedProblems(
+  problems: readonly ReportedDeclarationProblem[],
+  { configPath, appliedPath }: ConfigPaths,
+): string {
+  if (appliedPath === null) return describeDeclarationProblems(problems, configPath);
+
+  const appliedText = readTextOrEmpty(appliedPath);
+  const isApplied = appliedText === readTextOrEmpty(configPath);
+  const locate = createMessageLocator(appliedText);
+  const located = problems.map((problem) => ({ ...problem, path: locate(problem.path) }));
+  return describeDeclarationProblems(
+    located,
+    isApplied ? configPath : `the last good version of ${configPath}`,
+  );
+}
+
+/** Reads synchronously, so that reports keep their order. */
+function readTextOrEmpty(path: string): string {
+  try {
+    return decodeText(readFileSync(path));
+  } catch {
+    return '';
+  }
 }
 
 /**

@@ -4,7 +4,7 @@ import { readKeyFile } from '../../auth/create-authenticator.js';
 import { isLoopbackHost } from '../../auth/loopback.js';
 import {
   decideAccessMode,
-  defaultCredentials,
+  isDefaultPassword,
   decideMaxConnections,
   decideRateLimit,
   findUsersWithDefaultPassword,
@@ -62,7 +62,7 @@ async function inspectFiles(
   algorithms: readonly Algorithm[],
 ): Promise<readonly SettingFile[]> {
   const hasSecretPasswords = [...cluster.users].some(
-    ([user, password]) => password !== null && password !== defaultCredentials.get(user),
+    ([user, password]) => password !== null && !isDefaultPassword(user, password),
   );
   const nextFile = settings.tarantoolNextPasswordFile;
   const hasNextPassword = nextFile !== null && (await readNextPasswordFile(nextFile)) !== null;

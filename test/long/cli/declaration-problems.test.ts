@@ -23,6 +23,8 @@ const equalNames = 'spaces.employees.fields[1]: name is unique, but rows 1 and 3
 const otherType =
   'spaces.offices.fields[1]: declared as unsigned, but it is stored as string; add another field';
 
+const omitLines = (output: string): string => output.replaceAll(/line \d+, /g, '');
+
 beforeAll(async () => {
   place = await Place.create();
   await declare(false, 'string');
@@ -46,10 +48,10 @@ async function run(command: string, ...options: readonly string[]) {
 }
 
 test('npm start prints them with what to do', async () => {
-  const [list] = await start.waitForOutput(
+  const [list = ''] = await start.waitForOutput(
     /The spaces in .* have problems\. Everything else works\.\n.*employees.*\n.*offices.*\nChange the declaration/,
   );
-  expect(list).toContain(`  - ${equalNames}\n  - ${otherType}\n`);
+  expect(omitLines(list)).toContain(`  - field name: ${equalNames}\n  - field title: ${otherType}\n`);
 });
 
 test('the error of a request for a space that is not served says why', async () => {
@@ -62,13 +64,15 @@ test('check, topology and /readyz list them', async () => {
   const checked = await run('check');
   expect(checked.code).toBe(1);
   expect(checked.output.match(/^error +schema +.*$/gm)).toEqual([
-    expect.stringContaining(equalNames),
+    expect.stringContaining(`field name: ${equalNames}`),
     expect.stringContaining(otherType),
   ]);
 
   const topology = await run('topology');
   expect(topology.code).toBe(0);
-  expect(topology.output).toContain(`!  ${equalNames}\n!  ${otherType}\n`);
+  expect(omitLines(topology.output)).toContain(
+    `!  field name: ${equalNames}\n!  field title: ${otherType}\n`,
+  );
   const paths = ['spaces.employees.fields[1]', 'spaces.offices.fields[1]'].map((path) => ({ path }));
   expect(JSON.parse((await run('topology', '--json')).output)).toMatchObject({ declarationProblems: paths });
 
@@ -87,6 +91,6 @@ test('npm start prints the list again when a row is corrected, not when another 
     new RegExp(`^[^]{${before}}[^]*The spaces in .* have problems[^]*Change the declaration`),
   );
   const printed = start.output.slice(before);
-  expect(printed.match(/ - spaces\..*/g)).toEqual([` - ${otherType}`]);
+  expect(omitLines(printed).match(/ - field .*/g)).toEqual([` - field title: ${otherType}`]);
   expect(printed).not.toContain('no problems any more');
 });

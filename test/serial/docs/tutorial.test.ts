@@ -11,11 +11,10 @@ import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Follows docs/tutorial.md as it ships, with the commands and files of its code blocks. Only the ports differ. */
 
-const [gatewayPort, pagePort, ...nodePorts] = await findFreePorts(5);
+const [gatewayPort, pagePort] = await findFreePorts(2);
 const freePorts = new Map([
   ['4000', gatewayPort],
   ['8080', pagePort],
-  ...nodePorts.map((port, index) => [`330${index + 1}`, port] as const),
 ]);
 const gatewayUrl = `http://127.0.0.1:${gatewayPort}`;
 const environment = {
@@ -66,7 +65,6 @@ async function startProject(): Promise<Launched> {
   const [commands = ''] = blocksOf('Start');
   const [init = '', start = ''] = commands.split('\n');
   await run(init);
-  await write('config.yaml', withFreePorts(await read('config.yaml')));
   const terminal = launch(start);
   await terminal.waitForOutput(/^Ready/m, 90_000);
   return terminal;

@@ -97,7 +97,7 @@ function testProject(install: string, type: 'commonjs' | 'module'): void {
   });
 
   test('start serves the example and its pages, with the data in the folder', async () => {
-    // The default ports can be in use. `init` copies these.
+    // The default ports can be in use.
     for (const [index, port] of (await findFreePorts(3)).entries())
       await run(`sed -i "s/:330${index + 1}'/:${port}'/" ${application}/config.yaml`);
     const start = launch(`${program} start`);

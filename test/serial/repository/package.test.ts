@@ -126,7 +126,7 @@ test('it loads operations, and each command exits although they have left a time
   expect((await run('schema')).stdout).toContain('raiseSalaries');
   await writeFile(join(project, 'operations/key.js'), 'process.env.SHOP_KEY.trim();');
   await writeFile(join(project, '.env'), 'SHOP_KEY=1');
-  await expect(run('schema')).rejects.toThrow('--environment-file');
+  expect((await run('schema')).stdout).toContain('raiseSalaries');
   expect((await run('schema', '--environment-file', '.env')).stdout).toContain('raiseSalaries');
   await run('check', '--settings', '--environment-file', '.env').catch((error: unknown) =>
     expect(error).toMatchObject({ code: 1 }),
