@@ -2,6 +2,7 @@ import { asError, ConfigError } from '../base/errors.js';
 import { TextFileError, readTextFile } from '../base/text-file.js';
 import { type DefinitionResult, type ClusterContent, defineCluster } from './definition.js';
 import { parseTarantoolYaml } from './tarantool-yaml.js';
+import { createMessageLocator } from './message-locations.js';
 
 /** The nodes, users and spaces of a Tarantool cluster, as its config.yaml describes them. */
 export interface ClusterDefinition extends ClusterContent {
@@ -35,9 +36,12 @@ export function parseClusterConfig(path: string, text: string): ClusterDefinitio
   if (lastParsed?.text === text && lastParsed.cluster.path === path) return lastParsed.cluster;
 
   const definition = parseDefinition(path, text);
-  if (definition.kind === 'invalid') throw createConfigError(path, definition.problems);
-  lastParsed = { text, cluster: { path, ...definition.cluster } };
-  return lastParsed.cluster;
+  const locate = createMessageLocator(text);
+  if (definition.kind === 'invalid') throw createConfigError(path, definition.problems.map(locate));
+
+  const cluster = { path, ...definition.cluster, warnings: definition.cluster.warnings.map(locate) };
+  lastParsed = { text, cluster };
+  return cluster;
 }
 
 /**
