@@ -1,5 +1,5 @@
 /** Returns a function that calls `compute` once for each object. A result is kept only as long as its object. */
-export function memoize<Key extends object, Result extends object>(
+export function memoize<Key extends object, Result extends object | string>(
   compute: (key: Key) => Result,
 ): (key: Key) => Result {
   const results = new WeakMap<Key, Result>();

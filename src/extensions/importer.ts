@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, Module } from 'node:module';
 import { dirname, join, relative, resolve, sep } from 'node:path';
+import { compileFunction } from 'node:vm';
 import type { Jiti, JitiOptions, TransformOptions } from 'jiti';
 import { decodeText } from '../base/text-file.js';
 import * as api from './api.js';
@@ -34,12 +35,18 @@ interface JitiHooks {
 const nodeRequire = createRequire(import.meta.url);
 const resolveJitiFile = (name: string): string => join(nodeRequire.resolve('jiti'), '../../dist', name);
 
+type JitiFactory = (id: string, options: JitiOptions, hooks: JitiHooks) => Jiti;
+
+/** The compiled CommonJS module of jiti, which each reload runs again. */
+let runJitiModule: ReturnType<typeof compileFunction> | undefined;
+
 /** Loads a new copy of jiti. A used copy remembers each missing package.json, and would not find a newly installed package. */
-function loadFreshJiti(): (id: string, options: JitiOptions, hooks: JitiHooks) => Jiti {
-  const path = resolveJitiFile('jiti.cjs');
-  delete nodeRequire.cache[path];
-  const requireFromJiti = createRequire(path);
-  return requireFromJiti(path);
+function loadFreshJiti(): JitiFactory {
+  const filename = resolveJitiFile('jiti.cjs');
+  runJitiModule ??= compileFunction(readFileSync(filename, 'utf8'), ['module', 'require'], { filename });
+  const module = new Module(filename);
+  runJitiModule(module, createRequire(filename));
+  return module.exports;
 }
 
 /** True for the extensions .js, .cjs and .mjs. */

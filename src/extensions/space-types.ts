@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listCustomPermissions } from '../auth/permission-names.js';
 import { getErrorMessage, OperatorError } from '../base/errors.js';
+import { memoize } from '../base/memoize.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
 import { getFormerNameMap, listSpaceNames } from '../records/model/former-names.js';
 import { listGraphqlNames } from '../records/model/names.js';
@@ -49,7 +50,7 @@ export async function writeSpaceTypes(project: ProjectConfig): Promise<void> {
   if (!existsSync(folder)) return;
 
   const typesPath = join(folder, 'spaces.d.ts');
-  const types = printSpaceTypes(project.spaces, listCustomPermissions(project), project);
+  const types = printProjectTypes(project);
   try {
     const savedTypes = await readFile(typesPath, 'utf8').catch(() => null);
     if (savedTypes !== types) await writeFile(typesPath, types);
@@ -68,12 +69,16 @@ export async function findStaleTypesWarnings(project: ProjectConfig): Promise<re
   const savedTypes = await readFile(path, 'utf8').catch(() => null);
   if (savedTypes === null) return [];
 
-  const currentTypes = printSpaceTypes(project.spaces, listCustomPermissions(project), project);
+  const currentTypes = printProjectTypes(project);
   if (stripFormatting(savedTypes) === stripFormatting(currentTypes)) return [];
   return [
     `${path} does not match config.yaml, so tsc checks the operations against other fields: run employee-gateway types`,
   ];
 }
+
+const printProjectTypes = memoize((project: ProjectConfig) =>
+  printSpaceTypes(project.spaces, listCustomPermissions(project), project),
+);
 
 /** Removes the header comment, and what Git or a formatter can change: whitespace, quotes, parentheses and separators. */
 const stripFormatting = (types: string): string => types.replace(/^\W*Generated .*|[\s'"();|]/g, '');

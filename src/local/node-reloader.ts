@@ -15,6 +15,8 @@ import { createMessageLocator } from '../config/message-locations.js';
 
 interface NodeReloaderOptions {
   readonly shards: ObservedShards;
+  /** The configuration with which the nodes have started. */
+  readonly cluster: ClusterDefinition;
   readonly dataDir: string;
   /** Aborted when the process shuts down. */
   readonly signal: AbortSignal;
@@ -44,10 +46,12 @@ export class NodeReloader {
   #outdatedNodes = new Set<string>();
   /** The config.yaml of the last successful `apply`; null before the first. */
   #appliedText: string | null = null;
+  #appliedCluster: ClusterDefinition;
 
-  constructor({ shards, dataDir, signal }: NodeReloaderOptions) {
+  constructor({ shards, cluster, dataDir, signal }: NodeReloaderOptions) {
     this.#nodes = new NodeSteps(shards, { evaluate: createConsoleEvaluator(dataDir), signal });
     this.#dataDir = dataDir;
+    this.#appliedCluster = cluster;
   }
 
   /**
@@ -59,7 +63,7 @@ export class NodeReloader {
     text: string,
     reloadGateway: ReloadGateway,
   ): Promise<readonly string[]> {
-    if (text === this.#appliedText) {
+    if (cluster === this.#appliedCluster || text === this.#appliedText) {
       // Only the project's code can have changed, so the nodes need no reload.
       await reloadGateway(async () => {});
       return [];
@@ -91,6 +95,7 @@ export class NodeReloader {
     }
     this.#outdatedNodes = new Set(release.outdatedNodes);
     this.#appliedText = text;
+    this.#appliedCluster = cluster;
 
     // Some steps can run only after all nodes and gateways have the new configuration.
     const hasFinalSteps = plan.steps.some(({ stage }) => stage === releaseStages.allAgree);

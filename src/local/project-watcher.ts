@@ -53,7 +53,8 @@ export class ProjectWatcher {
   constructor(options: ProjectWatcherOptions) {
     const { configuration, shards, signal } = options;
     this.#options = options;
-    this.#nodeReloader = new NodeReloader({ shards, signal, dataDir: configuration.settings.dataDir });
+    const { cluster, settings } = configuration;
+    this.#nodeReloader = new NodeReloader({ shards, cluster, signal, dataDir: settings.dataDir });
     // The launcher has already printed these warnings.
     this.#printedWarnings = configuration.warnings.map(omitLine);
   }
