@@ -1,25 +1,18 @@
 /* The entry point of the GraphQL Playground page. It loads the prebuilt script of that editor, and configures it for the gateway. */
 
+import { showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
-import { toGatewayUrl } from '../gateway-url.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { connectTimeoutMs } from '../socket-client.js';
+import { repairControls } from './controls.js';
+import { dispatch } from './library.js';
+import { takeOverRuns } from './runs.js';
+import { repairSchemaLoading } from './schema.js';
+import { applyDefaultSettings, repairSettings } from './settings.js';
+import { gatewayEndpoint as endpoint } from './transport.js';
 
-/** The globals that Playground's script, middleware.js, defines. */
-declare global {
-  interface Window {
-    GraphQLPlayground: { init(root: Element | null, options: object): void };
-    /** Playground's Redux store. */
-    s: { dispatch(action: { type: string; payload: object }): void };
-    /** Playground's editor, with the element that shows the results. */
-    g?: { readonly resultComponent: Element | null };
-  }
-}
-
-const endpoint = toGatewayUrl('graphql').href;
-const subscriptionEndpoint = endpoint.replace(/^http/, 'ws');
 document.title = `GraphQL Playground · ${await loadProjectName()}`;
 const spaces = await fetchSpaces();
 await chooseEditorStorage(spaces);
@@ -30,8 +23,8 @@ library.src = document.querySelector('#library')?.getAttribute('href') ?? '';
 library.addEventListener('load', openEditor);
 document.head.append(library);
 
-// Tests whether WebSockets connect. If they are blocked, Playground's own message would blame the URL of the endpoint.
-const probe = new WebSocket(subscriptionEndpoint, 'graphql-ws');
+// Tests whether WebSockets connect. If they are blocked, a subscription would only report that it is reconnecting.
+const probe = new WebSocket(endpoint.replace(/^http/, 'ws'), 'graphql-transport-ws');
 probe.addEventListener('open', () => probe.close());
 probe.addEventListener('error', () => void reportBlockedSockets());
 // Closing a socket that is still connecting fires `error`, so a connection that hangs is reported too.
@@ -42,44 +35,36 @@ function openEditor(): void {
   // Removes the query string, from which Playground would read an endpoint: a crafted link could send a user's queries to another site.
   history.replaceState(null, '', location.pathname);
 
+  takeOverRuns();
+  repairSettings();
+  repairControls();
+
   // Playground stores the tabs of all endpoints in one JSON text, which has the URL of each endpoint.
   const hasStoredTabs = localStorage.getItem('graphql-playground')?.includes(`"${endpoint}"`) === true;
   window.GraphQLPlayground.init(document.querySelector('#root'), {
     endpoint,
-    subscriptionEndpoint,
     setTitle: false,
-    // Polling would load the schema every 2 s.
-    settings: { 'schema.polling.enable': false, 'request.credentials': 'same-origin' },
     // `tabs` would replace the stored tabs and history, so the examples are passed only on the first visit.
     tabs: hasStoredTabs
       ? undefined
       : buildEditorExamples(spaces ?? []).map((example) => ({ ...example, endpoint })),
   });
+  if (!hasStoredTabs) applyDefaultSettings();
+  repairSchemaLoading();
 
   for (const { name, query, variables } of examplesFromLink) {
-    window.s.dispatch({ type: 'NEW_SESSION', payload: { endpoint } });
-    window.s.dispatch({ type: 'EDIT_NAME', payload: { name } });
-    window.s.dispatch({ type: 'EDIT_QUERY', payload: { query } });
-    window.s.dispatch({ type: 'EDIT_VARIABLES', payload: { variables } });
+    dispatch('NEW_SESSION', { endpoint });
+    dispatch('EDIT_NAME', { name });
+    dispatch('EDIT_QUERY', { query });
+    dispatch('EDIT_VARIABLES', { variables });
   }
 
-  void watchSchema(() => window.s.dispatch({ type: 'REFETCH_SCHEMA', payload: {} }));
-  scrollToNewResults();
-}
-
-/** Keeps the latest event of a subscription in view. Playground itself scrolls only when its editor changes. */
-function scrollToNewResults(): void {
-  const observer = new MutationObserver((changes) => {
-    const results = window.g?.resultComponent;
-    const hasNewResult = changes.some(({ target }) => target === results);
-    if (hasNewResult) results?.scrollTo({ top: results.scrollHeight });
-  });
-  observer.observe(document.body, { childList: true, subtree: true });
+  void watchSchema(() => dispatch('REFETCH_SCHEMA'));
 }
 
 async function reportBlockedSockets(): Promise<void> {
-  const status = document.querySelector('#link');
-  status?.append('WebSockets do not connect, and Playground needs them for subscriptions.');
+  const problem = 'WebSockets do not connect, and Playground needs them for subscriptions.';
+  showNotice('blocked sockets', problem);
 
   const servedPaths = await loadServedPages();
   if (servedPaths !== null && !servedPaths.has('/graphiql')) return;
@@ -87,5 +72,5 @@ async function reportBlockedSockets(): Promise<void> {
   const link = document.createElement('a');
   link.href = './graphiql';
   link.textContent = 'GraphiQL';
-  status?.append(' ', link, ' can use event streams instead.');
+  showNotice('blocked sockets', problem, ' ', link, ' can use event streams instead.');
 }

@@ -26,7 +26,7 @@ afterAll(async () => {
 const open = useBrowser();
 
 // Browsers log responses with status 401.
-const forgives = /\b401\b/;
+const forgives = /UNAUTHENTICATED|\b401\b/;
 const openConsole = async () => (await open(gateway.url, { forgives })).page;
 
 const field = (page: Page) => page.getByRole('textbox', { name: 'Access token' });
@@ -173,6 +173,22 @@ test.each([
   await page.getByRole('button', { name: 'Clear token' }).click();
   await field(page).waitFor();
   expect(await page.evaluate('({ ...localStorage, ...sessionStorage })')).toEqual({});
+});
+
+test('Playground shows why a subscription is refused, and subscribes with a typed token', async () => {
+  const { page } = await open(`${gateway.url}/playground`, { forgives });
+  await seeText(page, '#root', /UNAUTHENTICATED/);
+  const play = page.locator('[title^="Execute Query"]');
+  await play.click();
+  await seeText(page, '#root', /closed with code 4403.*token/);
+
+  await page.getByText('HTTP Headers').click();
+  await page.locator('.CodeMirror').nth(1).click();
+  await page.keyboard.insertText(JSON.stringify({ Authorization: `Bearer ${await issuer.token()}` }));
+  await page.getByText('Server cannot be reached').waitFor({ state: 'detached' });
+  await play.click();
+  await seeText(page, '#root', /"kind": "CURRENT"/);
+  expect(await page.locator('#link').textContent()).toBe('');
 });
 
 test('Playground, where a token is typed as a header, stores nothing beyond the browser tab', async () => {

@@ -1,6 +1,10 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { json } from 'node:stream/consumers';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { asObject } from '../../../../src/base/json.js';
+import { findFreePorts } from '../../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import { useBrowser, type Visit } from '../../../support/browser/browser.js';
+import { useBrowser, type Visit, type VisitOptions } from '../../../support/browser/browser.js';
 import {
   followLink,
   listAndAdd,
@@ -22,8 +26,8 @@ beforeAll(async () => {
 });
 afterAll(() => gateway?.stop());
 
-async function openPlayground(): Promise<Editor & Visit> {
-  const opened = await visit(`${gateway.url}/playground`);
+async function openPlayground(options: VisitOptions = {}, url = gateway.url): Promise<Editor & Visit> {
+  const opened = await visit(`${url}/playground`, options);
   const { page } = opened;
   await page.locator('.CodeMirror').first().waitFor();
   return {
@@ -32,6 +36,17 @@ async function openPlayground(): Promise<Editor & Visit> {
     run: () => page.locator('[title="Execute Query (Ctrl-Enter)"]').click(),
     seesResult: (text) => seeText(page, '#root', text),
   };
+}
+
+/** Replaces the text of the query, or of the editor below the query. */
+async function retype(page: Page, text: string, editor: 'main' | 'drawer' = 'main'): Promise<void> {
+  await page
+    .locator('.CodeMirror')
+    .nth(editor === 'main' ? 0 : 1)
+    .click();
+  await page.keyboard.press('Control+a');
+  await page.keyboard.press('Delete');
+  await page.keyboard.type(text);
 }
 
 test('Playground runs its examples, and the query of a link', async () => {
@@ -56,10 +71,10 @@ test('what was typed in Playground survives a reload and a link', async () => {
   await seeText(page, '#root', /# unfinished/);
 });
 
-test('a Playground subscription receives a failover over subscriptions-transport-ws', async () => {
+test('a Playground subscription receives a failover', async () => {
   const playground = await openPlayground();
   await watchLeaderDie(playground, { cluster: cluster(), name: 'playground' });
-  expect(new Set(playground.socketProtocols)).toEqual(new Set(['graphql-ws']));
+  expect(new Set(playground.socketProtocols)).toEqual(new Set(['graphql-transport-ws']));
   expect(await playground.page.locator('#link').textContent()).toBe('');
   const newest = playground.page.locator('.CodeMirror-line', { hasText: '"ELECTED"' }).last();
   const isInView = async () => {
@@ -85,4 +100,120 @@ test('Playground loads the schema once', async () => {
   await page.getByText('Docs', { exact: true }).click();
   await page.getByText('leadershipChanged', { exact: false }).first().waitFor();
   expect(requests).toBe(1);
+});
+
+test('on a phone, Playground runs query @live, and adds it to the history once', async () => {
+  const editor = await openPlayground({ width: 390 });
+  await retype(editor.page, 'query @live { employee(id: 1) { position ');
+  await seeLiveChange(editor, gateway);
+  await editor.choose('History');
+  expect(await editor.page.locator('.ReactModal__Content time').count()).toBe(1);
+});
+
+test('Playground explains invalid headers and a wrong URL, and recovers after their correction', async () => {
+  const { page, choose, run, seesResult } = await openPlayground({ forgives: /404|Not found/ });
+  await page.getByRole('textbox').first().press('End');
+  await page.keyboard.press('x');
+  const failure = page.getByText('Server cannot be reached');
+  await failure.waitFor({ state: 'attached' });
+  await page.keyboard.press('Backspace');
+  await failure.waitFor({ state: 'detached' });
+
+  await choose('HTTP Headers');
+  await retype(page, 'Authorization: Bearer x', 'drawer');
+  await seeText(page, '#link', /must be JSON, such as \{ "Authorization"/);
+  await run();
+  await seesResult(/HTTP headers must be JSON/);
+  expect(await failure.count()).toBe(0);
+  expect(await page.locator('.CodeMirror-hints').count()).toBe(0);
+
+  await retype(page, '{"X-Note": "a"}', 'drawer');
+  await seeText(page, '#link', /^$/);
+  const sent = page.waitForRequest((request) => request.postData()?.includes('ListEmployees') === true);
+  await run();
+  expect((await sent).headers()).toMatchObject({ 'x-note': 'a' });
+});
+
+test('a Playground subscription reports a restart of the gateway, and misses no change', async () => {
+  const [port] = await findFreePorts(1);
+  const environment = { PORT: String(port) };
+  const first = await startGateway(cluster(), environment);
+  const forgives = /ERR_CONNECTION|WebSocket connection|No response from/;
+  const { page, run, seesResult } = await openPlayground({ forgives }, first.url);
+  const rename = (position: string) =>
+    gateway.ask(`mutation { updateEmployee(input: { id: 1, position: "${position}" }) { bookmark } }`);
+  const { employees } = asObject(await gateway.ask('{ employees { changesCursor } }'));
+  const cursor = JSON.stringify(asObject(employees)['changesCursor']);
+  await retype(page, '');
+  await page.keyboard.insertText(
+    `subscription { employeeChanged(after: ${cursor}) { cursor employee { position } } }`,
+  );
+  await run();
+  await rename('Earlier');
+  await seesResult(/"Earlier"/);
+
+  await first.stop();
+  await seeText(page, '#link', /Reconnecting/);
+  await rename('Meanwhile');
+  const second = await startGateway(cluster(), environment);
+  onTestFinished(() => second.stop());
+  await seesResult(/has resumed[^]*"Meanwhile"/);
+  expect(await page.getByText('"Earlier"').count()).toBe(1);
+  expect(await page.locator('#link').textContent()).toBe('');
+});
+
+test.each(['chosen', 'dismissed'])(
+  'the menu of operations runs no extra operation when it is first %s',
+  async (use) => {
+    const { page, run, seesResult } = await openPlayground();
+    const names: unknown[] = [];
+    page.on('request', (request) => names.push(request.postDataJSON()?.operationName));
+    await retype(page, 'query A {a: __typename} query B {b: __typename}');
+    await page.waitForFunction('session().operations.size === 2');
+    if (use === 'dismissed') {
+      await run();
+      await page.locator('.CodeMirror').first().click();
+    }
+    await run();
+    await page.locator('#root li', { hasText: 'B' }).click();
+    await seesResult(/"b": "Query"/);
+    expect(names.filter((name) => name === 'A' || name === 'B')).toEqual(['B']);
+  },
+);
+
+test('the controls of Playground work, and Tracing is gone', async () => {
+  const { page, choose, seesResult } = await openPlayground();
+  expect(await page.getByText('Tracing', { exact: true }).isVisible()).toBe(false);
+
+  await page.context().grantPermissions(['clipboard-read']);
+  await retype(page, `{ node(id: "O'Brien") }`);
+  await choose('Copy CURL');
+  expect(await page.evaluate('navigator.clipboard.readText()')).toContain(String.raw`O'\''Brien`);
+
+  await retype(page, '}');
+  await choose('Prettify');
+  await seesResult(/Syntax Error/);
+
+  await page.waitForFunction('editor.options.hintOptions.schema !== undefined');
+  await retype(page, '{ employees');
+  await page.locator('.infoType a').click();
+  await seesResult(/type EmployeeConnection/);
+
+  await choose('Schema');
+  await choose('Download');
+  const download = page.waitForEvent('download');
+  await choose('JSON');
+  const file = await (await download).createReadStream();
+  expect(await json(file)).toMatchObject({ __schema: { queryType: { name: 'Query' } } });
+
+  await page.locator('svg', { hasText: 'Settings' }).click();
+  await retype(page, '}');
+  await choose('Save Settings');
+  await seeText(page, '#link', /not saved/);
+  await retype(page, '{"editor.theme": "light"}');
+  await choose('Save Settings');
+  const background = await page.evaluate(
+    'getComputedStyle(document.querySelector(".CodeMirror")).backgroundColor',
+  );
+  expect(background).toBe('rgb(238, 239, 240)');
 });

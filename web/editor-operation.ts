@@ -1,0 +1,15 @@
+import { type DocumentNode, Kind, type OperationDefinitionNode, OperationTypeNode } from 'graphql';
+
+/** How an operation responds: with one result, with a series of events, or with results that replace each other. */
+export type Delivery = 'once' | 'events' | 'live';
+
+export const listOperations = ({ definitions }: DocumentNode): readonly OperationDefinitionNode[] =>
+  definitions.filter((definition) => definition.kind === Kind.OPERATION_DEFINITION);
+
+/** Returns `once` without an operation, because the gateway then responds with an error. */
+export function decideDelivery(operation: OperationDefinitionNode | null | undefined): Delivery {
+  if (operation?.operation === OperationTypeNode.SUBSCRIPTION) return 'events';
+  if (operation?.operation !== OperationTypeNode.QUERY) return 'once';
+  const isLive = operation.directives?.some(({ name }) => name.value === 'live') === true;
+  return isLive ? 'live' : 'once';
+}

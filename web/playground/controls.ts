@@ -1,0 +1,169 @@
+/* Repairs of single controls of Playground. */
+
+import { parse } from 'graphql';
+import { dispatch, type DocsSubject, intercept } from './library.js';
+import { formatCurl, parseHeaders, parseRequest, toErrorResult } from './request.js';
+import { showResult } from './runs.js';
+import { fetchIntrospection } from './schema.js';
+import { getGlobalHeaders } from './settings.js';
+
+export function repairControls(): void {
+  removeClosedHints();
+  closeHintsOfVariables();
+  underlineUnexpectedEnd();
+  scrollToNewResults();
+  scrollToSelectedTab();
+  connectLinksToDocs();
+  reportErrorsOfPrettify();
+  beforeClickOn('Copy CURL', copyCurl);
+  beforeClickOn('JSON', (click) => void downloadIntrospection(click));
+}
+
+function onChildrenChange(listener: (parent: Node) => void): void {
+  const observer = new MutationObserver((changes) => {
+    for (const { target } of changes) listener(target);
+  });
+  observer.observe(document.body, { childList: true, subtree: true });
+}
+
+/** Removes the box around a closed list of hints. Playground waits for `DOMNodeRemoved`, which browsers no longer fire. */
+function removeClosedHints(): void {
+  const closedHints = '.CodeMirror-hints-wrapper:not(:has(.CodeMirror-hints))';
+  onChildrenChange((parent) => {
+    if (parent instanceof Element && parent.matches(closedHints)) parent.remove();
+  });
+}
+
+/** Closes the hints for variables and headers after a click elsewhere. Playground does that only for the query. */
+function closeHintsOfVariables(): void {
+  addEventListener('mousedown', ({ target }) => {
+    const isInHints = target instanceof Element && target.closest('.CodeMirror-hints-wrapper') !== null;
+    if (!isInHints) window.g?.variableEditorComponent.getCodeMirror()?.closeHint();
+  });
+}
+
+/** Marks a missing brace at the last token. Playground marks the end of the text, which is invisible on an empty line. */
+function underlineUnexpectedEnd(): void {
+  onChildrenChange(() => {
+    const editor = window.g?.queryEditorComponent.getCodeMirror();
+    if (editor == null) return;
+    editor.options.lint.getAnnotations ??= (text, options) => {
+      const lint = editor.getHelper(editor.getCursor(), 'lint');
+      return lint(text.trimEnd(), options);
+    };
+  });
+}
+
+/** Keeps the latest event of a subscription in view. Playground itself scrolls only when its editor changes. */
+function scrollToNewResults(): void {
+  onChildrenChange((parent) => {
+    const results = window.g?.resultComponent;
+    if (parent === results) results.scrollTo({ top: results.scrollHeight });
+  });
+}
+
+/** Keeps the selected tab in view if the window is too narrow for all tabs. */
+function scrollToSelectedTab(): void {
+  let shownId: string | null = null;
+  window.s.subscribe(() => {
+    const { id } = window.session();
+    if (id === shownId) return;
+    shownId = id;
+
+    const state = window.s.getState();
+    const sessions = state.workspaces.get(state.selectedWorkspace).sessions.sessions;
+    const index = [...sessions.keys()].indexOf(id);
+    requestAnimationFrame(() => {
+      const tabs = document.querySelectorAll('.playground :has(> .close)');
+      tabs[index]?.scrollIntoView({ block: 'nearest' });
+    });
+  });
+}
+
+/** Makes the names in hints and tooltips open the docs. Playground never sets the reference that these links call. */
+function connectLinksToDocs(): void {
+  addEventListener(
+    'mousedown',
+    (event) => {
+      if (window.g !== undefined) window.g.docExplorerComponent = { showDocFromType: showDocs };
+      // The hints would close before the click if the editor lost the focus.
+      const isInHint = event.target instanceof Element && event.target.matches('.infoType a');
+      if (isInHint) event.preventDefault();
+    },
+    { capture: true },
+  );
+
+  // The links of tooltips have a `javascript:` URL, which violates the Content-Security-Policy.
+  addEventListener('click', (event) => {
+    if (event.target instanceof Element && event.target.matches('.CodeMirror-info a[href^=javascript]'))
+      event.preventDefault();
+  });
+}
+
+function showDocs(subject: DocsSubject): void {
+  const sessionId = window.session().id;
+  const isReference = subject.kind !== undefined;
+  const field = isReference ? subject.type : subject;
+  dispatch('SET_DOCS_VISIBLE', { sessionId, open: true, activeTabIdx: 0 });
+  // `y` is the highlighted row of the first column, which does not list the subject.
+  if (field !== undefined) dispatch('ADD_STACK', { sessionId, field, x: 0, y: -1 });
+}
+
+function reportErrorsOfPrettify(): void {
+  intercept('PRETTIFY_QUERY', (payload, forward) => {
+    const { id, query } = window.session();
+    try {
+      parse(query);
+      forward(payload);
+    } catch (error) {
+      showResult(id, toErrorResult(error));
+    }
+  });
+}
+
+/** Calls `listener` before Playground handles a click on the button with this label. */
+function beforeClickOn(label: string, listener: (click: Event) => void): void {
+  function filterClick(click: Event): void {
+    if (click.target instanceof HTMLButtonElement && click.target.textContent === label) listener(click);
+  }
+  addEventListener('click', filterClick, { capture: true });
+}
+
+/** Replaces the command that Playground is about to copy, which escapes no quotes. `navigator.clipboard` would need HTTPS. */
+function copyCurl(click: Event): void {
+  const session = window.session();
+  const editor = window.g?.queryEditorComponent.getCodeMirror();
+  const position = editor?.indexFromPos(editor.getCursor()) ?? 0;
+  try {
+    const request = parseRequest(session, { position });
+    const command = formatCurl({ ...request, headers: { ...getGlobalHeaders(), ...request.headers } });
+    const replaceText = (copy: ClipboardEvent) => {
+      copy.clipboardData?.setData('text/plain', command);
+      copy.preventDefault();
+    };
+    document.addEventListener('copy', replaceText, { capture: true, once: true });
+  } catch (error) {
+    click.stopPropagation();
+    showResult(session.id, toErrorResult(error));
+  }
+}
+
+/** Downloads the result of the introspection query, which tools can read. Playground would serialize its internal objects. */
+async function downloadIntrospection(click: Event): Promise<void> {
+  click.stopPropagation();
+  const { endpoint, headers } = window.session();
+  const result = await fetchIntrospection(endpoint, parseHeaders(headers));
+  if (result['data'] == null) {
+    const sessionId = window.session().id;
+    dispatch('SET_DOCS_VISIBLE', { sessionId, open: false });
+    showResult(sessionId, result);
+    return;
+  }
+
+  const file = new Blob([JSON.stringify(result['data'], null, 2)], { type: 'application/json' });
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(file);
+  link.download = 'introspectionSchema.json';
+  link.click();
+  URL.revokeObjectURL(link.href);
+}

@@ -1,0 +1,120 @@
+/*
+ * The parts of Playground's script, middleware.js, that this page uses. The script is no longer maintained, and is served unchanged. The
+ * other files of this folder repair it through its globals, which cannot change, because the build pins the script by its checksum.
+ */
+
+import type { TabTexts } from './request.js';
+
+/** A tab, which Playground calls a session. */
+export interface Session extends TabTexts {
+  readonly id: string;
+  /** Returns a copy with the name that the history shows. */
+  set(key: 'operationName', name: string | null): Session;
+}
+
+/** The payloads of the Redux actions that this page intercepts. */
+interface Payloads {
+  RUN_QUERY: { readonly operationName?: string };
+  RUN_QUERY_AT_POSITION: { readonly position: number };
+  STOP_QUERY: { readonly sessionId: string };
+  CLOSE_TAB: { readonly sessionId: string };
+  PRETTIFY_QUERY: object;
+  SET_SETTINGS_STRING: { readonly settingsString: string };
+  SAVE_SETTINGS: object;
+}
+
+interface Action<Payload = object> {
+  readonly type: string;
+  readonly payload: Payload;
+}
+
+/** A field or type of the schema, or a reference to a type, directive or enum value. */
+export interface DocsSubject {
+  readonly kind?: string;
+  readonly type?: object;
+}
+
+/** The part of an Apollo Link through which Playground loads the schema. */
+export interface SchemaLink {
+  request(): { subscribe(observer: { next(result: unknown): void }): void };
+}
+
+type Linter = (text: string, options: object) => unknown;
+
+interface CodeMirror {
+  readonly options: { readonly lint: { getAnnotations?: Linter } };
+  getCursor(): object;
+  indexFromPos(position: object): number;
+  getHelper(position: object, kind: 'lint'): Linter;
+  closeHint(): void;
+}
+
+interface EditorComponent {
+  /** Returns null while the settings are shown. */
+  getCodeMirror(): CodeMirror | null;
+}
+
+interface State {
+  readonly settingsString: string;
+  readonly selectedWorkspace: string;
+  readonly workspaces: {
+    get(id: string): { readonly sessions: { readonly sessions: ReadonlyMap<string, Session> } };
+  };
+}
+
+interface SchemaProps {
+  readonly sessionHeaders?: string;
+}
+
+declare global {
+  interface Window {
+    GraphQLPlayground: { init(root: Element | null, options: object): void };
+    /** The Redux store. */
+    s: {
+      dispatch: (action: Action) => void;
+      subscribe(listener: () => void): void;
+      getState(): State;
+    };
+    /** Returns the selected tab. */
+    session(): Session;
+    /** The root component. */
+    p: {
+      readonly props: SchemaProps;
+      /** While this is true, a loaded schema removes the error of a previous attempt. */
+      initialSchemaFetch: boolean;
+      schemaGetter(props?: SchemaProps): Promise<void>;
+    };
+    /** The component with the editors and the results. It is replaced after each visit to the settings. */
+    g?: {
+      readonly resultComponent: Element | null;
+      readonly queryEditorComponent: EditorComponent;
+      readonly variableEditorComponent: EditorComponent;
+      docExplorerComponent?: { showDocFromType(subject: DocsSubject): void };
+    };
+    schemaFetcher: {
+      /** An immutable map of the requests for the schema. */
+      fetching: { clear(): Window['schemaFetcher']['fetching'] };
+      linkGetter(tab: { readonly endpoint: string; readonly headers: unknown }): { link: SchemaLink };
+    };
+  }
+}
+
+export function dispatch(type: string, payload: object = {}): void {
+  window.s.dispatch({ type, payload });
+}
+
+/**
+ * Passes the actions of a type to `handle`. Playground gets such an action only if `handle` calls `forward`. Must be called before the
+ * editor opens, because its components keep the `dispatch` that they find.
+ */
+export function intercept<Type extends keyof Payloads>(
+  type: Type,
+  handle: (payload: Payloads[Type], forward: (payload: Payloads[Type]) => void) => void,
+): void {
+  const dispatchToNext = window.s.dispatch;
+  const isIntercepted = (action: Action): action is Action<Payloads[Type]> => action.type === type;
+  window.s.dispatch = (action) => {
+    if (isIntercepted(action)) handle(action.payload, (payload) => dispatchToNext({ type, payload }));
+    else dispatchToNext(action);
+  };
+}

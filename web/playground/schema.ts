@@ -1,0 +1,55 @@
+/* Loads the schema for Playground. By itself, Playground hides the gateway's reason for a refusal, and never recovers from a failure. */
+
+import { getIntrospectionQuery } from 'graphql';
+import { asObject } from '../../src/base/json.js';
+import { clearNotice, showNotice } from '../editor-status.js';
+import type { SchemaLink } from './library.js';
+import { headersAdvice, parseHeaders, toErrorResult, toHeaders } from './request.js';
+import { fetchResult } from './transport.js';
+
+/** Enough for the schema of hundreds of spaces over a slow connection. */
+const timeoutMs = 30_000;
+
+/** Resolves to the response to the introspection query. A failure is a response with `errors`. */
+export async function fetchIntrospection(
+  endpoint: string,
+  headers: unknown,
+): Promise<Readonly<Record<string, unknown>>> {
+  const body = { query: getIntrospectionQuery(), variables: {}, operationName: 'IntrospectionQuery' };
+  const request = { endpoint, headers: toHeaders(headers) ?? {}, body };
+  const result = await fetchResult(request, AbortSignal.timeout(timeoutMs)).catch(toErrorResult);
+  return asObject(result);
+}
+
+/** Must be called after the editor has opened. */
+export function repairSchemaLoading(): void {
+  const { p: playground, schemaFetcher } = window;
+  schemaFetcher.linkGetter = ({ endpoint, headers }) => ({ link: createLink(endpoint, headers) });
+
+  // Playground calls this after a pause in typing the headers, and after a change to a tab with other headers.
+  const loadSchema = playground.schemaGetter.bind(playground);
+  playground.schemaGetter = (props = playground.props) => {
+    const headers = parseHeaders(props.sessionHeaders);
+    if (headers === null) showNotice('headers', headersAdvice);
+    else clearNotice('headers');
+
+    // The text stays as it is if possible, because it is a key of Playground's cache.
+    const isUsable = headers !== null && Object.keys(headers).length > 0;
+    return loadSchema(isUsable ? props : { ...props, sessionHeaders: '' });
+  };
+}
+
+function createLink(endpoint: string, headers: unknown): SchemaLink {
+  async function respond(observer: { next(result: unknown): void }): Promise<void> {
+    const result = await fetchIntrospection(endpoint, headers);
+    if (result['data'] == null) allowRecovery();
+    observer.next(result);
+  }
+  return { request: () => ({ subscribe: (observer) => void respond(observer) }) };
+}
+
+/** Discards a failed request, which Playground would reuse for each retry, and lets the next success remove the error. */
+function allowRecovery(): void {
+  window.schemaFetcher.fetching = window.schemaFetcher.fetching.clear();
+  window.p.initialSchemaFetch = true;
+}
