@@ -1,18 +1,20 @@
 /*
  * The entry point of the GraphiQL page. Queries and mutations use HTTP, and subscriptions use a WebSocket. Queries with `@live` use
- * server-sent events, as do subscriptions if WebSockets are blocked.
+ * server-sent events, as do subscriptions if WebSockets are blocked or the tab has its own token.
  */
 
 import 'graphiql/setup-workers/vite';
 import 'graphiql/style.css';
 import './page.css';
-import { createGraphiQLFetcher, StorageAPI, type Fetcher } from '@graphiql/toolkit';
+import { createGraphiQLFetcher, isAsyncIterable, StorageAPI, type Fetcher } from '@graphiql/toolkit';
 import { GraphiQL } from 'graphiql';
-import { getOperationAST, Kind, OperationTypeNode, parse, type DocumentNode } from 'graphql';
+import { getOperationAST, parse, type DocumentNode } from 'graphql';
 import { createClient } from 'graphql-sse';
 import { h, render } from 'preact';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
+import { decideDelivery, listOperations } from '../editor-operation.js';
+import { clearNotice, showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
@@ -23,13 +25,9 @@ import { writeStorage } from '../tab-storage.js';
 import { fetchWithToken, obtainToken, reportRefusal } from '../token-renewal.js';
 import { getTokenState } from '../token-store.js';
 import { ViewAs } from '../view-as.js';
+import { endWithTab, noteTabs, type Tabs } from './tab-runs.js';
 
 const url = toGatewayUrl('graphql').href;
-const statusLine = document.querySelector('#link');
-
-function showStatus(text: string): void {
-  if (statusLine !== null) statusLine.textContent = text;
-}
 
 /** Resolves to the token from the console or from "View as". While the provider is unavailable, that token can have expired. */
 const getToken = (): Promise<string | null> => obtainToken().catch(() => getTokenState().token);
@@ -46,64 +44,71 @@ const wsClient = createReconnectingClient({
     if (session?.refreshToken != null) return true;
 
     const remedy = session === null ? 'enter a token' : 'sign in again';
-    showStatus(`${reason}. To use subscriptions, ${remedy} in the console in this browser tab.`);
+    showNotice(
+      'connection',
+      `${reason}. To use subscriptions, ${remedy} in the console in this browser tab.`,
+    );
     return false;
   },
   onStateChange(state) {
     if (state === 'connected') {
       socketSupport = 'usable';
-      showStatus('');
+      clearNotice('connection');
     } else if (socketSupport === 'usable') {
-      showStatus('Gateway unreachable. Reconnecting automatically.');
+      showNotice('connection', 'Gateway unreachable. Reconnecting automatically.');
     } else {
       socketSupport = 'blocked';
-      showStatus('WebSockets do not connect. Subscriptions use event streams.');
+      showNotice('connection', 'WebSockets do not connect. Subscriptions use event streams.');
     }
   },
 });
 
-const streamClient = createClient({
-  url: `${url}/stream`,
-  fetchFn: fetchWithToken,
-  retry: waitBeforeReconnect,
-});
+const hasOwnToken = (headers?: HeadersInit): boolean => new Headers(headers).has('authorization');
+
+/** Sends the stored token, unless the user has entered a token as a header. */
+function fetchAsUser(target: string, init?: RequestInit): Promise<Response> {
+  return hasOwnToken(init?.headers) ? fetch(target, init) : fetchWithToken(target, init);
+}
 
 const sendOverHttpOrSocket = createGraphiQLFetcher({
   url,
   wsClient,
-  fetch(input: RequestInfo | URL, init?: RequestInit) {
-    // A header that the user enters overrides the stored token.
-    const hasOwnToken = new Headers(init?.headers).has('authorization');
-    return hasOwnToken ? fetch(input, init) : fetchWithToken(url, init);
-  },
+  fetch: (_input: RequestInfo | URL, init?: RequestInit) => fetchAsUser(url, init),
 });
 
 /**
  * Sends an operation over the transport that suits it. The text is parsed here again, because GraphiQL debounces its own parser: right
  * after an edit it could use the previous operation name, or send a subscription over HTTP.
  */
-const fetcher: Fetcher = (params, options) => {
+const fetcher: Fetcher = async (params, options) => {
   const document = parseOrNull(params.query);
   if (document === null) return sendOverHttpOrSocket(params, options);
 
-  const operations = document.definitions.filter(
-    (definition) => definition.kind === Kind.OPERATION_DEFINITION,
-  );
+  const operations = listOperations(document);
   const chosenName = operations.length === 1 ? operations[0]?.name?.value : params.operationName;
   const operationName = chosenName ?? null;
-  const operation = getOperationAST(document, operationName);
+  const delivery = decideDelivery(getOperationAST(document, operationName));
 
-  const isLive = operation?.directives?.some(({ name }) => name.value === 'live') === true;
-  const isSubscription = operation?.operation === OperationTypeNode.SUBSCRIPTION;
-  if (isLive || (isSubscription && socketSupport === 'blocked')) {
-    return streamClient.iterate({
-      query: params.query,
-      variables: params.variables,
-      // The types of graphql-sse allow no null here.
-      operationName: operationName ?? '',
+  const headers = options?.headers ?? {};
+  const canUseSocket = socketSupport !== 'blocked' && !hasOwnToken(headers);
+  if (delivery === 'live' || (delivery === 'events' && !canUseSocket)) {
+    const client = createClient({
+      url: `${url}/stream`,
+      headers,
+      fetchFn: fetchAsUser,
+      retry: waitBeforeReconnect,
     });
+    // The types of graphql-sse allow no null as the name.
+    const request = { query: params.query, variables: params.variables, operationName: operationName ?? '' };
+    return endWithTab(client.iterate(request), delivery);
   }
-  return sendOverHttpOrSocket({ ...params, operationName }, { ...options, documentAST: document });
+
+  const results = await sendOverHttpOrSocket(
+    { ...params, operationName },
+    { ...options, documentAST: document },
+  );
+  // Only the schema, which belongs to no tab, arrives as a plain result.
+  return isAsyncIterable(results) ? endWithTab(results, delivery) : results;
 };
 
 function parseOrNull(text: string): DocumentNode | null {
@@ -113,6 +118,18 @@ function parseOrNull(text: string): DocumentNode | null {
     // The gateway reports the syntax error.
     return null;
   }
+}
+
+let shownTabIndex = 0;
+
+function onTabChange(tabs: Tabs): void {
+  noteTabs(tabs);
+  // GraphiQL leaves a new tab out of view if the window is too narrow for all tabs.
+  if (tabs.activeTabIndex === shownTabIndex) return;
+  shownTabIndex = tabs.activeTabIndex;
+  requestAnimationFrame(() =>
+    document.querySelector('.graphiql-tab-active')?.scrollIntoView({ block: 'nearest' }),
+  );
 }
 
 const otherPages = [
@@ -171,7 +188,7 @@ if (root !== null) {
 
   const defaultTabs = examples.map(({ query, variables = null }) => ({ query, variables }));
   const logo = createElement(GraphiQL.Logo, null, createElement(PageLinks));
-  createRoot(root).render(createElement(GraphiQL, { fetcher, defaultTabs }, logo));
+  createRoot(root).render(createElement(GraphiQL, { fetcher, defaultTabs, onTabChange }, logo));
 
   // Reloads the schema by simulating GraphiQL's keyboard shortcut. Passing a new `fetcher` would close the open page of the documentation.
   void watchSchema(() => dispatchEvent(new KeyboardEvent('keydown', { ctrlKey: true, key: 'R' })));

@@ -82,3 +82,25 @@ test('GraphiQL links to the schema', async () => {
   await page.getByRole('link', { name: 'schema.graphql' }).click();
   expect((await download).suggestedFilename()).toBe('schema.graphql');
 });
+
+test('on a phone, GraphiQL says that a subscription has ended with its tab, and sends a typed token', async () => {
+  const { page, choose, run, seesResult } = await openGraphiql(gateway.url, { width: 390 });
+  const addTab = () => page.locator('.graphiql-tab-add').click();
+  for (const leaveTab of [addTab, () => choose('List employees')]) {
+    await choose('Watch the leader');
+    await run();
+    await seesResult(/"kind": "CURRENT"/);
+    expect(await page.locator('#link').textContent()).toBe('');
+    await leaveTab();
+    await page.locator('#link', { hasText: 'The subscription has stopped' }).waitFor();
+    await page.getByRole('button', { name: 'Execute query' }).waitFor();
+  }
+
+  await choose('Watch the leader');
+  await page.getByRole('button', { name: 'Headers' }).click();
+  await page.locator('.graphiql-editor-tool').click();
+  await page.keyboard.type('{"Authorization":"Bearer x"}');
+  const sent = page.waitForRequest('**/graphql/stream');
+  await run();
+  expect((await sent).headers()).toMatchObject({ authorization: 'Bearer x' });
+});
