@@ -4,7 +4,7 @@ import type { TestOptions } from 'vitest';
 import type { Need } from '../../tools/gate/needs.js';
 import { usesVshard } from '../../tools/testkit/sharded-nodes.js';
 import { findFaketime } from '../../tools/testkit/wall-clocks.js';
-import { findChromium } from './browser/chromium.js';
+import { findChromium, findFirefox } from './browser/find-browser.js';
 import { canBootSystemd } from './hosts/booted-hosts.js';
 import { canCreateHosts } from './hosts/hosts.js';
 import { hasIPv6 } from './hosts/ipv6.js';
@@ -13,6 +13,7 @@ import { findTestTarantool } from './tarantool.js';
 
 const tarantool = await findTestTarantool();
 const chromium = await findChromium();
+const firefox = await findFirefox();
 
 const succeeds = (program: string, ...args: readonly string[]): boolean =>
   spawnSync(program, args, { timeout: 30_000 }).status === 0;
@@ -33,6 +34,7 @@ const probes: Record<Need, () => boolean> = {
   'Tarantool 3.7': () => isTarantoolAtLeast('3.7'),
   vshard: () => usesVshard(tarantool),
   Chromium: () => chromium !== null,
+  Firefox: () => firefox !== null,
   curl: () => succeeds('curl', '--version'),
   faketime: () => findFaketime() !== undefined,
   rclone: () => succeeds('rclone', 'version'),

@@ -1,5 +1,5 @@
 /** What a test can need. The gate installs or requires these, so it fails if a test is skipped for lack of one. */
-type SuppliedNeed = 'Chromium' | 'curl' | 'faketime' | 'rclone' | 'the Git history';
+type SuppliedNeed = 'Chromium' | 'Firefox' | 'curl' | 'faketime' | 'rclone' | 'the Git history';
 
 /** The gate expects a skip for lack of a version only on a machine without that version. */
 type VersionNeed = 'Tarantool 2' | 'Tarantool 3';
@@ -22,6 +22,7 @@ export type Need = SuppliedNeed | VersionNeed | (typeof optionalNeeds)[number];
 /** How to meet a need, where its name does not say that. */
 export const remedies: ReadonlyMap<string, string> = new Map<Need, string>([
   ['Chromium', 'Install chromium-headless-shell, or set CHROMIUM to the path of a Chromium or Chrome.'],
+  ['Firefox', 'Install firefox-esr, or set FIREFOX to the path of a Firefox.'],
   ['Tarantool 2', 'Set TARANTOOL to the path of that version.'],
   ['Tarantool 3', 'Set TARANTOOL to the path of that version.'],
   ['the Git history', 'Use a clone with its whole history.'],

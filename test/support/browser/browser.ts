@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
-import { findChromium } from './chromium.js';
+import { findChromium } from './find-browser.js';
 
 /** A page in a browser of its own profile, and all that went wrong in it. */
 export interface Visit {
@@ -27,7 +27,7 @@ export interface VisitOptions {
 }
 
 // No sandbox: in a container, root may not make one. Nothing but our own pages is opened.
-const args = [
+export const chromiumArgs = [
   '--no-sandbox',
   '--disable-gpu',
   '--disable-quic',
@@ -46,7 +46,7 @@ export function useBrowser(): (url: string, options?: VisitOptions) => Promise<V
     const executablePath = await findChromium();
     if (executablePath === null)
       throw new Error('This test needs Chromium: put it on the PATH, or set CHROMIUM to the binary');
-    browser = await chromium.launch({ executablePath, args });
+    browser = await chromium.launch({ executablePath, args: chromiumArgs });
   });
   afterEach(async ({ task }) => {
     const ended = visits;
@@ -67,7 +67,10 @@ export function useBrowser(): (url: string, options?: VisitOptions) => Promise<V
 }
 
 /** Leaves a picture where the variable SCREENSHOTS says; nothing without it. */
-export async function savePicture(page: Page, name: string): Promise<void> {
+export async function savePicture(
+  page: { screenshot(options: { path: string }): Promise<unknown> },
+  name: string,
+): Promise<void> {
   const folder = process.env['SCREENSHOTS'];
   if (folder === undefined || folder === '') return;
   await page.screenshot({ path: join(folder, `${name.replaceAll(/\W+/g, '-')}.png`) });

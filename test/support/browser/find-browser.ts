@@ -2,7 +2,7 @@ import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 
 /** In the order of preference. The headless shell opens a page in half the time, because it builds no browser window around it. */
-const names = [
+const chromiumNames = [
   'chromium-headless-shell',
   'chromium',
   'chromium-browser',
@@ -11,8 +11,13 @@ const names = [
 ];
 
 /** Path of a browser that playwright can drive: `CHROMIUM`, or the first on the PATH; null when there is none. */
-export async function findChromium(): Promise<string | null> {
-  const wanted = process.env['CHROMIUM'];
+export const findChromium = (): Promise<string | null> => findBrowser('CHROMIUM', chromiumNames);
+
+/** Path of Firefox: `FIREFOX`, or the first on the PATH; null when there is none. */
+export const findFirefox = (): Promise<string | null> => findBrowser('FIREFOX', ['firefox-esr', 'firefox']);
+
+async function findBrowser(variable: string, names: readonly string[]): Promise<string | null> {
+  const wanted = process.env[variable];
   if (wanted !== undefined && wanted !== '') return wanted;
   const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
   for (const path of names.flatMap((name) => folders.map((folder) => join(folder, name)))) {
