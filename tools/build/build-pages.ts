@@ -102,16 +102,14 @@ async function isFresh(page: string, directories: PageDirectories): Promise<bool
   return built !== null && built === (await currentHash(page, directories));
 }
 
-const readerFiles = ['localized-numbers.ts', 'localized-dates.ts', 'month-names.ts', 'calendar.ts'];
-
-/** A page can import its own directory, the files in `web/`, the gateway's readers of numbers and dates, and installed packages. */
+/** A page can import its own directory, the files in `web/`, `src/base`, `src/client`, and installed packages. */
 async function currentHash(page: string, { packageRoot }: PageDirectories): Promise<string> {
   const web = join(packageRoot, 'web');
   const entries = await readdir(web, { withFileTypes: true });
   const shared = entries.filter((entry) => entry.isFile()).map(({ name }) => join(web, name));
-  const readers = readerFiles.map((name) => join(packageRoot, 'src/base', name));
+  const modules = ['src/base', 'src/client'].map((path) => join(packageRoot, path));
   const libraries = ['package-lock.json', 'tools/build/libraries'].map((path) => join(packageRoot, path));
-  const sources = [join(web, page), ...shared, ...readers, ...libraries];
+  const sources = [join(web, page), ...shared, ...modules, ...libraries];
   return `${await sourceHashOf(sources, packageRoot)} ${hashPageScript(page)}`;
 }
 
