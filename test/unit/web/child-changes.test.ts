@@ -118,7 +118,7 @@ test('a child beyond the loaded children is not added again', () => {
 });
 
 test('a child that was moved to another parent is not added again', () => {
-  const current = { rows: [], isComplete: true, movedIds: new Set(['1:moved']) };
+  const current = { rows: [], isComplete: true, outsideRows: [item('moved')] };
   expect(rebaseChildChanges(items, [update('moved')], current)).toMatchObject({
     changes: [{ conflict: 'This item was moved elsewhere.' }],
     readded: [],

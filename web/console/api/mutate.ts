@@ -1,4 +1,4 @@
-import type { MutationOperation } from '../graphql/records.js';
+import type { MutationRequest } from '../graphql/records.js';
 import { ApiError, createNoResponseError } from '../graphql/response.js';
 import { queryGateway } from './query.js';
 
@@ -14,19 +14,22 @@ let bookmark: string | null = null;
 export const getLastBookmark = (): string | null => bookmark;
 
 /**
- * Sends an operation with one mutation. Retryable errors and missing responses are retried with the same idempotency key,
+ * Sends a mutation or a transaction. Retryable errors and missing responses are retried with the same idempotency key,
  * so that the mutation is applied once. Rejects with ApiError, or with the signal's reason.
  */
 export async function mutate<Payload>(
-  operation: MutationOperation<Payload>,
-  input: { readonly idempotencyKey: string },
+  {
+    operation,
+    input,
+    laterInputs,
+  }: MutationRequest<Payload> & { readonly input: { readonly idempotencyKey: string } },
   signal: AbortSignal,
 ): Promise<Payload> {
   const retryUntil = performance.now() + retryForMs;
   for (;;) {
     try {
       // Each operation selects the payload of its mutation under the alias `written`.
-      const { written } = await queryGateway(operation, { input }, signal);
+      const { written } = await queryGateway(operation, { input, ...laterInputs }, signal);
       if (written === null) throw createNoResponseError('The response has no payload');
       if (typeof written === 'object' && 'bookmark' in written) bookmark = String(written.bookmark);
       return written;
@@ -44,12 +47,13 @@ export async function mutate<Payload>(
  * Sends an input that is known to be invalid, to learn all of its problems. Resolves to the validation error of the gateway, or to null
  * after any other outcome.
  */
-export async function fetchInputError(
-  operation: MutationOperation<unknown>,
-  input: object,
-): Promise<ApiError | null> {
+export async function fetchInputError({
+  operation,
+  input,
+  laterInputs,
+}: MutationRequest<unknown>): Promise<ApiError | null> {
   try {
-    await queryGateway(operation, { input });
+    await queryGateway(operation, { input, ...laterInputs });
     return null;
   } catch (error) {
     const isValidationError = error instanceof ApiError && error.code === 'BAD_USER_INPUT';

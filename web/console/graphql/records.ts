@@ -73,6 +73,14 @@ export type MutationOperation<Payload> = TypedOperation<
   { readonly input: object }
 >;
 
+export interface MutationRequest<Payload> {
+  readonly operation: MutationOperation<Payload>;
+  /** The input of the first mutation, which also carries the idempotency key. */
+  readonly input: object;
+  /** The inputs of the later mutations of a transaction, by the names of their variables. */
+  readonly laterInputs?: Readonly<Record<string, object>>;
+}
+
 /** Returns the GraphQL selection of `id`, of all stored fields that the user may read, and of the given derived fields. */
 export function buildRowSelection(
   { fields }: SpaceDescription,
@@ -164,3 +172,26 @@ export const buildRemoveManyMutation = ({
   name: `Remove${types}`,
   text: `mutation Remove${types}($input: ${removeMany.input}!) { written: ${removeMany.name}(input: $input) { bookmark } }`,
 });
+
+export interface TransactionStep {
+  /** The names of the mutation and of its input type. */
+  readonly mutation: { readonly name: string; readonly input: string };
+  readonly input: object;
+}
+
+/** Builds the request that applies all steps in their order, or none. */
+export function buildTransaction(steps: readonly TransactionStep[]): MutationRequest<WritePayload> {
+  const definitions: string[] = [];
+  const fields: string[] = [];
+  const inputs: Record<string, object> = {};
+  for (const [index, { mutation, input }] of steps.entries()) {
+    const suffix = index === 0 ? '' : index;
+    definitions.push(`$input${suffix}: ${mutation.input}!`);
+    fields.push(`written${suffix}: ${mutation.name}(input: $input${suffix}) { bookmark }`);
+    inputs[`input${suffix}`] = input;
+  }
+
+  const text = `mutation Save(${definitions.join(', ')}) @transaction { ${fields.join(' ')} }`;
+  const { input = {}, ...laterInputs } = inputs;
+  return { operation: { name: 'Save', text }, input, laterInputs };
+}

@@ -48,7 +48,9 @@ export const toInvalidMarkKey = (fieldName: string): string => `${fieldName} is 
  * @throws ApiError for the first error of any other kind, or if there is no data
  */
 export function readResponse<Result>({ data, errors = [] }: ApiResponse<Result>): Result {
-  for (const error of errors) {
+  // The mutations of a failed transaction only point to the error of the mutation that was refused.
+  const causes = errors.filter(({ extensions }) => extensions?.['code'] !== 'TRANSACTION_ABORTED');
+  for (const error of causes) {
     const { path = [], extensions } = error;
     const row = findAtPath(data, path.slice(0, -1));
     const canMarkRow = extensions?.['code'] === 'INVALID_STORED_VALUE' && row != null;

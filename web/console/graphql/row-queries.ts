@@ -27,8 +27,8 @@ export interface ChildList {
   readonly space: SpaceDescription;
   /** The field by which a child refers to the parent. */
   readonly reference: FieldDescription;
-  /** What the mutation of the parent may do with the children. */
-  readonly can: Readonly<Record<'add' | 'update' | 'remove', boolean>>;
+  /** What the form of the parent may do with the children. `putIn` and `takeOut` change the reference of an existing row. */
+  readonly can: Readonly<Record<'add' | 'update' | 'remove' | 'putIn' | 'takeOut', boolean>>;
   /** True if a child is a part of its parent, like the item of an order: it is removed with the parent, or its key begins with the parent. */
   readonly isOwned: boolean;
 }

@@ -13,6 +13,8 @@ export interface ChildChange {
   /** The edits stay while the child is marked as removed, so that taking the removal back loses nothing. */
   readonly edits: Edits;
   readonly isRemoved: boolean;
+  /** Set if saving changes the reference of the row: `in` to the parent of the form, `out` to null. Never set for a removal. */
+  readonly move?: 'in' | 'out' | undefined;
   /** Says what another user has changed in the child. Set after a conflict. */
   readonly conflict?: string;
 }
@@ -25,15 +27,17 @@ export interface LoadedChildren {
   readonly rows: readonly ApiRow[];
   /** False if the list has more children than a form loads. */
   readonly isComplete: boolean;
-  /** The ids of edited children that have left the list, but still exist. */
-  readonly movedIds?: ReadonlySet<string>;
+  /** The changed rows that exist, but are not among `rows`. */
+  readonly outsideRows?: readonly ApiRow[];
 }
+
+const isChanged = ({ isRemoved, move, edits }: ChildChange): boolean =>
+  isRemoved || move !== undefined || Object.keys(edits).length > 0;
 
 /** Returns the changes of a list with the new state of one child. A child that is as it was stored has no entry. */
 export function withChildChange(changes: readonly ChildChange[], next: ChildChange): readonly ChildChange[] {
   const others = changes.filter(({ row }) => row.id !== next.row.id);
-  const isChanged = next.isRemoved || Object.keys(next.edits).length > 0;
-  return isChanged ? [...others, next] : others;
+  return isChanged(next) ? [...others, next] : others;
 }
 
 /** True for the edits of a new child that replaces a stored child which another user has removed. */
@@ -91,7 +95,7 @@ export function selectShownChildren(space: SpaceDescription, { rows, changes, se
  * texts (`readded`). If the user may not add children, its change stays, and is refused until the user takes it back.
  */
 export function rebaseChildChanges(
-  { space, can }: ChildList,
+  { space, can, reference }: ChildList,
   changes: readonly ChildChange[],
   current: LoadedChildren,
 ): { readonly changes: readonly ChildChange[]; readonly readded: readonly Edits[] } {
@@ -99,11 +103,20 @@ export function rebaseChildChanges(
   const readded: Edits[] = [];
   for (const change of changes) {
     const row = current.rows.find(({ id }) => id === change.row.id);
-    if (row !== undefined) {
-      rebased.push(rebaseChange(space, change, row));
-    } else if (current.movedIds?.has(change.row.id)) {
+    const outsideRow = current.outsideRows?.find(({ id }) => id === change.row.id);
+    const isOutAlready = change.move === 'out' && row === undefined && current.isComplete;
+    if (isOutAlready && Object.keys(change.edits).length === 0) continue;
+
+    if (change.move === 'in' && outsideRow !== undefined) {
+      const spaceWithReference = { ...space, fields: [...space.fields, reference] };
+      rebased.push(rebaseChange(spaceWithReference, change, outsideRow));
+    } else if (row !== undefined) {
+      // Another user may have put the same row in.
+      const move = change.move === 'in' ? undefined : change.move;
+      rebased.push(rebaseChange(space, { ...change, move }, row));
+    } else if (outsideRow !== undefined) {
       rebased.push({ ...change, conflict: `This ${camelCaseToWords(space.one)} was moved elsewhere.` });
-    } else if (!current.isComplete || (!change.isRemoved && !can.add)) {
+    } else if (!current.isComplete || change.move !== undefined || (!change.isRemoved && !can.add)) {
       rebased.push({ ...change, conflict: `This ${camelCaseToWords(space.one)} was not found.` });
     } else if (!change.isRemoved) {
       // A child that the user can no longer see may still have its generated id.
@@ -112,7 +125,7 @@ export function rebaseChildChanges(
       readded.push({ ...edits, ...change.edits });
     }
   }
-  return { changes: rebased, readded };
+  return { changes: rebased.filter(isChanged), readded };
 }
 
 function rebaseChange(space: SpaceDescription, change: ChildChange, row: ApiRow): ChildChange {

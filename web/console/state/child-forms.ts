@@ -1,4 +1,5 @@
 import { camelCaseToWords, type SpaceDescription } from '../../spaces.js';
+import { getCellValue } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
 import type { ChildList } from '../graphql/row-queries.js';
 import {
@@ -14,10 +15,13 @@ import {
 } from './record-form.js';
 import type { ChildChange, ChildChanges } from './child-changes.js';
 import { copySharedTexts } from './shared-values.js';
+import { parseInputText } from './values.js';
 
 /*
  * A family form is the form of a parent row together with the forms of its new and changed children, which are rows that refer to the
- * parent: an order and its lines, for example. One mutation saves the whole family.
+ * parent: an order and its lines, for example. One transaction saves the whole family.
+ *
+ * The mutation of the parent cannot change which parent a row has. So the rows that are put in or taken out (moved) have a bulk update.
  */
 
 /** The edits of each new child, by the name of its list. */
@@ -41,10 +45,13 @@ export function findChildLists(
     const reference = childSpace?.fields.find((field) => field.name === referrer.field);
     if (childSpace === undefined || reference === undefined) continue;
 
+    const canMove = mutationKind !== 'add' && reference.can.update && childSpace.updateMany.name !== '';
     const can = {
       add: referrer.canAddIn[mutationKind ?? 'update'],
       update: mutationKind !== 'add' && referrer.canUpdate && childSpace.can.update,
       remove: mutationKind !== 'add' && referrer.canRemove,
+      putIn: canMove,
+      takeOut: canMove && reference.isNullable,
     };
     if (mutationKind !== undefined && !Object.values(can).includes(true)) continue;
 
@@ -64,6 +71,8 @@ export function findChildLists(
   }
   return lists;
 }
+
+export const canChangeChildren = ({ can }: ChildList): boolean => can.update || can.remove || can.putIn;
 
 export interface FamilyForm {
   /** The space of the parent. */
@@ -119,7 +128,7 @@ export function buildStoredChildForm(
 
 /** A child in the input of the mutation. */
 interface WrittenChild extends PrefixedForm {
-  readonly kind: 'add' | 'update' | 'remove';
+  readonly kind: 'add' | 'update' | 'remove' | 'move';
   /** The path of the child in the input, as errors of the gateway write it: `lines.update[2]`. */
   readonly path: string;
 }
@@ -127,12 +136,12 @@ interface WrittenChild extends PrefixedForm {
 /** Returns the name under which a problem of a child as a whole is listed: the prefix without its final dot. */
 export const getChildName = ({ prefix }: PrefixedForm): string => prefix.slice(0, -1);
 
-/** Returns the children of one list that saving would remove, update or add. */
+/** Returns the children of one list that saving would remove, update, move or add. */
 export function listWrittenChildren(family: FamilyForm, list: ChildList): readonly WrittenChild[] {
   const changes = family.changes[list.name] ?? [];
   const listStored = (kind: 'update' | 'remove') =>
     changes
-      .filter(({ isRemoved }) => isRemoved === (kind === 'remove'))
+      .filter(({ isRemoved, move }) => move === undefined && isRemoved === (kind === 'remove'))
       .map((change, index) => ({
         ...buildStoredChildForm(family, list, change),
         kind,
@@ -144,7 +153,40 @@ export function listWrittenChildren(family: FamilyForm, list: ChildList): readon
     kind: 'add',
     path: getChildName(child),
   }));
-  return [...listStored('remove'), ...listStored('update'), ...added];
+  const moved = listMovedChildren(family, list.space).filter((child) => child.list === list);
+  return [...listStored('remove'), ...listStored('update'), ...moved, ...added];
+}
+
+interface MovedChild extends WrittenChild {
+  readonly list: ChildList;
+  readonly isTakenOut: boolean;
+}
+
+/** Returns the moved rows of one space, in the order of their bulk update. Each form also has an edit of the reference. */
+function listMovedChildren(family: FamilyForm, { many }: SpaceDescription): readonly MovedChild[] {
+  const parentId = family.form.row?.id ?? '';
+  const changes = family.lists
+    .filter(({ space }) => space.many === many)
+    .flatMap((list) => (family.changes[list.name] ?? []).map((change) => ({ list, change })));
+  // Under a unique key, a row must leave before another row can take its place.
+  const moves = ['out', 'in'].flatMap((move) => changes.filter(({ change }) => change.move === move));
+
+  return moves.map(({ list, change }, index) => {
+    const { reference } = list;
+    const { prefix, space, form } = buildStoredChildForm(family, list, change);
+    const isTakenOut = change.move === 'out';
+    const seen = isTakenOut ? parseInputText(parentId, reference) : getCellValue(change.row, reference);
+    const text = isTakenOut ? '' : parentId;
+    return {
+      kind: 'move',
+      path: `${many}[${index}]`,
+      prefix,
+      space: { ...space, fields: [...space.fields, reference] },
+      form: { ...form, edits: { ...form.edits, [reference.name]: { text, seen } } },
+      list,
+      isTakenOut,
+    };
+  });
 }
 
 /** Returns the places at which the form can show a problem. The inputs of a child come before the whole child, because they are more specific. */
@@ -154,14 +196,16 @@ function listProblemLocations(family: FamilyForm): readonly ProblemLocation[] {
   for (const child of family.lists.flatMap((list) => listWrittenChildren(family, list))) {
     const { prefix, path, space, form } = child;
     const fields = child.kind === 'remove' ? [] : listSavedFields(space, form);
-    for (const { name } of fields) locations.push({ name: prefix + name, path: `${path}.${name}` });
+    // The reference to the parent has no input that could show its problem.
+    const inputFields = fields.filter((field) => field !== form.parentReference);
+    for (const { name } of inputFields) locations.push({ name: prefix + name, path: `${path}.${name}` });
     locations.push({ name: getChildName(child), path, subject: `This ${camelCaseToWords(space.one)}` });
   }
   return locations;
 }
 
 /** Matches the end of the path at which the gateway reports that a stored child differs, or is missing. */
-const storedChildPath = /\.(update|remove)\[\d+\]\.(expected|id)$/;
+const storedChildPath = /\[\d+\]\.(expected|id)$/;
 
 /** True if the mutation has failed because another user has changed or removed a stored child. */
 export function isChildConflict({ code, errors }: ApiError): boolean {
@@ -186,14 +230,23 @@ export function dropBlankChildren(children: ChildEdits): ChildEdits {
   return editedChildren;
 }
 
-interface ParsedFamily {
+/** The bulk update of the moved rows of one space. */
+export interface MoveBatch {
+  readonly space: SpaceDescription;
   readonly input: object;
+  readonly takesOut: boolean;
+}
+
+export interface ParsedFamily {
+  /** The input of the parent's mutation. Null if the form only moves rows. */
+  readonly input: object | null;
+  readonly moves: readonly MoveBatch[];
   readonly problems: FormProblems;
   /** True if the gateway is certain to refuse the input. It can then be sent safely, to learn the problems of the other fields. */
   readonly isRefused: boolean;
 }
 
-/** Converts the forms of a family to the input of one mutation, and collects their problems by path. */
+/** Converts the forms of a family to the inputs of their mutations, and collects their problems by path. */
 export function parseFamily(family: FamilyForm): ParsedFamily {
   const problems: Record<string, string> = {};
   let isRefused = false;
@@ -212,7 +265,7 @@ export function parseFamily(family: FamilyForm): ParsedFamily {
   const isParentNew = family.form.row === null;
   const listInputs: Record<string, object> = {};
   for (const list of family.lists) {
-    const children = listWrittenChildren(family, list);
+    const children = listWrittenChildren(family, list).filter(({ kind }) => kind !== 'move');
     if (children.length === 0) continue;
 
     const inputsByKind: Partial<Record<WrittenChild['kind'], object[]>> = {};
@@ -231,6 +284,19 @@ export function parseFamily(family: FamilyForm): ParsedFamily {
     listInputs[list.name] = isParentNew ? (inputsByKind.add ?? []) : inputsByKind;
   }
 
+  const moves: MoveBatch[] = [];
+  const childSpaces = new Map(family.lists.map(({ space }) => [space.many, space]));
+  for (const space of childSpaces.values()) {
+    const children = listMovedChildren(family, space);
+    if (children.length === 0) continue;
+    const input = { [space.many]: children.map(parseAndRecordProblems) };
+    moves.push({ space, input, takesOut: children.some(({ isTakenOut }) => isTakenOut) });
+  }
+
+  const hasParentEdits = family.space.fields.some(({ name }) => Object.hasOwn(family.form.edits, name));
+  const hasOnlyMoves = moves.length > 0 && !hasParentEdits && Object.keys(listInputs).length === 0;
+  if (hasOnlyMoves) return { input: null, moves, problems, isRefused };
+
   const parentInput = parseAndRecordProblems({ prefix: '', space: family.space, form: family.form });
-  return { input: { ...parentInput, ...listInputs }, problems, isRefused };
+  return { input: { ...parentInput, ...listInputs }, moves, problems, isRefused };
 }

@@ -27,6 +27,10 @@ export interface Edit {
 /** Edits by field name. */
 export type Edits = Readonly<Record<string, Edit>>;
 
+/** Returns the edits that the user has typed, without those that put back an earlier version. */
+export const dropVersionEdits = (edits: Edits): Edits =>
+  Object.fromEntries(Object.entries(edits).filter(([, { formerValue }]) => formerValue === undefined));
+
 /** Error messages by field name. The message under the empty name is about the form as a whole. */
 export type FormProblems = Readonly<Record<string, string>>;
 

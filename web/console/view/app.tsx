@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import type { Abilities } from '../../fetch-spaces.js';
 import { type SpaceDescription, camelCaseToWords } from '../../spaces.js';
 import { watchCluster } from '../api/watch-cluster.js';
@@ -6,6 +6,7 @@ import type { ConsoleAddress } from '../state/address.js';
 import { initialLiveState, type LiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
 import { DataView } from './data-view.js';
+import { dropAbandonedVersions } from './drafts.js';
 import { ConsoleHeader, type ConsoleTab } from './header.js';
 import { useAbilities, useToken } from './hooks.js';
 import { lazy } from './lazy.js';
@@ -32,6 +33,12 @@ function Console() {
   const abilities = useAbilities();
   // The address is the parsed URL fragment: the view, the filter, the open dialog and so on.
   const address = useAddress();
+
+  // A form can be left without its own buttons: by Back, by a link, or while it is still loading.
+  const isFormOpen = address.edit !== '';
+  useLayoutEffect(() => {
+    if (!isFormOpen) dropAbandonedVersions();
+  }, [isFormOpen]);
 
   // Screen readers read the announcement aloud whenever it changes.
   const [announcement, announce] = useState('');

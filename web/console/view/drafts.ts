@@ -3,6 +3,7 @@ import { readStorage, writeStorage } from '../../tab-storage.js';
 import { clearToken } from '../../token-store.js';
 import { getKnownSpaces } from '../api/known-spaces.js';
 import { type DraftContent, renameDrafts } from '../state/outdated-drafts.js';
+import { dropVersionEdits } from '../state/record-form.js';
 
 /**
  * The unsaved input of one dialog. A draft survives a reload of the browser tab. It lasts until it is saved or discarded,
@@ -46,6 +47,13 @@ export function writeDraft(name: string, changes: Partial<DialogDraft> | null): 
   if (changes === null) delete drafts[name];
   else drafts[name] = { ...readDraft(name), ...changes };
   replaceStore({ ...store, drafts });
+}
+
+/** Drops the values of earlier versions from all drafts, so that a later edit does not save them unnoticed. Typed input stays. */
+export function dropAbandonedVersions(): void {
+  for (const [name, { edits }] of Object.entries(store.drafts)) {
+    writeDraft(name, { edits: dropVersionEdits(edits), origin: null });
+  }
 }
 
 /** Moves the input of renamed spaces and fields to their present names. */

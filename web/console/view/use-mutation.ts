@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { isDefiniteRefusal, mutate, newIdempotencyKey } from '../api/mutate.js';
-import type { MutationOperation } from '../graphql/records.js';
+import type { MutationRequest } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import { readDraft, writeDraft } from './drafts.js';
 
@@ -20,25 +20,26 @@ function reserveIdempotencyKey(draftName: string, values: object): string {
  * Sends the mutation of a dialog, and tracks its state. `draftName` names the dialog's unsaved work, which survives a reload.
  * After a success the draft is removed, and `isPending` stays true until the dialog closes.
  */
-export function useMutation<Payload>(operation: MutationOperation<Payload>, draftName: string) {
+export function useMutation<Payload>(draftName: string) {
   const [state, setState] = useState<'idle' | 'pending' | ApiError>('idle');
   const [unmounted] = useState(() => new AbortController());
   useEffect(() => {
     return () => unmounted.abort();
   }, []);
 
-  /** Sends the input that `prepare` resolves to. Resolves to null if that input is null, or if the mutation fails. */
-  async function submit(prepare: () => Promise<object | null>): Promise<Payload | null> {
+  /** Sends the request that `prepare` resolves to. Resolves to null if that request is null, or if the mutation fails. */
+  async function submit(prepare: () => Promise<MutationRequest<Payload> | null>): Promise<Payload | null> {
     setState('pending');
     try {
-      const values = await prepare();
-      if (values === null || unmounted.signal.aborted) {
+      const request = await prepare();
+      if (request === null || unmounted.signal.aborted) {
         setState('idle');
         return null;
       }
 
-      const idempotencyKey = reserveIdempotencyKey(draftName, values);
-      const written = await mutate(operation, { ...values, idempotencyKey }, unmounted.signal);
+      const idempotencyKey = reserveIdempotencyKey(draftName, { ...request.input, ...request.laterInputs });
+      const input = { ...request.input, idempotencyKey };
+      const written = await mutate({ ...request, input }, unmounted.signal);
       writeDraft(draftName, null);
       return written;
     } catch (error) {

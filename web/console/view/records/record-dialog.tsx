@@ -3,9 +3,10 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { camelCaseToWords } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
-import { listChildForms } from '../../state/child-forms.js';
+import { listChildForms, canChangeChildren } from '../../state/child-forms.js';
+import { describeDeletedChildren } from '../../state/family-saving.js';
 import { listOrphanedInput } from '../../state/orphaned-input.js';
-import { type Edits, listEditableFields } from '../../state/record-form.js';
+import { type Edits, listEditableFields, dropVersionEdits } from '../../state/record-form.js';
 import { formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { closeDialog } from '../navigation.js';
@@ -42,7 +43,9 @@ export function RecordDialog(props: Props) {
       onFinish('Stopped waiting. The change may still be saved.');
       return;
     }
-    if (hasUnsavedInput && !confirm('Discard what you have typed?')) return;
+    const typedEdits = dropVersionEdits(form.family.form.edits);
+    const hasTyped = Object.keys(typedEdits).length > 0 || form.editedLists.length > 0;
+    if (hasUnsavedInput && hasTyped && !confirm('Discard what you have typed?')) return;
     form.draft.discard();
     closeDialog();
   }
@@ -56,7 +59,10 @@ export function RecordDialog(props: Props) {
     if (written === null) return;
 
     const verb = row === null ? 'added' : 'changed';
-    onFinish(`${formatRowName(space, written.row)} was ${verb}`, written);
+    const savedRow = written.row ?? row;
+    const message = `${savedRow === null ? noun : formatRowName(space, savedRow)} was ${verb}`;
+    const deleted = describeDeletedChildren(form.family);
+    onFinish(deleted === null ? message : `${message}. Deleted: ${deleted}`, written);
   }
 
   const noun = camelCaseToWords(space.one);
@@ -148,7 +154,7 @@ function FamilyInputs({ form, revision }: { readonly form: RecordFormState; read
               list={list}
               childForms={listChildForms(family, list)}
               problems={problems}
-              hasHeading={list.can.update || list.can.remove}
+              hasHeading={canChangeChildren(list)}
               onEdit={(childEdits) => updateChildren(list.name, childEdits)}
             />
           )}

@@ -5,6 +5,7 @@ import {
   type ApiRow,
   buildRowMutation,
   type WritePayload,
+  getCellValue,
 } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
@@ -69,7 +70,7 @@ function useRemoval({ space, rows, onFinish }: Props) {
   // `useMutation` stores its idempotency key under this name, so that a retry after a reload of the page is safe.
   const draftName = `${space.many} remove ${rows.map(({ id }) => id).join()}`;
   // `submit` resolves to null if the mutation fails, and sets `error`.
-  const { isPending, error, submit } = useMutation<WritePayload>(operation, draftName);
+  const { isPending, error, submit } = useMutation<WritePayload>(draftName);
   // The number of rows that were removed one by one. Null as long as one transaction is tried.
   const [removedCount, setRemovedCount] = useState<number | null>(null);
 
@@ -78,7 +79,7 @@ function useRemoval({ space, rows, onFinish }: Props) {
   }
 
   async function removeInTransaction(): Promise<void> {
-    const written = await submit(async () => input);
+    const written = await submit(async () => ({ operation, input }));
     if (written !== null) reportSuccess(written);
   }
 
@@ -87,7 +88,7 @@ function useRemoval({ space, rows, onFinish }: Props) {
       setRemovedCount(index);
       // `operation` is still the bulk mutation, whose input is a list: `{ tasks: [{ id }] }`.
       const singleRowInput = { [space.many]: [{ id: rows[index]?.id }] };
-      const written = await submit(async () => singleRowInput);
+      const written = await submit(async () => ({ operation, input: singleRowInput }));
       if (written === null) return;
       if (index === rows.length - 1) reportSuccess(written);
     }
@@ -134,7 +135,9 @@ function planRemoval(space: SpaceDescription, rows: readonly ApiRow[]) {
     };
   }
 
-  const stringFields = space.fields.filter((field) => field.type === 'String');
+  const stringFields = space.fields.filter(
+    (field) => field.type === 'String' && getCellValue(onlyRow, field) !== null,
+  );
   const stringValues = stringFields.map((field) => formatValue(onlyRow, field));
   return {
     operation: buildRowMutation('remove', space),

@@ -2,6 +2,7 @@ import { listColumns, camelCaseToTitle, camelCaseToWords, type FieldDescription 
 import type { ApiRow } from '../../graphql/records.js';
 import type { ChildList, ChildRowsPage } from '../../graphql/row-queries.js';
 import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../../state/address.js';
+import { canChangeChildren } from '../../state/child-forms.js';
 import { buildReferenceCondition } from '../../state/conditions.js';
 import { formatCount } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
@@ -21,7 +22,8 @@ interface Props extends ConsoleListRequest {
 /** Previews the children of a row, which are the rows that refer to it, with their count and links to their full list. */
 export function ChildRows(props: Props) {
   const { space, address, parent, list, preview } = props;
-  const canChange = space.can.update && (list.can.update || list.can.remove) && preview?.nodes.length !== 0;
+  const isEmpty = preview?.nodes.length === 0;
+  const canChange = space.can.update && (isEmpty ? list.can.putIn : canChangeChildren(list));
   const listAddress = buildChildListAddress(props);
   const listLink = formatConsoleAddress(listAddress);
   const addLink = formatConsoleAddress({ ...listAddress, edit: 'new' });

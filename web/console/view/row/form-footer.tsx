@@ -8,6 +8,7 @@ import {
   listConflictingNames,
 } from '../../state/child-changes.js';
 import { isChildConflict } from '../../state/child-forms.js';
+import { describeDeletedChildren } from '../../state/family-saving.js';
 import { describeError } from '../../state/messages.js';
 import { rebaseEdits } from '../../state/record-form.js';
 import { formatFieldTitle, formatValue } from '../../state/values.js';
@@ -45,6 +46,7 @@ export function FormFooter({ space, row, live, reloadRow, form, onRebase, onClos
   const [rebaseError, setRebaseError] = useState<ApiError | null>(null);
   const [conflictingNames, setConflictingNames] = useState<readonly string[]>([]);
 
+  const deleted = describeDeletedChildren(form.family);
   const hasUnsavedInput = listUnsavedTitles(form).length > 0;
   const [notice, setNotice] = useState<UnsavedNotice | null>(hasUnsavedInput ? 'restored' : null);
   // Once nothing is unsaved, the notice ends, and later typing does not bring it back.
@@ -113,6 +115,11 @@ export function FormFooter({ space, row, live, reloadRow, form, onRebase, onClos
           <Button kind="small" onPress={discardEdits}>
             {row === null ? 'Clear form' : 'Use current values'}
           </Button>
+        </p>
+      )}
+      {deleted !== null && (
+        <p class="problem" role="status">
+          Saving deletes {deleted}.
         </p>
       )}
       {isPending && <PendingNotice live={live} action="Saving" />}

@@ -1,6 +1,6 @@
 import { queryGateway } from '../../api/query.js';
 import { readChildren } from '../../api/read-children.js';
-import { buildRowQuery } from '../../graphql/records.js';
+import { buildRowQuery, type ApiRow } from '../../graphql/records.js';
 import type { ChildList } from '../../graphql/row-queries.js';
 import { type ChildChange, type LoadedChildren, rebaseChildChanges } from '../../state/child-changes.js';
 import type { FamilyForm } from '../../state/child-forms.js';
@@ -20,8 +20,8 @@ export async function rebaseChildren(
   const changedLists = lists.filter(({ name }) => (readLatest().changes[name] ?? []).length > 0);
   const reads = changedLists.map(async (list) => {
     const loaded = await readChildren({ space, parentId, list });
-    const movedIds = await findMovedIds(list, readLatest().changes[list.name] ?? [], loaded);
-    return { list, current: { ...loaded, movedIds } };
+    const outsideRows = await readOutsideRows(list, readLatest().changes[list.name] ?? [], loaded);
+    return { list, current: { ...loaded, outsideRows } };
   });
   const results = await Promise.all(reads);
 
@@ -35,19 +35,21 @@ export async function rebaseChildren(
   return { children, changes };
 }
 
-/** Resolves to the ids of the edited children that are no longer in the list, but still exist. */
-async function findMovedIds(
-  { space }: ChildList,
+/** Resolves to the edited and moved rows that are not in the list, but exist. */
+async function readOutsideRows(
+  { space, reference }: ChildList,
   changes: readonly ChildChange[],
   { rows, isComplete }: LoadedChildren,
-): Promise<ReadonlySet<string>> {
-  const movedIds = new Set<string>();
-  if (!isComplete) return movedIds;
-
-  for (const { row, isRemoved } of changes) {
+): Promise<readonly ApiRow[]> {
+  const query = buildRowQuery({ ...space, fields: [...space.fields, reference] });
+  const outsideRows: ApiRow[] = [];
+  for (const { row, isRemoved, move } of changes) {
     if (isRemoved || rows.some(({ id }) => id === row.id)) continue;
-    const current = await queryGateway(buildRowQuery(space), { id: row.id });
-    if (current.row !== null) movedIds.add(row.id);
+    // A child can be in the part of the list that was not loaded.
+    if (!isComplete && move !== 'in') continue;
+
+    const current = await queryGateway(query, { id: row.id });
+    if (current.row !== null) outsideRows.push(current.row);
   }
-  return movedIds;
+  return outsideRows;
 }

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
 import { readChildren } from '../../api/read-children.js';
+import { type ApiRow, getCellValue } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import type { ChildList } from '../../graphql/row-queries.js';
 import {
@@ -9,11 +10,18 @@ import {
   selectShownChildren,
   withChildChange,
 } from '../../state/child-changes.js';
-import { buildStoredChildForm, type FamilyForm, getChildName } from '../../state/child-forms.js';
+import {
+  buildStoredChildForm,
+  type FamilyForm,
+  getChildName,
+  canChangeChildren,
+} from '../../state/child-forms.js';
 import { formatCount } from '../../state/format.js';
 import { describeError } from '../../state/messages.js';
 import type { FormProblems } from '../../state/record-form.js';
+import { formatFieldTitle, formatRowName, formatValue } from '../../state/values.js';
 import { Button } from '../button.js';
+import { ChildPicker } from './child-picker.js';
 import { FormFields } from './form-fields.js';
 
 interface Props {
@@ -29,13 +37,11 @@ interface Props {
 /** The number of children that are shown at first, and that "Show more" adds. Each keystroke renders all of their inputs. */
 const childrenPerStep = 20;
 
-const canChangeChildren = ({ can }: ChildList): boolean => can.update || can.remove;
-
 /** True if the form shows the stored children of a list. The parts of a row are always shown, and other children on request. */
 export const isListOpen = ({ changes }: FamilyForm, list: ChildList): boolean =>
   canChangeChildren(list) && (list.isOwned || Object.hasOwn(changes, list.name));
 
-/** The stored children of one relation in the form of their parent, where the user can change and remove them. */
+/** The stored children of one relation in the form of their parent, where the user can change, move and delete them. */
 export function StoredChildren(props: Props) {
   const { family, list, onChange } = props;
   const isOpen = isListOpen(family, list);
@@ -78,6 +84,12 @@ function OpenList(props: Props & { readonly onLoad: () => void }) {
   const { shown, hiddenCount } = selectShownChildren(list.space, { rows, changes, search, limit });
   const noun = camelCaseToWords(list.name);
 
+  function putIn(row: ApiRow): void {
+    const isChild = String(getCellValue(row, list.reference)) === family.form.row?.id;
+    const edits = changes.find((change) => change.row.id === row.id)?.edits ?? {};
+    onChange(withChildChange(changes, { row, edits, isRemoved: false, move: isChild ? undefined : 'in' }));
+  }
+
   return (
     <>
       {rows.length > childrenPerStep && (
@@ -119,6 +131,7 @@ function OpenList(props: Props & { readonly onLoad: () => void }) {
           The form has the first {formatCount(rows.length)} {noun}. Change the others in their table.
         </p>
       )}
+      {list.can.putIn && <ChildPicker family={family} list={list} onChoose={putIn} />}
     </>
   );
 }
@@ -129,7 +142,7 @@ interface StoredChildProps extends Props {
 }
 
 function StoredChild({ family, list, problems, change, onEdit }: StoredChildProps) {
-  const { row, isRemoved, conflict } = change;
+  const { row, isRemoved, move, conflict } = change;
   const child = buildStoredChildForm(family, list, change);
   const problem = problems[getChildName(child)];
   const name = `${camelCaseToWords(list.space.one)} ${row.id}`;
@@ -147,12 +160,19 @@ function StoredChild({ family, list, problems, change, onEdit }: StoredChildProp
         shows={list.can.update && !isRemoved ? 'all' : 'values'}
         onEdit={(edits) => onEdit({ ...change, edits })}
       />
-      {list.can.remove && (
-        <Button kind="small" onPress={() => onEdit({ ...change, isRemoved: !isRemoved })}>
-          {isRemoved ? 'Keep' : 'Remove'}
-          <span class="visually-hidden"> stored {name}</span>
-        </Button>
-      )}
+      <div class="child-actions">
+        {listChildActions(list, change).map(({ label, result }, index) => (
+          <Button
+            key={index}
+            kind={result.isRemoved ? 'small danger' : 'small'}
+            onPress={() => onEdit(result)}
+          >
+            {label}
+            <span class="visually-hidden"> stored {name}</span>
+          </Button>
+        ))}
+      </div>
+      {move !== undefined && <p class="child-warning">{describeMove(list, change)}</p>}
       {isRemoved && removedDependents !== '' && (
         <p class="child-warning">Saving also deletes the related {removedDependents}.</p>
       )}
@@ -164,6 +184,33 @@ function StoredChild({ family, list, problems, change, onEdit }: StoredChildProp
       )}
     </div>
   );
+}
+
+interface ChildAction {
+  readonly label: string;
+  readonly result: ChildChange;
+}
+
+function listChildActions({ can, isOwned }: ChildList, change: ChildChange): readonly ChildAction[] {
+  const kept = { ...change, isRemoved: false, move: undefined };
+  if (change.move === 'in') return [{ label: 'Leave out', result: { ...kept, edits: {} } }];
+  if (change.move === 'out' || change.isRemoved) return [{ label: 'Keep', result: kept }];
+
+  const actions: ChildAction[] = [];
+  if (can.takeOut) actions.push({ label: 'Take out', result: { ...change, move: 'out' } });
+  // For a row that can exist without this parent, "Remove" would read as "remove from the list".
+  const label = isOwned && !can.takeOut ? 'Remove' : 'Delete';
+  if (can.remove) actions.push({ label, result: { ...change, isRemoved: true } });
+  return actions;
+}
+
+function describeMove({ space, reference }: ChildList, { row, move }: ChildChange): string {
+  const name = formatRowName(space, row);
+  const parentNoun = formatFieldTitle(reference).toLowerCase();
+  if (move === 'out')
+    return `Saving takes ${name} out. The ${camelCaseToWords(space.one)} stays, with no ${parentNoun}.`;
+  if (getCellValue(row, reference) === null) return `Saving puts ${name} in.`;
+  return `Saving moves ${name} here from ${formatValue(row, reference)}.`;
 }
 
 /** Reads the children once. They do not follow live changes, because `expected` must have the values that the user has seen. */

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../../spaces.js';
 import { getKnownSpaces } from '../../api/known-spaces.js';
 import { fetchInputError } from '../../api/mutate.js';
-import { type ApiRow, buildRowMutation } from '../../graphql/records.js';
+import type { ApiRow, MutationRequest, WritePayload } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import type { ChildChanges } from '../../state/child-changes.js';
 import {
@@ -13,6 +13,7 @@ import {
   parseFamily,
   dropBlankChildren,
 } from '../../state/child-forms.js';
+import { buildFamilyRequest } from '../../state/family-saving.js';
 import { type Edits, listEditableFields } from '../../state/record-form.js';
 import { readDraft, writeDraft } from '../drafts.js';
 import { useMutation } from '../use-mutation.js';
@@ -35,14 +36,13 @@ export type RecordFormState = ReturnType<typeof useRecordForm>;
 
 /**
  * Holds the state of the form that edits a row, or adds a row if `row` is null. The form can also write children:
- * rows that refer to the main row. The main row and its children are a family, which one mutation saves.
+ * rows that refer to the main row. The main row and its children are a family, which one transaction saves.
  */
 export function useRecordForm(space: SpaceDescription, row: ApiRow | null, address: ConsoleAddress) {
   const kind = row === null ? 'add' : 'update';
   const draftName = nameFormDraft(space, row);
   const draft = useFormDraft(draftName);
-  const operation = buildRowMutation(kind, space);
-  const { isPending, error, submit } = useMutation(operation, draftName);
+  const { isPending, error, submit } = useMutation<WritePayload>(draftName);
 
   const childLists = findChildLists(space, getKnownSpaces(), kind);
   const prefilledTexts = usePrefilledTexts(space, row, address);
@@ -56,8 +56,8 @@ export function useRecordForm(space: SpaceDescription, row: ApiRow | null, addre
   const family = buildFamily(draft.content);
   const feedback = useFormProblems(family, error);
 
-  /** Resolves to the input of the mutation. If the form is invalid, shows its problems and resolves to null. */
-  async function validateAndBuildInput(): Promise<object | null> {
+  /** Resolves to the request that saves the form. If the form is invalid, shows its problems and resolves to null. */
+  async function validateAndBuildRequest(): Promise<MutationRequest<WritePayload> | null> {
     draft.update({ children: dropBlankChildren(draft.readLatest().children) });
     const typedContent = draft.readLatest();
 
@@ -71,12 +71,13 @@ export function useRecordForm(space: SpaceDescription, row: ApiRow | null, addre
     const submittedFamily = buildFamily(completedContent);
     feedback.rememberSubmitted(submittedFamily);
     const parsed = parseFamily(submittedFamily);
+    const request = buildFamilyRequest(submittedFamily, parsed);
     const localProblems = { ...parsed.problems, ...ambiguities };
-    if (Object.keys(localProblems).length === 0) return parsed.input;
+    if (Object.keys(localProblems).length === 0) return request;
 
     // The form is invalid, but the gateway may find further problems in other fields. To learn them, the input is sent anyway,
     // provided that the gateway is certain to refuse it (`isRefused`).
-    const refusal = parsed.isRefused ? await fetchInputError(operation, parsed.input) : null;
+    const refusal = parsed.isRefused ? await fetchInputError(request) : null;
     const gatewayProblems = assignErrorToFamily(submittedFamily, refusal);
     feedback.setValidationProblems({ ...gatewayProblems, ...localProblems });
     return null;
@@ -85,7 +86,7 @@ export function useRecordForm(space: SpaceDescription, row: ApiRow | null, addre
   /** Resolves to the payload of the mutation, or to null if saving has failed. */
   function save() {
     feedback.resetForNewAttempt();
-    return submit(validateAndBuildInput);
+    return submit(validateAndBuildRequest);
   }
 
   const nonBlankChildren = dropBlankChildren(draft.content.children);

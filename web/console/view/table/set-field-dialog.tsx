@@ -1,7 +1,13 @@
 import { useState } from 'preact/hooks';
 import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import { completeReference } from '../../api/find-rows.js';
-import { getCellValue, type ApiRow, buildUpdateManyMutation } from '../../graphql/records.js';
+import {
+  getCellValue,
+  type ApiRow,
+  buildUpdateManyMutation,
+  type MutationRequest,
+  type WritePayload,
+} from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { listAllowedValues } from '../../state/allowed-values.js';
 import { describeError } from '../../state/messages.js';
@@ -145,7 +151,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
   const [text, setText] = useState('');
   const [textProblem, setTextProblem] = useState<string | null>(null);
   const [submitted, setSubmitted] = useState<{ field: FieldDescription; text: string } | null>(null);
-  const { isPending, error, submit } = useMutation(buildUpdateManyMutation(space), `${space.many} set`);
+  const { isPending, error, submit } = useMutation<WritePayload>(`${space.many} set`);
 
   // After a conflict the dialog shows the current values, which the next attempt replaces.
   const isConflict = error?.code.endsWith('_CHANGED') === true;
@@ -158,8 +164,8 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
     setTextProblem(null);
   }
 
-  /** Resolves to the input of the mutation. If the text is invalid, shows the problem and resolves to null. */
-  async function validateAndBuildInput(): Promise<object | null> {
+  /** Resolves to the request of the mutation. If the text is invalid, shows the problem and resolves to null. */
+  async function validateAndBuildRequest(): Promise<MutationRequest<WritePayload> | null> {
     if (presentField === undefined) {
       setTextProblem('This field no longer exists.');
       return null;
@@ -177,14 +183,15 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
     const problem = updates[0]?.problems[field.name] ?? null;
     setTextProblem(problem);
     if (problem !== null) return null;
-    return { [space.many]: updates.map(({ input }) => input) };
+    const inputs = updates.map(({ input }) => input);
+    return { operation: buildUpdateManyMutation(space), input: { [space.many]: inputs } };
   }
 
   /** Resolves to the payload of the mutation, or to null if saving has failed. */
   function saveInTransaction() {
     setSnapshotRows(rows);
     setSubmitted({ field, text });
-    return submit(validateAndBuildInput);
+    return submit(validateAndBuildRequest);
   }
 
   /** Queues one background write for each row, as if the user had typed the text into each cell of the table. */

@@ -55,8 +55,7 @@ async function restorePreviousValue(
 
   try {
     const { row: storedRow } = await mutate(
-      buildRowMutation('update', space),
-      buildUndoInput(step, field),
+      { operation: buildRowMutation('update', space), input: buildUndoInput(step, field) },
       signal,
     );
     writtenRows.remember(cell, { storedRow, expectedValue: getCellValue(row, field) });

@@ -47,7 +47,10 @@ async function sendUpdate(
 
   try {
     const inputWithKey = { ...input, idempotencyKey: newIdempotencyKey() };
-    const payload = await mutate(buildRowMutation('update', space), inputWithKey, signal);
+    const payload = await mutate(
+      { operation: buildRowMutation('update', space), input: inputWithKey },
+      signal,
+    );
     return { kind: 'saved', storedRow: payload.row };
   } catch (error) {
     // The code of a conflict begins with the type of the row, as in `EMPLOYEE_CHANGED`.

@@ -1,0 +1,46 @@
+import { camelCaseToWords } from '../../spaces.js';
+import {
+  buildRowMutation,
+  buildTransaction,
+  type MutationRequest,
+  type TransactionStep,
+  type WritePayload,
+} from '../graphql/records.js';
+import type { FamilyForm, MoveBatch, ParsedFamily } from './child-forms.js';
+import { formatRowName } from './values.js';
+
+/* The request that saves a family form (child-forms.ts), and the words for the rows that this request deletes. */
+
+const toStep = ({ space, input }: MoveBatch): TransactionStep => ({ mutation: space.updateMany, input });
+
+export function buildFamilyRequest(
+  { space, form }: FamilyForm,
+  { input, moves }: ParsedFamily,
+): MutationRequest<WritePayload> {
+  if (input === null) return buildTransaction(moves.map(toStep));
+  if (moves.length === 0)
+    return { operation: buildRowMutation(form.row === null ? 'add' : 'update', space), input };
+
+  // Under a unique key, rows must leave before the parent adds children, and can arrive only after it has removed children.
+  const earlySteps = moves.filter(({ takesOut }) => takesOut).map(toStep);
+  const lateSteps = moves.filter(({ takesOut }) => !takesOut).map(toStep);
+  const mutation = { name: `update${space.type}`, input: `Update${space.type}Input` };
+  return buildTransaction([...earlySteps, { mutation, input }, ...lateSteps]);
+}
+
+/** More names would fill the screen of a phone. */
+const maxNamedRows = 5;
+
+/** Returns a phrase such as `2 players (Ann, Bob)`. Null if saving deletes no row. */
+export function describeDeletedChildren({ lists, changes }: FamilyForm): string | null {
+  const phrases = lists.flatMap(({ name, space }) => {
+    const removals = (changes[name] ?? []).filter(({ isRemoved }) => isRemoved);
+    if (removals.length === 0) return [];
+
+    const noun = camelCaseToWords(removals.length === 1 ? space.one : space.many);
+    const names = removals.slice(0, maxNamedRows).map(({ row }) => formatRowName(space, row));
+    if (removals.length > maxNamedRows) names.push('…');
+    return `${removals.length} ${noun} (${names.join(', ')})`;
+  });
+  return phrases.length === 0 ? null : phrases.join(' and ');
+}

@@ -1,0 +1,54 @@
+import { useId, useState } from 'preact/hooks';
+import { camelCaseToWords, type FieldDescription } from '../../../spaces.js';
+import { findKnownSpace } from '../../api/known-spaces.js';
+import type { ApiRow } from '../../graphql/records.js';
+import type { ChildList } from '../../graphql/row-queries.js';
+import type { FamilyForm } from '../../state/child-forms.js';
+import { type ChosenRow, listSharedValues } from '../../state/shared-values.js';
+import { ReferencePicker } from '../records/reference-picker.js';
+
+interface Props {
+  readonly family: FamilyForm;
+  readonly list: ChildList;
+  readonly onChoose: (row: ApiRow) => void;
+}
+
+/** Finds an existing row, to put it into a list of children. */
+export function ChildPicker({ family, list, onChoose }: Props) {
+  const inputId = useId();
+  const [text, setText] = useState('');
+  // Unlike `list.space`, this space has the reference, so a suggestion shows its present parent.
+  const space = findKnownSpace(list.space.many);
+  if (space === undefined) return null;
+
+  const textId: FieldDescription = { ...list.reference, input: 'text', values: null };
+  const idField = space.fields.find(({ name }) => name === 'id') ?? textId;
+
+  function handleInput(typedText: string, chosen?: ChosenRow): void {
+    setText(chosen === undefined ? typedText : '');
+    if (chosen !== undefined) onChoose(chosen.row);
+  }
+
+  return (
+    <div
+      class="field child-picker"
+      // Enter would save the form.
+      onKeyDown={(event) => event.key === 'Enter' && event.preventDefault()}
+      // A text that stays would look as if it were saved.
+      onFocusOut={() => setText('')}
+    >
+      <label for={inputId}>Put in an existing {camelCaseToWords(space.one)}</label>
+      <ReferencePicker
+        id={inputId}
+        name={`${list.name}.putIn`}
+        field={idField}
+        space={space}
+        sharedValues={listSharedValues(family, list.reference)}
+        value={text}
+        placeholder="Search, and choose from the list"
+        aria-invalid={false}
+        onInput={handleInput}
+      />
+    </div>
+  );
+}
