@@ -277,7 +277,7 @@ async function buildHttpSettings({
     rateLimit: decideRateLimit(settings),
     maxConnectionsPerSubject: decideMaxConnections(settings),
     trustedManifest,
-    projectName: await readProjectName(cluster.path),
+    projectName: settings.projectName ?? (await readProjectName(cluster.path)),
     isReadOnly: cluster.isSelectOnly,
     compression: settings.responseCompression ?? !isLoopbackOnly,
     hostNames: isLoopbackOnly ? 'loopback' : 'any',

@@ -1,3 +1,4 @@
+import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isObject, parseJson } from '../base/json.js';
 import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
@@ -16,7 +17,9 @@ export async function readProjectName(configPath: string): Promise<string> {
   if (isBundledExample) return 'Employee gateway';
 
   const folder = dirname(configPath);
-  const packageName = await readPackageName(folder);
+  // On a host with systemd, the configured path can be a link into the project.
+  const linkTarget = await realpath(configPath).catch(() => configPath);
+  const packageName = (await readPackageName(folder)) || (await readPackageName(dirname(linkTarget)));
   const name = packageName || basename(folder) || 'Gateway';
   return name.slice(0, maxNameLength).replaceAll(unprintableCharacters, ' ');
 }

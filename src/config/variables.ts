@@ -64,6 +64,10 @@ const serverVariables = {
     description: 'The web pages to serve: `on`, `off`, or a list of `console`, `graphiql` and `playground`.',
     defaultText: 'as `INTROSPECTION`',
   }),
+  PROJECT_NAME: nullByDefault(z.string()).meta({
+    description: 'The title of the console. `setup` writes it into a new `gateway.env`.',
+    defaultText: 'the name in `package.json`, or of its folder',
+  }),
   RESPONSE_COMPRESSION: nullByDefault(onOrOff).meta({
     description:
       'Compresses exports, and responses of 8 KiB or more, with gzip. Event streams are never compressed. Set `off` behind a proxy that compresses.',

@@ -11,7 +11,7 @@ const defaultPort = '4000';
  * Builds the first gateway.env of a project from its example. The identity provider is left empty, so that a gateway refuses to start
  * until the user has chosen one.
  */
-export async function buildGatewaySettings(platform: Platform): Promise<GeneratedFile> {
+export async function buildGatewaySettings(platform: Platform, projectName: string): Promise<GeneratedFile> {
   const path = `deploy/${platform}/gateway.env`;
   const example = await readShippedFile(`${path}.example`);
   const text = example.text
@@ -20,7 +20,9 @@ export async function buildGatewaySettings(platform: Platform): Promise<Generate
     // The example names permissions that only the example project has.
     .replace(/^JWT_ROLE_PERMISSIONS=/m, '#$&')
     .replace(/^CLUSTER_CONFIG=.*$/m, `CLUSTER_CONFIG=${configOnHosts}`);
-  return { path, text };
+  // The platforms disagree about quotes, so the name must need none.
+  const plainName = projectName.replaceAll(/[^\p{L}\p{M}\p{N}@/._-]+/gu, '-');
+  return { path, text: `${text}\n# The title of the console.\nPROJECT_NAME=${plainName}\n` };
 }
 
 /** Adds the `TRUSTED_PROXIES` of the platform's first settings to a gateway.env that lacks the variable. */

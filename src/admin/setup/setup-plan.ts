@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { ConfigError } from '../../base/errors.js';
 import { parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
 import { findNearestProject } from '../../config/project-config.js';
+import { readProjectName } from '../../config/project-name.js';
 import { buildGatewaySettings, choosesAuthentication, completeTrustedProxies } from './gateway-settings.js';
 import type { HostChoices } from './hosts.js';
 import { assertPortablePasswords, completePasswords } from './passwords.js';
@@ -42,7 +43,7 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
   const platform = choices.platform ?? previous?.platform ?? 'systemd';
 
   const overrides = await preferExisting(project, await readShippedFile('deploy/overrides.yaml'));
-  const firstSettings = await buildGatewaySettings(platform);
+  const firstSettings = await buildGatewaySettings(platform, await readProjectName(source.path));
   const gatewaySettings = completeTrustedProxies(await preferExisting(project, firstSettings), firstSettings);
   const productionConfig = new ProductionConfig(source.text, overrides.text);
   const deployment = await deploymentPlanners[platform]({

@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -22,4 +22,14 @@ test.each([
 
 test('the example keeps its name', async () => {
   expect(await readProjectName(getDefaultClusterConfigPath(packageRoot))).toBe('Employee gateway');
+});
+
+test('a config.yaml that is a link has the name of the project that it leads to', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'project-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, 'package.json'), '{"name": "shop"}');
+  await writeFile(join(folder, 'config.yaml'), '');
+  await mkdir(join(folder, 'employees'));
+  await symlink('../config.yaml', join(folder, 'employees/config.yaml'));
+  expect(await readProjectName(join(folder, 'employees/config.yaml'))).toBe('shop');
 });

@@ -28,6 +28,7 @@ describe('settings', () => {
     expect(parseSettings({}, directories)).toEqual({
       host: '127.0.0.1',
       port: 4000,
+      projectName: null,
       keepAliveTimeoutMs: 72_000,
       maxRequestBytes: 4_194_304,
       clusterConfig: '/srv/gateway/cluster/instances.enabled/employees/config.yaml',

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { cp, rm, stat } from 'node:fs/promises';
+import { cp, rm, stat, writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { computeChecksum } from '../../../../src/admin/setup/project-files.js';
 import { deployed } from '../../../support/hosts/deploy.js';
@@ -21,6 +21,13 @@ test('passwords are random, private, ignored by git, and in no other file', asyn
   for (const path of outcomes.keys()) {
     if (path !== passwordsPath) expect(await project.read(path)).not.toMatch(new RegExp(passwords.join('|')));
   }
+});
+
+test('the gateways get the name of the project, whose folder has another name on the hosts', async () => {
+  const project = await createProject();
+  await writeFile(project.locate('package.json'), JSON.stringify({ name: "Zoë's shop" }));
+  await project.setUp(threeHosts);
+  expect(await project.read('deploy/systemd/gateway.env')).toContain('\nPROJECT_NAME=Zoë-s-shop\n');
 });
 
 test('a repetition without arguments changes nothing', async () => {
