@@ -55,3 +55,14 @@ test('a space that the user may not read has no box, and no arrow', () => {
   expect(boxes).toMatchObject([{ space: { many: 'invoices' }, references: [], column: 0, y: 0 }]);
   expect(arrows).toEqual([]);
 });
+
+test('spaces that refer only to each other do not push the main diagram down', () => {
+  const teamId = { name: 'team_id', type: 'unsigned', references: 'teams' };
+  const name = { name: 'name', type: 'string' };
+  const withTeams = declare({ ...shop, teams: { fields: [id, name] }, players: { fields: [id, teamId] } });
+  const described = describeSpaces(
+    { spaces: withTeams, schema: buildGatewaySchema(withTeams) },
+    { has: () => true },
+  );
+  expect(layOutRelations(described, 5).arrows).toEqual(expect.arrayContaining(layOut(() => true).arrows));
+});

@@ -71,7 +71,11 @@ export function layOutRelations(spaces: readonly SpaceDescription[], maxColumns:
   const boxes = spaces.map((space) => createBox(space, columns));
   const routes = boxes.flatMap((box) => createRoutes(box, boxes));
 
-  const connectedItems = positionConnectedItems(routes);
+  // Parts that no arrow joins would drift apart in the sweeps, so each part is laid out alone, below the previous part.
+  const connectedItems: Item[] = [];
+  for (const part of splitIntoConnectedParts(routes)) {
+    connectedItems.push(...positionConnectedItems(part, findFreeY(connectedItems)));
+  }
   const unrelatedBoxes = boxes.filter((box) => !connectedItems.includes(box));
   positionUnrelatedBoxes(unrelatedBoxes, connectedItems, maxColumns);
 
@@ -190,8 +194,30 @@ function listSegments(ports: readonly Port[]): readonly Segment[] {
   });
 }
 
+/** Returns the routes of each connected component of the diagram, the largest first. */
+function splitIntoConnectedParts(routes: readonly Route[]): readonly (readonly Route[])[] {
+  const parts: (readonly Route[])[] = [];
+  for (const first of routes) {
+    if (parts.some((part) => part.includes(first))) continue;
+
+    // The loop also visits the spaces that are added to the set while it runs.
+    const reached = new Set([first.from]);
+    for (const name of reached) {
+      for (const { from, to } of routes) {
+        if (from === name) reached.add(to);
+        if (to === name) reached.add(from);
+      }
+    }
+    parts.push(routes.filter(({ from }) => reached.has(from)));
+  }
+  return parts.toSorted((a, b) => b.length - a.length);
+}
+
+const findFreeY = (items: readonly Item[]): number =>
+  Math.max(0, ...items.map(({ y, height }) => y + height + 2 * verticalGap));
+
 /** Sets `y` of all items that arrows touch, so that the arrows are as horizontal as possible. Returns these items. */
-function positionConnectedItems(routes: readonly Route[]): readonly Item[] {
+function positionConnectedItems(routes: readonly Route[], startY: number): readonly Item[] {
   const segments = routes.flatMap(({ ports }) => listSegments(ports));
   const allPorts = routes.flatMap(({ ports }) => ports);
   const items = [...new Set(allPorts.map(({ item }) => item))];
@@ -208,7 +234,7 @@ function positionConnectedItems(routes: readonly Route[]): readonly Item[] {
   }
 
   const top = Math.min(...items.map(({ y }) => y));
-  for (const item of items) item.y = Math.round(item.y - top);
+  for (const item of items) item.y = startY + Math.round(item.y - top);
   return items;
 }
 
@@ -247,7 +273,7 @@ function positionUnrelatedBoxes(
   connectedItems: readonly Item[],
   columnCount: number,
 ): void {
-  const top = Math.max(0, ...connectedItems.map(({ y, height }) => y + height + 2 * verticalGap));
+  const top = findFreeY(connectedItems);
   const columnEnds = Array.from({ length: columnCount }, () => top);
 
   for (const box of boxes) {
