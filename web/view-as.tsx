@@ -19,8 +19,29 @@ import {
  */
 
 interface ViewAsProps {
+  /** Makes the button a primary action with this text, which replaces the name of the current viewer. */
+  readonly invitation?: string;
   /** Called when the token of the new viewer is stored. */
   readonly onChange: () => void;
+}
+
+const linkPrefix = '#view-as=';
+/** True from the opening of a link until its dialog closes. The console can replace its header in between. */
+let isRequestedByLink = false;
+
+/** Takes the unrestricted token out of the link that `start` prints, and lets the dialog open. Must be called before the first render. */
+export function acceptViewAsLink(): void {
+  // A link that is pasted into an open console changes only the fragment.
+  addEventListener('popstate', (event) => {
+    if (!location.hash.startsWith(linkPrefix)) return;
+    event.stopImmediatePropagation();
+    location.reload();
+  });
+  if (!location.hash.startsWith(linkPrefix)) return;
+
+  setUnrestrictedToken(location.hash.slice(linkPrefix.length));
+  history.replaceState(null, '', location.pathname);
+  isRequestedByLink = true;
 }
 
 /** Returns how the gateway treats requests without a token, and whether it offers "View as". Null until the gateway has responded. */
@@ -31,9 +52,9 @@ export function usePageAccess(): PageAccess | null {
 }
 
 /** The button that chooses the viewer, and its dialog. Renders nothing unless the gateway offers "View as". */
-export function ViewAs({ onChange }: ViewAsProps) {
+export function ViewAs({ invitation, onChange }: ViewAsProps) {
   const access = usePageAccess();
-  const [isOpen, setIsOpen] = useState(false);
+  const [isOpen, setIsOpen] = useState(isRequestedByLink && invitation === undefined);
   if (access?.hasViewAs !== true) return null;
 
   const { withoutToken } = access;
@@ -41,21 +62,30 @@ export function ViewAs({ onChange }: ViewAsProps) {
   const viewerWithoutToken = withoutToken === 'refused' ? null : { kind: withoutToken };
   const viewer = token === null ? viewerWithoutToken : decodeViewer(token);
 
+  function close(): void {
+    isRequestedByLink = false;
+    setIsOpen(false);
+  }
+
   async function switchViewer(chosen: Viewer): Promise<void> {
     // No token is needed for the viewer that the gateway assumes by default.
     if (chosen.kind === withoutToken) clearToken();
     else saveToken(await fetchToken(chosen));
-    setIsOpen(false);
+    close();
     onChange();
   }
 
   return (
     <div class="view-as">
-      <button type="button" class="small" onClick={() => setIsOpen(true)}>
-        {formatButtonLabel(viewer)}
+      <button
+        type="button"
+        class={invitation === undefined ? 'small' : 'primary'}
+        onClick={() => setIsOpen(true)}
+      >
+        {invitation ?? formatButtonLabel(viewer)}
       </button>
       {isOpen && (
-        <dialog ref={showModal} aria-labelledby="view-as-title" onClose={() => setIsOpen(false)}>
+        <dialog ref={showModal} aria-labelledby="view-as-title" onClose={close}>
           <h2 id="view-as-title">View as</h2>
           <ViewerForm viewer={viewer} hasVisitors={withoutToken === 'visitor'} onChoose={switchViewer} />
         </dialog>
@@ -104,6 +134,7 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: ViewerFormProps) {
         choose(parseUser(new FormData(event.currentTarget)));
       }}
     >
+      <SampleUsers choices={choices} onChoose={choose} />
       <label class="field">
         Subject
         <input name="sub" defaultValue={user?.sub ?? ''} placeholder="ann" autocomplete="off" required />
@@ -118,7 +149,7 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: ViewerFormProps) {
         Claims, one per line
         <textarea
           name="claims"
-          rows={3}
+          rows={2}
           defaultValue={user?.claims.join('\n') ?? ''}
           placeholder={claimExamples}
         />
@@ -141,6 +172,33 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: ViewerFormProps) {
   );
 }
 
+interface SampleUsersProps {
+  readonly choices: ViewerChoices;
+  readonly onChoose: (user: User) => void;
+}
+
+/** A button for each user that the rows name, and for a user of each role. */
+function SampleUsers({ choices: { subjects = [], roles }, onChoose }: SampleUsersProps) {
+  const samples = [
+    ...subjects.map((sub) => ({ label: sub, sub, roles: [] })),
+    ...roles.map((role) => ({ label: `Role ${role}`, sub: role, roles: [role] })),
+  ];
+  if (samples.length === 0) return null;
+  return (
+    <div class="sample-users" role="group" aria-label="Users to try">
+      {samples.map(({ label, ...user }) => (
+        <button
+          key={label}
+          type="button"
+          onClick={() => onChoose({ kind: 'user', ...user, permissions: [], claims: [] })}
+        >
+          {label}
+        </button>
+      ))}
+    </div>
+  );
+}
+
 interface UnlockFormProps {
   readonly problem: Error;
   readonly onSubmit: (token: string) => void;
@@ -160,7 +218,8 @@ function UnlockForm({ problem, onSubmit }: UnlockFormProps) {
       }}
     >
       <p class="hint">
-        Once for this tab, run <code>npx employee-gateway token --unrestricted</code> in your project.
+        Open the private link that <code>start</code> has printed. Or run{' '}
+        <code>npx employee-gateway token --unrestricted</code> in your project.
       </p>
       <label class="field">
         Its output

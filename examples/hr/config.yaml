@@ -11,6 +11,7 @@ roles_cfg:
         hr: ['*:write', 'staff:manage']
     spaces:
       offices:
+        label: [city]
         fields:
           - { name: id, type: unsigned }
           - { name: city, type: string, unique: true }

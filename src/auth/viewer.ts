@@ -29,6 +29,8 @@ export type DevelopmentUser = Extract<DevelopmentViewer, { kind: 'user' }>;
 export interface ViewerChoices {
   readonly roles: readonly string[];
   readonly permissions: readonly string[];
+  /** Some users that the stored rows name. Any other subject is valid too. */
+  readonly subjects?: readonly string[];
 }
 
 /** The name of the claim in which a development token carries its viewer. */

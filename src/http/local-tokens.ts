@@ -5,15 +5,17 @@ import type { Authenticator } from '../auth/identity.js';
 import { isLocalRequest } from '../auth/loopback.js';
 import { viewerSchema } from '../auth/viewer.js';
 import { OperatorError } from '../base/errors.js';
+import { readSampleSubjects } from '../records/api/sample-subjects.js';
 import { readCredentials } from './authentication.js';
 import { isFromGatewayPage } from './local-nodes.js';
 import { createBadRequestError } from './operation-request.js';
+import { createPageContext, type PageContextOptions } from './pages/page-context.js';
 
 const tokenPath = '/local/token';
 
 /**
  * Adds the routes behind "View as", with which a developer uses the web pages as another identity (a viewer). GET lists
- * the roles and permissions of the project; POST signs a token for a viewer. The response header `x-view-as` tells a
+ * the roles, permissions and some users of the project; POST signs a token for a viewer. The response header `x-view-as` tells a
  * page that these routes exist.
  *
  * Only the gateway's pages on this machine may call them. The client must also have all permissions already, because
@@ -22,12 +24,12 @@ const tokenPath = '/local/token';
 export function addLocalTokenRoutes(
   app: FastifyInstance,
   tokens: DevelopmentTokens,
-  authenticator: Authenticator,
+  options: PageContextOptions & { readonly authenticator: Authenticator },
 ): void {
   async function requireUnrestrictedClient(request: FastifyRequest): Promise<void> {
-    const { claims } = await authenticator.identify(readCredentials(request));
+    request.identity = await options.authenticator.identify(readCredentials(request));
     // Null claims mean that no row-level rules apply. A restricted client has claims, even if they are empty.
-    const isUnrestricted = claims === null;
+    const isUnrestricted = request.identity.claims === null;
     if (!isUnrestricted)
       throw new UnauthenticatedError('Send a token of employee-gateway token --unrestricted');
   }
@@ -43,7 +45,10 @@ export function addLocalTokenRoutes(
     done(new ForbiddenError('Only the pages of this gateway on this machine may do this'));
   });
 
-  app.get(tokenPath, { preHandler: requireUnrestrictedClient }, async () => tokens.choices);
+  app.get(tokenPath, { preHandler: requireUnrestrictedClient }, async (request, reply) => {
+    const subjects = await readSampleSubjects(createPageContext(request, reply, options));
+    return { ...tokens.choices, subjects };
+  });
 
   app.post(tokenPath, { preHandler: requireUnrestrictedClient }, async ({ body }) => {
     const { data: viewer } = viewerSchema.safeParse(body);

@@ -16,6 +16,7 @@ import { addHealthRoutes } from './health.js';
 import { type LocalNodeControl, addLocalNodeRoutes, localNodePaths } from './local-nodes.js';
 import { addLocalTokenRoutes } from './local-tokens.js';
 import { addOperationsRoute, operationsPath } from './expensive-operations-route.js';
+import { addDenialsRoute, denialsPath } from './pages/denials-route.js';
 import { addPages, schemaPath, spaceDescriptionsPath } from './pages/pages.js';
 import { addProjectRoutes, isPublicWebhook } from './project-routes/project-routes.js';
 import { addSecurityHeaders } from './security-headers.js';
@@ -29,6 +30,7 @@ const authenticatedPaths = [
   streamPath,
   schemaPath,
   spaceDescriptionsPath,
+  denialsPath,
   operationsPath,
   tasksPath,
   exportPath,
@@ -88,9 +90,10 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     // A gateway that runs local nodes reloads its schema whenever a file of the project is saved.
     isReloadable: localNodes !== null,
   });
+  if (options.pages.includes('console')) addDenialsRoute(app, options);
   if (localNodes !== null) addLocalNodeRoutes(app, localNodes);
   if (options.developmentTokens && options.pages.length > 0)
-    addLocalTokenRoutes(app, options.developmentTokens, authenticator);
+    addLocalTokenRoutes(app, options.developmentTokens, options);
   addOperationsRoute(app, options.expensiveOperations);
   if (options.taskRunner !== undefined) addTaskRoutes(app, options.taskRunner, origins);
   addExportRoute(app, options);

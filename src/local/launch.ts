@@ -30,6 +30,7 @@ import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
 import { ProjectWatcher, type ReloadableGateway } from './project-watcher.js';
 import { createStartTimeoutError, listShardViews, reportShards } from './shard-reports.js';
 import { type TarantoolBinary, findTarantool } from '../node-setup/tarantool-binary.js';
+import { describeViewAsLink } from './view-as-link.js';
 
 /** How long the cluster may take to become ready. Even a first start normally takes only two or three seconds. */
 const startTimeoutMs = 60_000;
@@ -173,8 +174,10 @@ async function runCluster(context: LaunchContext): Promise<void> {
   await waitUntilReady(service, nodeExit.signal, context);
   const startupSeconds = measureSecondsSinceCommand();
   await waitForFollowers(service, shutdown);
+  const viewAsLink = await describeViewAsLink(configuration, service.url);
   nodeExit.signal.throwIfAborted();
   printSummary(context, { service, nodes, startupSeconds });
+  if (viewAsLink !== null) terminal.say(viewAsLink);
   printWarnings(terminal, service.listWarnings?.() ?? []);
 
   const stopReporting = reportShards(shards, { terminal, configPath: configuration.cluster.path });

@@ -3,6 +3,7 @@
 import { render } from 'preact';
 import { readStorage } from '../tab-storage.js';
 import { getTokenState, isSessionOutdated } from '../token-store.js';
+import { acceptViewAsLink } from '../view-as.js';
 import { App } from './view/app.js';
 import { keepFocus } from './view/keep-focus.js';
 import { pasteValues } from './view/paste-values.js';
@@ -15,6 +16,7 @@ function usesProvider(): boolean {
 }
 
 async function startConsole(root: HTMLElement): Promise<void> {
+  acceptViewAsLink();
   if (usesProvider()) {
     const flow = await import('./view/sign-in/sign-in-flow.js');
     if (flow.isSignInWindow()) {

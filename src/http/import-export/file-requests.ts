@@ -97,7 +97,7 @@ export function openFileJob(
 }
 
 /** Applies the checks of `/graphql`: the origin, trusted documents and the rate limit. Throws if a check fails. */
-function admitRequest({ headers, identity }: FileRouteRequest, options: FileRouteOptions): void {
+export function admitRequest({ headers, identity }: FastifyRequest, options: FileRouteOptions): void {
   const { origins, trustedManifest, rateLimiter } = options;
   if (origins.refuses(headers)) throw origins.reportRefusal(headers);
 
@@ -192,11 +192,7 @@ export function beginStream(reply: FastifyReply, headers: Readonly<Record<string
 }
 
 /** Formats the error that has ended a job for the client. An internal error is logged, and gets the request id. */
-export function reportFailure(
-  error: unknown,
-  { id }: FileRouteRequest,
-  logger: Logger,
-): GraphQLFormattedError {
+export function reportFailure(error: unknown, { id }: FastifyRequest, logger: Logger): GraphQLFormattedError {
   const formatted = formatFailure(error);
   const cause = findInternalCause(error);
   if (cause === undefined) return formatted;

@@ -16,6 +16,7 @@ export interface DescribedApi {
 
 /** The schema as one client may use it. */
 export interface ClientView extends DescribedApi {
+  readonly permissions: Permissions;
   /** True if the schema has a coordinate such as `Employee.salary`, and the client has the permissions to use it. */
   readonly allows: (coordinate: string) => boolean;
   /** True if the client may sort and aggregate by a field: it sees all values, or the nodes can mask those that a rule hides. */
@@ -34,7 +35,7 @@ export function createClientView(api: DescribedApi, permissions: Permissions): C
     const required = canMask ? listPermissionsToSelect(field) : listPermissionsToReveal([field]);
     return required.every((permission) => permissions.has(permission));
   };
-  return { ...api, allows, canCompare };
+  return { ...api, permissions, allows, canCompare };
 }
 
 /** A generated mutation as one client may use it. If the mutation does not exist, the names are empty and nothing is allowed. */

@@ -31,6 +31,8 @@ import { describeConstraints, type ConstraintDescription } from './constraint-de
 import { describeDependents, type DependentsDescription } from './dependents-description.js';
 import { describeFormerNames, type FormerNamesDescription } from './former-name-description.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
+import { canHideRelatedRows, describeHiding, type HidingDescription } from './hiding-description.js';
+import { collectActionRules } from './row-denials.js';
 
 /*
  * Builds the response of /spaces.json: the spaces that one client may read, their GraphQL names, and what the client may do with them.
@@ -66,6 +68,8 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, RowLabelDesc
   readonly can: Readonly<Record<'add' | 'update' | 'remove' | 'removeMany', boolean>>;
   /** True if the client can use no mutation of the space. */
   readonly isReadOnly: boolean;
+  /** Present if rules deny the client something in only some rows. /denials.json then tells in which. */
+  readonly hasDenials?: true;
   /** The stored fields. Every row also has an `id`, which is listed only if it is a declared field. */
   readonly fields: readonly FieldDescription[];
   /** The derived fields that the client may read. */
@@ -85,7 +89,7 @@ interface RowLabelDescription {
 
 type CopiedProperty = 'isKey' | 'isNullable' | 'isMultiline' | 'collation' | 'min' | 'max' | 'description';
 
-export interface FieldDescription extends Pick<SpaceField, CopiedProperty> {
+export interface FieldDescription extends Pick<SpaceField, CopiedProperty>, HidingDescription {
   readonly name: string;
   /** The name of the scalar or enum. */
   readonly type: string;
@@ -153,6 +157,8 @@ export interface ReferrerDescription {
   /** Whether the client may update, and remove, rows of the list in the update mutation of this space. */
   readonly canUpdate: boolean;
   readonly canRemove: boolean;
+  /** Present if a rule can hide rows of the list from the client. */
+  readonly omitsHidden?: true;
 }
 
 const findFilterKeyName = (space: Space, kind: 'and' | 'or' | 'search'): string =>
@@ -198,6 +204,7 @@ function describeSpace(space: Space, view: ClientView): SpaceDescription {
     ...describeSearch(space, view),
     can,
     isReadOnly: !Object.values(can).includes(true),
+    ...(collectActionRules(space, view).size > 0 && { hasDenials: true }),
     fields,
     derived: describeDerivedFields(space, view),
     treeField: findTreeField(space, view),
@@ -309,6 +316,7 @@ function describeField(
     valueTexts: field.values,
     isReadable,
     hasReadRule: field.readRule !== null,
+    ...describeHiding(space, field, view),
     default: isReadable ? declaredDefault : null,
     order: canOrder ? order : null,
     isIndexed,
@@ -356,10 +364,11 @@ function describeRelation(space: Space, field: SpaceField, view: ClientView): Re
  * be allowed to use that filter.
  */
 function describeReferrers(
-  { names, referrers }: Space,
+  parent: Space,
   { add, update }: RowMutations,
   view: ClientView,
 ): readonly ReferrerDescription[] {
+  const { names, referrers } = parent;
   return referrers.flatMap(({ space, field, graphqlName: name, rowName }) => {
     const referringSpace = findSpace(space, view.spaces);
     const canList =
@@ -376,6 +385,7 @@ function describeReferrers(
       canAddIn: { add: add.accepts(name), update: canNest('add') },
       canUpdate: canNest('update'),
       canRemove: canNest('remove'),
+      ...(canHideRelatedRows(parent, { space, field, isList: true }, view) && { omitsHidden: true }),
     };
   });
 }

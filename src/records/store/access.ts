@@ -121,6 +121,11 @@ export class Access implements Viewpoint {
     return filter;
   }
 
+  /** Returns the filter for a rule that is composed of declared rules. */
+  toRuleFilter(space: Space, rule: Rule): RowFilter {
+    return this.#isRestricted ? this.#buildFilter(rule, space) : everyRow;
+  }
+
   #buildFilter(rule: Rule, space: Space): RowFilter {
     const { permissions, claims } = this.#caller;
     if (claims === null) return everyRow;

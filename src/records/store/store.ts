@@ -2,6 +2,7 @@ import type { ClosableGenerator } from '../../base/closable-generator.js';
 import { isNameOfSpace } from '../model/former-names.js';
 import { toReadPermission } from '../model/permissions.js';
 import { getRowClass, type Row } from '../model/row.js';
+import type { Rule } from '../model/rule.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { ChangeLogEntry } from '../protocol/changes.js';
 import { hasDerivedFields } from '../query/derived-reads.js';
@@ -302,6 +303,11 @@ export class Store {
   /** Lists the filters of all row-level rules that can apply to a step. */
   listRulesOfStep(step: WriteStep): readonly RowFilter[] {
     return this.#access?.listStepFilters(step) ?? [];
+  }
+
+  /** Returns the filter of the rows in which a rule matches for the caller. */
+  toRuleFilter(space: Space, rule: Rule): RowFilter {
+    return this.#access?.toRuleFilter(space, rule) ?? everyRow;
   }
 
   /** True if a row, which need not be stored, matches a rule. Returns a promise only if a node must be asked. */

@@ -162,6 +162,7 @@ describe('/local/token', () => {
     expect(await (await fetch(`${gateway.url}/local/token`, { headers: await unlocked() })).json()).toEqual({
       roles: ['hr'],
       permissions: ['default', ...permissions],
+      subjects: [],
     });
     const authorization = `Bearer ${(await ask(gateway, ann)).body.token}`;
     const { body } = await gateway.post('{ employee(id: 1) { name salary } }', {}, { authorization });

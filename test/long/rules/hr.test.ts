@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { useBrowser } from '../../support/browser/browser.js';
+import { chooseSpace } from '../../support/browser/console-page.js';
 import { ExampleProject, readCodeBlocks } from '../../support/processes/example-project.js';
 
 /* examples/hr, set up as its README says. */
@@ -12,12 +14,30 @@ beforeAll(async () => {
   project = await ExampleProject.start('hr');
 });
 afterAll(() => project.stop());
+const open = useBrowser();
 
 const withPay = (...sums: readonly (string | null)[]) => ({
   data: { employees: { groups: sums.map((grossPay) => ({ sum: { grossPay } })) } },
 });
 
 test('the example has the cluster of a new project, and current types', () => project.expectCurrentFiles());
+
+test('one click in the console leads to a user, who is told what is hidden', async () => {
+  const { page } = await open(await project.waitForViewAsLink());
+  await page.getByRole('button', { name: 'bob' }).click();
+  await chooseSpace(page, 'Employees');
+  await page.locator('[data-id="1"] [data-field=grossPay]', { hasText: 'hidden' }).waitFor();
+  await page.getByText('Allowance total (visible only)').waitFor();
+  await page.getByRole('link', { name: 'Groups' }).click();
+  await page.getByText('Sums and averages of Salary leave out').waitFor();
+
+  const addProfile = page.getByRole('link', { name: 'Add profile' });
+  await page.goto(`${project.url}/#space=employees&row=2`);
+  await addProfile.waitFor();
+  await page.getByRole('link', { name: 'Ann Berg' }).first().click();
+  await page.getByRole('heading', { name: 'Ann Berg' }).waitFor();
+  await addProfile.waitFor({ state: 'detached' });
+});
 
 test('the requests of the README show each user their part of the pay', async () => {
   const [forBob = '', forPat = ''] = tokenCommands.split('\n');

@@ -61,6 +61,11 @@ export class ExampleProject {
     return this.#place.url;
   }
 
+  async waitForViewAsLink(): Promise<string> {
+    const [link] = await this.#gateway.waitForOutput(/http\S+#view-as=\S+/);
+    return link;
+  }
+
   /** Starts a command of `employee-gateway` in the project. */
   launch(args: readonly string[]): Launched {
     return new Launched([...program, ...args], this.#place.environment, this.#place.directory);

@@ -109,15 +109,13 @@ test('a unique number is not summed by default', () => {
   expect(
     resolveGroupingChoice({ ...space, upsertKeys: [['id'], ['salary']] }, parseConsoleAddress('#groups=*'))
       .number?.name,
-  ).toBe('ACCOUNT');
+  ).toBeUndefined();
 });
 
 test('a chart of hours has the empty hours, and tells a repeated hour from the first', () => {
-  const grouping = resolveGroupingChoice(
-    space,
-    parseConsoleAddress('#groups=HIRED_AT_HOUR'),
-    'Australia/Adelaide',
-  );
+  const grouping = resolveGroupingChoice(space, parseConsoleAddress('#groups=HIRED_AT_HOUR'), {
+    timeZone: 'Australia/Adelaide',
+  });
   const groups = ['2026-04-05T01:00:00+10:30', '2026-04-05T03:00:00+09:30'].map((hiredAtHour) => ({
     by: { id: '', hiredAtHour },
     count: 1,
@@ -125,4 +123,18 @@ test('a chart of hours has the empty hours, and tells a repeated hour from the f
   expect(listChartLines(groups, grouping).map(({ label }) => label)).toEqual(
     ['01:00', '02:00', '02:00 again', '03:00'].map((hour) => `2026-04-05 ${hour}`),
   );
+});
+
+test('the first chart has few groups, and sums only an amount', () => {
+  const fields = space.fields.filter(({ name }) => ['name', 'hiredAt', 'account'].includes(name));
+  const choose = (groupCount: number) => {
+    const sample = Array.from({ length: 50 }, (_, index) => ({
+      id: `${index}`,
+      name: `Name ${index % groupCount}`,
+    }));
+    return resolveGroupingChoice({ ...space, fields }, parseConsoleAddress('#groups=*'), { sample });
+  };
+  expect(choose(4)).toMatchObject({ key: { name: 'NAME' }, number: undefined });
+  expect(choose(50).key?.name).toBe('HIRED_AT_YEAR');
+  expect(resolveGroupingChoice(space, parseConsoleAddress('#groups=*')).number?.name).toBe('SALARY');
 });

@@ -31,6 +31,8 @@ export interface ChildList {
   readonly can: Readonly<Record<'add' | 'update' | 'remove' | 'putIn' | 'takeOut', boolean>>;
   /** True if a child is a part of its parent, like the item of an order: it is removed with the parent, or its key begins with the parent. */
   readonly isOwned: boolean;
+  /** True if a rule can hide some children from the user. */
+  readonly omitsHidden: boolean;
 }
 
 export interface ChildRowsPage {

@@ -1,5 +1,6 @@
 import type { FieldDescription } from '../../spaces.js';
 import { getCellValue, type ApiRow } from '../graphql/records.js';
+import { isDenied } from './denials.js';
 import { formatValue, parseInputText } from './values.js';
 
 /* Decides which values the constraints `immutable` and `transitions` leave to a field, so that the console offers no others. */
@@ -36,10 +37,13 @@ function listAllowedInRow(field: FieldDescription, row: ApiRow | null): readonly
   return [String(storedValue), ...nextValues];
 }
 
-/** Says why a constraint forbids every change of a stored value. Null if no constraint does. */
+/** Says why a constraint or a row-level rule forbids every change of a stored value. Null if neither does. */
 export function explainFixedValue(field: FieldDescription, row: ApiRow): string | null {
   const isImmutable = field.constraints?.some(({ kind }) => kind === 'immutable') === true;
   if (isImmutable) return 'Cannot be changed.';
+
+  const isRefused = isDenied(row, 'update') || isDenied(row, `write ${field.name}`);
+  if (field.can.update && isRefused) return 'You may not change this value.';
 
   const isFinal = listAllowedInRow(field, row)?.length === 1;
   return isFinal ? `"${formatValue(row, field)}" is final.` : null;

@@ -67,6 +67,7 @@ export function findChildLists(
       space: { ...childSpace, fields },
       can,
       isOwned,
+      omitsHidden: referrer.omitsHidden === true,
     });
   }
   return lists;

@@ -1,4 +1,4 @@
-import { listColumns, type FieldDescription, type SpaceDescription } from '../../spaces.js';
+import { listColumns, type FieldDescription, type SpaceDescription, camelCaseToWords } from '../../spaces.js';
 import type { TypedOperation } from '../graphql/operations.js';
 import { hasInvalidStoredValue, type ApiRow, type CellValue, getScalarValue } from '../graphql/records.js';
 import { type ConsoleAddress, type AddressCondition, ungrouped } from './address.js';
@@ -55,15 +55,21 @@ export interface GroupsQueryResult {
   readonly groups?: readonly AggregatedGroup[];
 }
 
+interface GroupingOptions {
+  readonly timeZone?: string;
+  /** Some rows of the list, by which the default key is chosen. */
+  readonly sample?: readonly ApiRow[];
+}
+
 /** Resolves the choices of an address against a space. Missing and unknown choices get defaults. */
 export function resolveGroupingChoice(
   space: SpaceDescription,
   address: ConsoleAddress,
-  timeZone = 'UTC',
+  { timeZone = 'UTC', sample = [] }: GroupingOptions = {},
 ): GroupingChoice {
   const keys = attachFields(space.groups.keys, space).map(withPeriodInTitle);
   const requestedKey = keys.find(({ name }) => name === address.groups);
-  const key = requestedKey ?? keys.find(hasFewValues) ?? keys[0];
+  const key = requestedKey ?? chooseDefaultKey(keys, sample);
 
   // `address.measure` is empty, or has the form `sum-TOTAL`.
   const [aggregate, numberName] = address.measure.split('-');
@@ -74,7 +80,8 @@ export function resolveGroupingChoice(
 
   // The default number field must not be part of a unique key (`upsertKeys`): the sum of identifiers means nothing.
   const uniqueKeyFields = space.upsertKeys.flat();
-  const number = requestedNumber ?? numbers.find(({ field }) => !uniqueKeyFields.includes(field.name));
+  const number =
+    requestedNumber ?? numbers.find(({ field }) => isAmount(field) && !uniqueKeyFields.includes(field.name));
 
   return { keys, numbers, key, number, measure, rank: chooseRank(address.rank, key), timeZone };
 }
@@ -101,10 +108,54 @@ function withPeriodInTitle(key: GroupKeyChoice): GroupKeyChoice {
 export const dependsOnTimeZone = ({ field, period }: GroupKeyChoice): boolean =>
   field.input === 'time' && period !== null;
 
-/** True if the key probably yields few groups, which makes it a good default. */
-function hasFewValues({ field, period }: GroupKeyChoice): boolean {
-  const isEnumOrReference = field.values !== null || field.relation !== null;
-  return isEnumOrReference || field.input === 'boolean' || period === 'month';
+/** A chart with this many bars fits the window. */
+const maxFewGroups = 12;
+
+/** Returns a key that probably yields few groups, but more than one. */
+function chooseDefaultKey(
+  keys: readonly GroupKeyChoice[],
+  sample: readonly ApiRow[],
+): GroupKeyChoice | undefined {
+  const countValues = ({ field, period }: GroupKeyChoice) => {
+    const values = sample.map((row) => String(getScalarValue(row, field.name)));
+    const groups = period === 'year' ? values.map((date) => date.slice(0, 4)) : values;
+    return new Set(groups).size;
+  };
+  const splitsIntoFew = (key: GroupKeyChoice) => {
+    const count = countValues(key);
+    return count > 1 && count <= maxFewGroups && count < sample.length;
+  };
+
+  const categories = keys.filter(({ field }) => field.values !== null || field.input === 'boolean');
+  const references = keys.filter(({ field }) => field.relation !== null);
+  const strings = keys.filter(({ field }) => field.type === 'String');
+  const years = keys.filter(({ period }) => period === 'year');
+  const openKeys = [...references, ...strings, ...years];
+  const candidates = [
+    ...[...categories, ...openKeys].filter(splitsIntoFew),
+    ...categories,
+    ...openKeys.toSorted((a, b) => countValues(a) - countValues(b)),
+  ];
+  return candidates[0] ?? keys[0];
+}
+
+const amountWords =
+  /\b(amount|balance|budget|cost|count|gross|hours|pay|profit|quantity|revenue|salary|sales|stock|total)\b/;
+
+/** True if the name says that the values add up, unlike ages, years or ratings. Other fields are summed only on request. */
+export const isAmount = ({ name }: FieldDescription): boolean => amountWords.test(camelCaseToWords(name));
+
+const canLackValues = ({ field }: GroupKeyChoice | NumberField) =>
+  field.hiddenWith !== undefined || field.omitsHidden === true;
+
+/** Says what the chart lacks because of row-level rules. Empty if no rule can hide a value of its fields. */
+export function describeHiddenValues({ key, number }: GroupingChoice): string {
+  const sentences: string[] = [];
+  if (number !== undefined && canLackValues(number))
+    sentences.push(`Sums and averages of ${number.title} leave out the values that are hidden from you.`);
+  if (key !== undefined && canLackValues(key))
+    sentences.push(`In the groups by ${key.title}, a value that is hidden from you counts as missing.`);
+  return sentences.join(' ');
 }
 
 /** Returns the requested order of the groups. By default, dates and numbers are ordered by value, and other keys by size. */

@@ -7,6 +7,7 @@ import { isSerialId, type FieldDescription, type SpaceDescription } from '../../
 import { getCellValue, hasInvalidStoredValue, type ApiRow, type CellValue } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
 import type { ConsoleAddress } from './address.js';
+import { isHiddenValue } from './denials.js';
 import { describeError, formatReasonAsSentence } from './messages.js';
 import { formatInputText, parseInputText, explainInvalidText } from './values.js';
 import { explainViolation } from './violations.js';
@@ -72,7 +73,7 @@ const getStoredValue = ({ row }: RowFormState, field: FieldDescription): CellVal
 /** Returns the placeholder that says what leaving an input empty means. Null if the input needs a value. */
 export function describeEmptyInput({ row }: RowFormState, field: FieldDescription): string | null {
   if (row !== null) {
-    if (!field.isReadable) return 'hidden – leave empty to keep';
+    if (isHiddenValue(row, field)) return 'hidden – leave empty to keep';
     return field.isNullable ? 'optional' : null;
   }
 
@@ -164,7 +165,7 @@ function parseField(
   const text = getFormText(form, field);
   const isEmpty = text.trim() === '';
   // By omitting a field, a new row gets the default, and an existing row keeps a value that is hidden from the user.
-  const isOmittedIfEmpty = form.row === null ? !field.isRequired : !field.isReadable;
+  const isOmittedIfEmpty = form.row === null ? !field.isRequired : isHiddenValue(form.row, field);
   if (isEmpty && isOmittedIfEmpty) return null;
   if (isEmpty && field.isNullable) return { value: null };
 

@@ -5,6 +5,7 @@ import {
   type SpaceDescription,
 } from '../../spaces.js';
 import { getCellValue, hasInvalidStoredValue, type ApiRow, type CellValue } from '../graphql/records.js';
+import { isHiddenValue } from './denials.js';
 import { getInputKind } from './inputs.js';
 import { truncateEnd } from './messages.js';
 
@@ -84,7 +85,7 @@ export function toDeclaredText(value: string, { values, valueTexts }: FieldDescr
 
 /** Formats a value for display. A reference shows the label of its row, and a long string is truncated. */
 export function formatValue(row: ApiRow, field: FieldDescription): string {
-  if (!field.isReadable) return 'hidden';
+  if (isHiddenValue(row, field)) return 'hidden';
 
   const value = getCellValue(row, field);
   if (value === null) return hasInvalidStoredValue(row, field) ? 'invalid value' : '–';

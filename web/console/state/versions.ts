@@ -1,6 +1,6 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import { type ApiRow, getCellValue, hasInvalidStoredValue } from '../graphql/records.js';
-import { listAllowedValues } from './allowed-values.js';
+import { listAllowedValues, canChangeValue } from './allowed-values.js';
 import type { Edit, Edits } from './record-form.js';
 import { formatInputText } from './values.js';
 
@@ -61,7 +61,7 @@ function isHidden(row: ApiRow, field: FieldDescription): boolean {
 }
 
 function canPutBack(field: FieldDescription, { version, current }: Versions): boolean {
-  const canWrite = current === null ? field.can.add : field.can.update;
+  const canWrite = current === null ? field.can.add : canChangeValue(field, current);
   if (!canWrite || isHidden(version, field) || hasInvalidStoredValue(version, field)) return false;
 
   const value = getCellValue(version, field);

@@ -1,12 +1,15 @@
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import type { Abilities } from '../../fetch-spaces.js';
 import { type SpaceDescription, camelCaseToWords } from '../../spaces.js';
+import { askForSignIn } from '../../token-store.js';
+import { usePageAccess, ViewAs } from '../../view-as.js';
 import { watchCluster } from '../api/watch-cluster.js';
 import type { ConsoleAddress } from '../state/address.js';
 import { initialLiveState, type LiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
+import { Button } from './button.js';
 import { DataView } from './data-view.js';
-import { dropAbandonedVersions } from './drafts.js';
+import { dropAbandonedVersions, dropDrafts } from './drafts.js';
 import { ConsoleHeader, type ConsoleTab } from './header.js';
 import { useAbilities, useToken } from './hooks.js';
 import { lazy } from './lazy.js';
@@ -121,7 +124,21 @@ function ReadableData({ abilities, address, live }: ReadableDataProps) {
   if (abilities === null) return null;
 
   const [firstSpace, ...otherSpaces] = abilities.spaces;
-  if (firstSpace === undefined)
-    return <p class="panel muted">There is no space that you can read. Sign in as a user who has access.</p>;
+  if (firstSpace === undefined) return <NoAccess />;
   return <DataView spaces={[firstSpace, ...otherSpaces]} address={address} live={live} />;
+}
+
+function NoAccess() {
+  const access = usePageAccess();
+  return (
+    <div class="panel no-access">
+      <p class="muted">There is no space that you can read.</p>
+      <ViewAs invitation="Choose a user" onChange={dropDrafts} />
+      {access?.hasViewAs === false && (
+        <Button kind="primary" onPress={() => askForSignIn(null)}>
+          Go to sign-in
+        </Button>
+      )}
+    </div>
+  );
 }

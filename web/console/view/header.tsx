@@ -123,8 +123,12 @@ function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   const time = formatTime(new Date(failover.at).toISOString(), snapshot.at);
   return (
     <p class="failover" data-testid="failover">
-      Failover at {time}: {failover.from} to {failover.to}, {formatTimeSpan(failover.ms)} without a leader
-      {failover.reason !== null && ` (${failover.from} resigned: ${sicknessLabels[failover.reason]})`}
+      Failover
+      <span class="failover-details">
+        {' '}
+        at {time}: {failover.from} to {failover.to}, {formatTimeSpan(failover.ms)} without a leader
+        {failover.reason !== null && ` (${failover.from} resigned: ${sicknessLabels[failover.reason]})`}
+      </span>{' '}
     </p>
   );
 }

@@ -22,6 +22,16 @@ members:
     city: { from: team.city }
     report_count: { count: reports }
   rows: [[1, Ann, 1, null, 90], [2, Hidden, 1, 1, 80], [3, Bob, 2, 2, 70], [4, Cid, 3, 3, 60], [5, Dan, 1, 4, 50], [6, Eve, 2, 5, 40]]
+tickets:
+  read: { title: { ne: Secret } }
+  update: { before: { is_open: { eq: true } } }
+  remove: { is_open: { eq: false } }
+  fields:
+    - { name: id, type: unsigned }
+    - { name: title, type: string, write: { title: { ne: Fixed } } }
+    - { name: is_open, type: boolean }
+    - { name: note, type: string, is_nullable: true, read: { is_open: { eq: true } } }
+  rows: [[1, Open, true, null], [2, Closed, false, Done], [3, Fixed, true, null], [4, Secret, true, null]]
 badges:
   fields:
     - { name: id, type: unsigned }
@@ -112,6 +122,8 @@ test('a derived column follows other rows, and takes no input', async () => {
   await caller.post('mutation { updateTeam(input: { id: 3, title: "Art", city: "Bern" }) { bookmark } }');
   await untilTexts(page, '[data-field=city]', 'Bern,Rome,Rome,Oslo,Oslo');
 
+  await page.locator('[data-field=city]').first().dblclick();
+  await page.getByText('Derived from other fields.').waitFor();
   await press(page, 'Edit Cid');
   await page.locator('dialog [name=pay]').waitFor();
   expect(await page.locator('dialog').textContent()).not.toContain('City');
@@ -124,4 +136,29 @@ test('a derived column follows other rows, and takes no input', async () => {
     document.activeElement.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
   }`);
   await untilTexts(page, 'label:has-text("Column") option:checked', 'Pay,Skip');
+});
+
+test('a row offers no write that a rule refuses, and a hidden value does not look empty', async () => {
+  const page = await open('tickets');
+  await untilTexts(page, '.actions button', 'Edit Open,Remove Closed,Edit Fixed');
+  await untilTexts(page, '[data-field=note]', '–,hidden,–');
+  await untilTexts(page, '[data-field=title][aria-readonly=true]', 'Closed,Fixed');
+  await caller.post('mutation { updateTicket(input: { id: 1, isOpen: false }) { bookmark } }');
+  await untilTexts(page, '.actions button', 'Remove Open,Remove Closed,Edit Fixed');
+});
+
+const ask = (body: object, headers = caller.headers) =>
+  fetch(new URL('/denials.json', caller.url), { method: 'POST', headers, body: JSON.stringify(body) });
+
+test('the denials treat a hidden row as missing, and refuse invalid requests', async () => {
+  const response = await ask({ space: 'tickets', ids: ['2', '4', '5'] });
+  expect(await response.json()).toEqual({ 2: ['update', 'read note'] });
+
+  const refusals = await Promise.all([
+    ask({ space: 'tickets', ids: ['x'] }),
+    ask({ space: 'tickets', ids: Array.from({ length: 201 }, () => '1') }),
+    ask({ space: 'unknown', ids: [] }),
+    ask({ space: 'tickets', ids: ['1'] }, {}),
+  ]);
+  expect(refusals.map(({ status }) => status)).toEqual([400, 400, 403, 401]);
 });

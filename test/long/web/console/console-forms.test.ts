@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
-import { badRequest } from '../../../support/browser/console-page.js';
+import { badRequest, showView, untilLeader } from '../../../support/browser/console-page.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 
@@ -50,6 +50,23 @@ const shop = {
       { name: 'invoice_id', type: 'unsigned', references: 'invoices' },
       { name: 'track_id', type: 'unsigned', references: 'tracks' },
       { name: 'quantity', type: 'unsigned', min: 1 },
+    ],
+  },
+  teams: {
+    fields: [id, text('name'), optional('city')],
+    rows: [
+      [1, 'Red'],
+      [2, 'Blue'],
+      [3, 'Green'],
+    ],
+  },
+  players: {
+    fields: [id, text('name'), { name: 'team_id', type: 'unsigned', is_nullable: true, references: 'teams' }],
+    rows: [
+      [1, 'Ann', 1],
+      [2, 'Bob', 1],
+      [3, 'Cid', 2],
+      [4, 'Dan', null],
     ],
   },
   albums: {
@@ -294,6 +311,76 @@ test('a child that another user has changed or removed is written only after the
   expect(await readAlbum(2)).toMatchObject({
     album: { albumTracks: { nodes: [{ trackId: '2', position: 8 }] } },
   });
+});
+
+async function putIn(page: Page, name: string): Promise<void> {
+  await page.getByLabel('Put in an existing player').pressSequentially(name);
+  await options(page).toHaveLength(1);
+  await page.keyboard.press('Enter');
+}
+
+test('a player who is taken out of a team is not deleted, and the form names the player that is', async () => {
+  const page = await open('teams&row=1');
+  await press(page, 'Change players');
+  await press(page, 'Take out stored player 1');
+  await press(page, 'Delete stored player 2');
+  await putIn(page, 'Cid');
+  await page.getByText('Saving moves Cid here from Blue.').waitFor();
+  await page.getByText('Saving deletes 1 player (Bob).').waitFor();
+  await save(page);
+  await page.getByText('Red was changed. Deleted: 1 player (Bob)').waitFor();
+  expect(await gateway.ask('{ players(first: 2) { nodes { name teamId } } }')).toEqual({
+    players: {
+      nodes: [
+        { name: 'Ann', teamId: null },
+        { name: 'Cid', teamId: '1' },
+      ],
+    },
+  });
+});
+
+test('a player whom another user has moved is put in only after the user has seen that', async () => {
+  const read = () => gateway.ask('{ team(id: 3) { city } player(id: 4) { teamId } }');
+  const page = await open('teams&row=3');
+  await press(page, 'Change players');
+  await page.getByLabel('City').pressSequentially('Bern');
+  await putIn(page, 'Dan');
+  await gateway.ask('mutation { updatePlayer(input: { id: 4, teamId: 2 }) { bookmark } }');
+  await press(page, 'Save');
+  await press(page, 'Show current values');
+  await page.getByText('Changed in the meantime. Team: Blue.').waitFor();
+  expect(await read()).toEqual({ team: { city: null }, player: { teamId: '2' } });
+  await save(page);
+  expect(await read()).toEqual({ team: { city: 'Bern' }, player: { teamId: '3' } });
+
+  await press(page, 'Change players');
+  await press(page, 'Take out stored player 4');
+  await save(page);
+  expect(await read()).toMatchObject({ player: { teamId: null } });
+});
+
+test('an abandoned version does not return in the next edit', async () => {
+  await gateway.ask('mutation { updateTeam(input: { id: 2, city: "Rome" }) { bookmark } }');
+  const page = await open('teams&row=2');
+  for (const abandon of [() => page.goBack(), () => page.keyboard.press('Escape')]) {
+    await page.getByRole('button', { name: /^Put back/ }).click();
+    await page.getByText('Saving puts back').waitFor();
+    await abandon();
+    await press(page, 'Edit');
+    expect(await page.getByLabel('City').inputValue()).toBe('Rome');
+    await press(page, 'Cancel');
+  }
+});
+
+test('a visit of the Cluster view does not move the button Columns', async () => {
+  const page = await open('teams');
+  await untilLeader(page);
+  const button = page.locator('.columns summary');
+  const before = await button.boundingBox();
+  await showView(page, 'Cluster');
+  await page.locator('.drawing .node.leader').waitFor();
+  await showView(page, 'Data');
+  expect(await button.boundingBox()).toEqual(before);
 });
 
 test('the history marks what differs, and puts a version back, also of a removed row', async () => {

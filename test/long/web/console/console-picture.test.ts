@@ -37,4 +37,8 @@ test('a screenshot shows the console after a failover, with changes of another c
   expect(picture.byteLength).toBeLessThan(maxBytes);
   const path = process.env['PICTURE'];
   if (path !== undefined) await writeFile(path, picture);
+
+  await page.setViewportSize({ width: 390, height: 600 });
+  const rows = await page.locator('.records tbody').boundingBox();
+  expect(rows?.y, 'on a phone, the rows begin above the middle').toBeLessThan(300);
 });

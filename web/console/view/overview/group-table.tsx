@@ -12,6 +12,7 @@ import {
   getMeasuredValue,
   buildGroupRowsAddress,
   type GroupTotals,
+  isAmount,
 } from '../../state/groups.js';
 
 interface Props extends GroupsQueryResult {
@@ -95,6 +96,7 @@ function listMeasureColumns({
   number: numberField,
 }: GroupingChoice): readonly Measure[] {
   if (numberField === undefined) return [barMeasure];
+  if (barMeasure === 'average' && !isAmount(numberField.field)) return [barMeasure, 'count'];
   return [barMeasure, ...allMeasures.filter((measure) => measure !== barMeasure)];
 }
 

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { type SpaceDescription, camelCaseToWords } from '../../../spaces.js';
 import { getLastBookmark } from '../../api/mutate.js';
+import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { type ConsoleAddress, firstPage, serializeSearchAndFilter } from '../../state/address.js';
 import {
@@ -8,6 +9,7 @@ import {
   resolveGroupingChoice,
   groupsPerPage,
   hasOrFilter,
+  describeHiddenValues,
 } from '../../state/groups.js';
 import { buildReadVariable, buildListVariables } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
@@ -49,7 +51,12 @@ function buildGroupVariables({ spaces, space, address, records }: Props, page: n
 export function GroupsPanel(props: Props) {
   const { spaces, space, address, records, live, revision, onReload } = props;
   const [timeZone, setTimeZone] = useState(() => new Intl.DateTimeFormat().resolvedOptions().timeZone);
-  const grouping = resolveGroupingChoice(space, address, timeZone);
+  // The sample is taken once, so that a filter or a live update does not change the default key.
+  const [firstRows, setFirstRows] = useState<readonly ApiRow[] | null>(null);
+  if (firstRows === null && !records.isLoading && records.page !== null) setFirstRows(records.page.nodes);
+  const sample = firstRows ?? records.page?.nodes ?? [];
+  const grouping = resolveGroupingChoice(space, address, { timeZone, sample });
+  const hiddenValuesNote = describeHiddenValues(grouping);
   const requestedPage = Number.parseInt(address.page, 10) || 1;
   const page = Math.max(1, requestedPage);
 
@@ -79,6 +86,7 @@ export function GroupsPanel(props: Props) {
     <>
       <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
       <GroupingForm {...grouping} />
+      {hiddenValuesNote !== '' && <p class="notice">{hiddenValuesNote}</p>}
       {isBusy && <PendingNotice key={serializeSearchAndFilter(address)} live={live} action="Loading" />}
       {error !== null && !isBusy && (
         <p class="problem" role="alert">

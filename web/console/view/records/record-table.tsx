@@ -12,6 +12,7 @@ import {
 import { TableHead } from '../table/table-head.js';
 import { TableRow } from '../table/table-row.js';
 import type { HeldRows } from '../table/use-held-rows.js';
+import { useDenials } from '../use-denials.js';
 import type { RecordsState } from './use-records.js';
 
 interface Props extends Pick<Grid, 'space' | 'address' | 'columns' | 'selection'> {
@@ -23,6 +24,7 @@ interface Props extends Pick<Grid, 'space' | 'address' | 'columns' | 'selection'
 /** Shows one page of rows as a table that is edited like a spreadsheet. Owns the cursor, which is the current cell. */
 export function RecordTable({ space, address, columns, selection, records, held }: Props) {
   const rows = held.rows.map(({ row }) => row);
+  const withDenials = useDenials(space, records.page?.nodes ?? []);
   const [chosenCursor, setChosenCursor] = useState<GridCursor | null>(null);
   const grid: Grid = {
     space,
@@ -76,7 +78,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
       onScroll={({ currentTarget }) => markScrolledEdges(currentTarget)}
     >
       <table
-        class="records"
+        class={space.can.update ? 'records editable' : 'records'}
         role="grid"
         aria-multiselectable
         aria-busy={records.isLoading}
@@ -86,7 +88,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
         <TableHead grid={grid} />
         <tbody>
           {held.rows.map((markedRow) => (
-            <TableRow key={markedRow.row.id} {...markedRow} grid={grid} />
+            <TableRow key={markedRow.row.id} {...markedRow} row={withDenials(markedRow.row)} grid={grid} />
           ))}
         </tbody>
       </table>

@@ -9,6 +9,7 @@ import { Button } from '../button.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { closeDialog } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
+import { useRowWithDenials } from '../use-denials.js';
 import { RecordDialog } from './record-dialog.js';
 import { RemoveDialog } from './remove-dialog.js';
 import type { RecordsState } from './use-records.js';
@@ -81,7 +82,8 @@ function useDialogRow({ space, address, records }: Props) {
     if (!isReady || mayLackFields) void loadRow();
   }, [space]);
 
-  return { id, row, isReady, problem, loadRow };
+  const markedRow = useRowWithDenials(space, row);
+  return { id, row: markedRow, isReady, problem, loadRow };
 }
 
 /** Returns null if the list lacks the row, or is loading and may have outdated rows. */

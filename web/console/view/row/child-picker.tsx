@@ -1,4 +1,4 @@
-import { useId, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useState } from 'preact/hooks';
 import { camelCaseToWords, type FieldDescription } from '../../../spaces.js';
 import { findKnownSpace } from '../../api/known-spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
@@ -17,6 +17,12 @@ interface Props {
 export function ChildPicker({ family, list, onChoose }: Props) {
   const inputId = useId();
   const [text, setText] = useState('');
+
+  // A chosen row appears above the input, and could push the input under the footer.
+  useLayoutEffect(() => {
+    if (document.activeElement?.id === inputId) document.activeElement.scrollIntoView({ block: 'nearest' });
+  }, [family.changes[list.name]?.length]);
+
   // Unlike `list.space`, this space has the reference, so a suggestion shows its present parent.
   const space = findKnownSpace(list.space.many);
   if (space === undefined) return null;

@@ -4,10 +4,13 @@ import type { ChildList, ChildRowsPage } from '../../graphql/row-queries.js';
 import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../../state/address.js';
 import { canChangeChildren } from '../../state/child-forms.js';
 import { buildReferenceCondition } from '../../state/conditions.js';
+import { allowsAction, isDenied } from '../../state/denials.js';
 import { formatCount } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
-import { formatFieldTitle, hasNumberInput } from '../../state/values.js';
+import { hasNumberInput } from '../../state/values.js';
 import { Button } from '../button.js';
+import { FieldTitle } from '../field-title.js';
+import { useDenials, useRowWithDenials } from '../use-denials.js';
 import { openFormWithChildren } from './open-form.js';
 import { buildRelatedRowLink, FieldValues, RowValue } from './row-value.js';
 
@@ -23,10 +26,12 @@ interface Props extends ConsoleListRequest {
 export function ChildRows(props: Props) {
   const { space, address, parent, list, preview } = props;
   const isEmpty = preview?.nodes.length === 0;
-  const canChange = space.can.update && (isEmpty ? list.can.putIn : canChangeChildren(list));
+  const canChange =
+    allowsAction(space, parent, 'update') && (isEmpty ? list.can.putIn : canChangeChildren(list));
   const listAddress = buildChildListAddress(props);
   const listLink = formatConsoleAddress(listAddress);
-  const addLink = formatConsoleAddress({ ...listAddress, edit: 'new' });
+  const canAdd = list.space.can.add && !isDenied(parent, `add ${list.name}`);
+  const addLink = canAdd ? formatConsoleAddress({ ...listAddress, edit: 'new' }) : null;
   if (list.rowName !== undefined && preview !== null)
     return <OnlyChild {...props} title={camelCaseToTitle(list.rowName)} addLink={addLink} />;
 
@@ -35,9 +40,14 @@ export function ChildRows(props: Props) {
       <header>
         <h4>
           <a href={listLink}>{camelCaseToTitle(list.name)}</a>{' '}
-          {preview?.totalCount !== undefined && <span class="muted">{formatCount(preview.totalCount)}</span>}
+          {preview?.totalCount !== undefined && (
+            <span class="muted">
+              {formatCount(preview.totalCount)}
+              {list.omitsHidden && ' that you can see'}
+            </span>
+          )}
         </h4>
-        {list.space.can.add && <a href={addLink}>Add {camelCaseToWords(list.space.one)}</a>}
+        {addLink !== null && <a href={addLink}>Add {camelCaseToWords(list.space.one)}</a>}
         {canChange && (
           <Button kind="small" onPress={() => openFormWithChildren(space, parent, list)}>
             Change {camelCaseToWords(list.name)}
@@ -57,27 +67,27 @@ export function ChildRows(props: Props) {
 /** Shows the row on the other side of a one-to-one relation, or offers to add that row. */
 function OnlyChild({
   address,
-  list: { space },
+  list: { space, omitsHidden },
   preview,
   title,
   addLink,
-}: Props & { readonly title: string; readonly addLink: string }) {
-  const child = preview?.nodes[0];
+}: Props & { readonly title: string; readonly addLink: string | null }) {
+  const child = useRowWithDenials(space, preview?.nodes[0] ?? null);
   return (
     <section aria-label={title}>
       <header>
-        {child === undefined ? (
+        {child === null ? (
           <h4>
-            {title} <span class="muted">none</span>
+            {title} <span class="muted">none{omitsHidden && ' that you can see'}</span>
           </h4>
         ) : (
           <h4>
             <a href={buildRelatedRowLink(address, space.many, child.id)}>{title}</a>
           </h4>
         )}
-        {child === undefined && space.can.add && <a href={addLink}>Add {camelCaseToWords(space.one)}</a>}
+        {child === null && addLink !== null && <a href={addLink}>Add {camelCaseToWords(space.one)}</a>}
       </header>
-      {child !== undefined && <FieldValues space={space} address={address} row={child} />}
+      {child !== null && <FieldValues space={space} address={address} row={child} />}
     </section>
   );
 }
@@ -95,6 +105,7 @@ interface ChildTableProps extends Pick<Props, 'list' | 'address'> {
 const getAlignmentClass = (field: FieldDescription) => (hasNumberInput(field) ? 'number' : undefined);
 
 function ChildTable({ list, rows, address }: ChildTableProps) {
+  const withDenials = useDenials(list.space, rows);
   const columns = listColumns(list.space).filter((field) => field.name !== 'id' && field.isReadable);
   // An id such as `10248:11` only repeats the parent and other columns.
   const idClass = list.reference.isKey ? 'repeated-id' : undefined;
@@ -106,13 +117,13 @@ function ChildTable({ list, rows, address }: ChildTableProps) {
             <th scope="col">Id</th>
             {columns.map((field) => (
               <th key={field.name} scope="col" class={getAlignmentClass(field)}>
-                {formatFieldTitle(field)}
+                <FieldTitle field={field} />
               </th>
             ))}
           </tr>
         </thead>
         <tbody>
-          {rows.map((row) => (
+          {rows.map(withDenials).map((row) => (
             <tr key={row.id}>
               <th scope="row" class={idClass}>
                 <a href={buildRelatedRowLink(address, list.space.many, row.id)} aria-label={row.id}>

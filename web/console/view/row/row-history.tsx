@@ -4,6 +4,7 @@ import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { type RowHistoryPage, buildHistoryQuery, type RowHistoryEntry } from '../../graphql/row-queries.js';
 import { unescapeRowId } from '../../state/address.js';
+import { allowsAction } from '../../state/denials.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
 import { formatFieldTitle } from '../../state/values.js';
@@ -86,7 +87,7 @@ function ChangeEntry(props: EntryProps) {
 
 /** Opens the form of the row with the values from before a change. Not shown if the user could not put back any value. */
 function PutBackButton({ space, row, change: { before, at }, newestChange }: EntryProps) {
-  const canWrite = row === null ? space.can.add : space.can.update;
+  const canWrite = row === null ? space.can.add : allowsAction(space, row, 'update');
   if (before === null || !canWrite) return null;
 
   const plan = planPutBack(space, { version: before, current: row });

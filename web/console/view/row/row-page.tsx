@@ -7,6 +7,7 @@ import { ApiError } from '../../graphql/response.js';
 import type { RowFamily } from '../../graphql/row-queries.js';
 import { formatConsoleAddress, unescapeRowId } from '../../state/address.js';
 import { findChildLists } from '../../state/child-forms.js';
+import { allowsAction } from '../../state/denials.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
@@ -14,6 +15,7 @@ import { formatRowLabel } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
+import { useRowWithDenials } from '../use-denials.js';
 import { ChildRows } from './child-rows.js';
 import { PlaceInTree } from './place-in-tree.js';
 import { RowHistory } from './row-history.js';
@@ -36,7 +38,7 @@ export function RowPage(props: Props) {
 function RowPageContent({ live, ...request }: Props) {
   const { spaces, space } = request;
   const { isLoading, family, error, interruption } = useFamily(request);
-  const row = family?.row ?? null;
+  const row = useRowWithDenials(space, family?.row ?? null);
 
   return (
     <article class="row-page" aria-labelledby="row-title" aria-busy={isLoading}>
@@ -90,10 +92,10 @@ function RowHeader({ space, address, row }: ConsoleListRequest & { readonly row:
         {label ?? `${camelCaseToTitle(space.one)} ${id}`}
       </h3>
       <a href={formatConsoleAddress({ ...address, row: '' })}>Back to {camelCaseToWords(space.many)}</a>
-      {row !== null && space.can.update && (
+      {row !== null && allowsAction(space, row, 'update') && (
         <Button onPress={() => navigate({ edit: address.row })}>Edit</Button>
       )}
-      {row !== null && space.can.remove && (
+      {row !== null && allowsAction(space, row, 'remove') && (
         <Button kind="danger" onPress={() => navigate({ remove: address.row })}>
           Remove
         </Button>

@@ -6,7 +6,8 @@ import {
   buildSpaceAddress,
   escapeRowId,
 } from '../../state/address.js';
-import { formatFieldTitle, formatValue, formatInputText } from '../../state/values.js';
+import { formatValue, formatInputText } from '../../state/values.js';
+import { FieldTitle } from '../field-title.js';
 import { hasBadge, ValueBadge } from '../value-badge.js';
 
 interface Props {
@@ -46,7 +47,9 @@ export function FieldValues({
     <dl>
       {fields.map((field) => (
         <div key={field.name} class={field.isMultiline || field.input === 'json' ? 'long' : undefined}>
-          <dt>{formatFieldTitle(field)}</dt>
+          <dt>
+            <FieldTitle field={field} />
+          </dt>
           <dd>
             <RowValue row={row} field={field} address={address} length="whole" />
           </dd>

@@ -4,6 +4,7 @@ import { readChildren } from '../../api/read-children.js';
 import { type ApiRow, getCellValue } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import type { ChildList } from '../../graphql/row-queries.js';
+import { canChangeValue } from '../../state/allowed-values.js';
 import {
   type ChildChange,
   type LoadedChildren,
@@ -16,11 +17,13 @@ import {
   getChildName,
   canChangeChildren,
 } from '../../state/child-forms.js';
+import { isDenied } from '../../state/denials.js';
 import { formatCount } from '../../state/format.js';
 import { describeError } from '../../state/messages.js';
 import type { FormProblems } from '../../state/record-form.js';
 import { formatFieldTitle, formatRowName, formatValue } from '../../state/values.js';
 import { Button } from '../button.js';
+import { useDenials } from '../use-denials.js';
 import { ChildPicker } from './child-picker.js';
 import { FormFields } from './form-fields.js';
 
@@ -82,6 +85,9 @@ function OpenList(props: Props & { readonly onLoad: () => void }) {
   const rows = loaded?.rows ?? [];
   const changes = family.changes[list.name] ?? [];
   const { shown, hiddenCount } = selectShownChildren(list.space, { rows, changes, search, limit });
+  const shownIds = new Set(shown.map(({ row }) => row.id));
+  const shownRows = rows.filter(({ id }) => shownIds.has(id));
+  const withDenials = useDenials(list.space, shownRows);
   const noun = camelCaseToWords(list.name);
 
   function putIn(row: ApiRow): void {
@@ -107,7 +113,7 @@ function OpenList(props: Props & { readonly onLoad: () => void }) {
         <StoredChild
           key={change.row.id}
           {...props}
-          change={change}
+          change={{ ...change, row: withDenials(change.row) }}
           onEdit={(next) => onChange(withChildChange(changes, next))}
         />
       ))}
@@ -191,16 +197,21 @@ interface ChildAction {
   readonly result: ChildChange;
 }
 
-function listChildActions({ can, isOwned }: ChildList, change: ChildChange): readonly ChildAction[] {
+function listChildActions(
+  { can, isOwned, reference }: ChildList,
+  change: ChildChange,
+): readonly ChildAction[] {
   const kept = { ...change, isRemoved: false, move: undefined };
   if (change.move === 'in') return [{ label: 'Leave out', result: { ...kept, edits: {} } }];
   if (change.move === 'out' || change.isRemoved) return [{ label: 'Keep', result: kept }];
 
   const actions: ChildAction[] = [];
-  if (can.takeOut) actions.push({ label: 'Take out', result: { ...change, move: 'out' } });
+  if (can.takeOut && canChangeValue(reference, change.row))
+    actions.push({ label: 'Take out', result: { ...change, move: 'out' } });
   // For a row that can exist without this parent, "Remove" would read as "remove from the list".
   const label = isOwned && !can.takeOut ? 'Remove' : 'Delete';
-  if (can.remove) actions.push({ label, result: { ...change, isRemoved: true } });
+  if (can.remove && !isDenied(change.row, 'remove'))
+    actions.push({ label, result: { ...change, isRemoved: true } });
   return actions;
 }
 

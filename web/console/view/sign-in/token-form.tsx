@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { saveToken } from '../../../token-store.js';
+import { usePageAccess } from '../../../view-as.js';
 import { checkToken } from '../../api/query.js';
 import { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
@@ -17,6 +18,7 @@ interface Props {
 
 /** Asks for an access token, and saves it once the gateway has accepted it. */
 export function TokenForm({ rejection, isOptional, children }: Props) {
+  const access = usePageAccess();
   const [text, setText] = useState('');
   const [problem, setProblem] = useState(rejection === null ? null : `${rejection}.`);
   const [isPending, setIsPending] = useState(false);
@@ -59,6 +61,11 @@ export function TokenForm({ rejection, isOptional, children }: Props) {
         The console and GraphiQL keep the token until you close this browser tab.
         {rejection !== null && ' With a token of the same user, you continue where you were.'}
       </p>
+      {access?.hasViewAs === true && (
+        <p class="muted">
+          To get one, run <code>npx employee-gateway token --sub ann</code> in your project.
+        </p>
+      )}
       <TokenField text={text} problem={problem} onInput={setText} />
       <button type="submit" class="primary" aria-disabled={isPending}>
         Use token

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { FieldDescription } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
-import { canChangeValue, explainFixedValue } from '../../state/allowed-values.js';
+import { canChangeValue } from '../../state/allowed-values.js';
 import { formatUntruncatedValue } from '../../state/copied-text.js';
 import { formatValue } from '../../state/values.js';
 import { CellEditor } from './cell-editor.js';
@@ -9,7 +9,7 @@ import { type CellState, discardCellEdit, readCellState, saveCell } from './cell
 import { placeCellPopup } from './cell-popup.js';
 import { CellValue } from './cell-value.js';
 import { findCurrentCell, moveCellFocus } from './grid-focus.js';
-import { beginCellEdit } from './grid-keys.js';
+import { beginCellEdit, explainReadOnlyCell } from './grid-keys.js';
 import type { Grid } from './grid.js';
 import { getColumnClass } from './pinned-columns.js';
 
@@ -36,7 +36,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
   const isEditing = mode === 'amend' || mode === 'replace';
   // After an edit at the edge of the table, the focus cannot move on. The cell is then locked, so that more typing does not overwrite it.
   const isLocked = mode === 'locked';
-  const fixedReason = mode === 'fixed' ? explainFixedValue(field, row) : null;
+  const fixedReason = mode === 'fixed' ? explainReadOnlyCell({ space, row, field }) : null;
   const tabIndex = hasCursor ? 0 : -1;
 
   const text = edit?.text ?? formatValue(row, field);

@@ -66,7 +66,12 @@ function handleCellKey(event: KeyboardEvent, grid: Grid, cell: GridCell): void {
   }
 }
 
-/** Opens the editor of a cell, or shows why a constraint has fixed its value. Returns false if the cell is read-only for another reason. */
+/** Says why a cell cannot be edited. Null if the cell is editable, or needs no explanation, like an id. */
+export function explainReadOnlyCell({ space, row, field }: GridCell): string | null {
+  return space.derived.includes(field) ? 'Derived from other fields.' : explainFixedValue(field, row);
+}
+
+/** Opens the editor of a cell, or shows why the cell is read-only. Returns false if it does neither. */
 export function beginCellEdit(grid: Grid, cell: GridCell, mode: 'amend' | 'replace'): boolean {
   const { row } = readCellState(cell);
   if (canChangeValue(cell.field, row)) {
@@ -74,7 +79,7 @@ export function beginCellEdit(grid: Grid, cell: GridCell, mode: 'amend' | 'repla
     return true;
   }
 
-  const isFixed = grid.space.can.update && explainFixedValue(cell.field, row) !== null;
+  const isFixed = grid.space.can.update && explainReadOnlyCell({ ...cell, row }) !== null;
   if (isFixed) grid.setCellMode(cell, 'fixed');
   return isFixed;
 }

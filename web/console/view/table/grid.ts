@@ -20,7 +20,7 @@ export const formatCellName = ({ space, row, field }: GridCell): string =>
  * - `replace`: the editor is open, and began empty.
  * - `locked`: the cell ignores typing, because the focus could not move on after an edit at the edge of the table.
  *   A user who types a series of values without looking would otherwise overwrite the cell with the next value.
- * - `fixed`: the user has tried to edit a value that a constraint has fixed, and the cell says why it cannot be edited.
+ * - `fixed`: the user has tried to edit a read-only value, and the cell says why it cannot be edited.
  */
 export type CellMode = 'amend' | 'replace' | 'locked' | 'fixed';
 

@@ -1,6 +1,6 @@
 import type { FieldDescription } from '../../../spaces.js';
 import { type ConsoleAddress, firstPage } from '../../state/address.js';
-import { formatFieldTitle } from '../../state/values.js';
+import { FieldTitle } from '../field-title.js';
 import { navigate } from '../navigation.js';
 import type { Grid } from './grid.js';
 import { getColumnClass } from './pinned-columns.js';
@@ -38,10 +38,10 @@ function ColumnHeader({ field, grid }: { field: FieldDescription; grid: Grid }) 
   return (
     <th scope="col" class={getColumnClass(grid, field)} aria-sort={sortState}>
       {order === null ? (
-        formatFieldTitle(field)
+        <FieldTitle field={field} />
       ) : (
         <button type="button" class="order" onClick={() => sortBy(order, address)}>
-          {formatFieldTitle(field)}
+          <FieldTitle field={field} />
           <span aria-hidden="true" class="mark">
             {sortArrows[sortState]}
           </span>

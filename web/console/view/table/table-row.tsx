@@ -1,6 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import type { ApiRow } from '../../graphql/records.js';
 import { formatConsoleAddress, escapeRowId } from '../../state/address.js';
+import { allowsAction } from '../../state/denials.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
 import { formatRowName } from '../../state/values.js';
 import { navigate } from '../navigation.js';
@@ -52,12 +53,12 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
         <a href={buildRowPageLink(grid, row)} tabIndex={tabIndex}>
           Open{nameForScreenReaders}
         </a>
-        {space.can.update && (
+        {allowsAction(space, row, 'update') && (
           <button key="edit" type="button" tabIndex={tabIndex} onClick={openEditDialog}>
             Edit{nameForScreenReaders}
           </button>
         )}
-        {space.can.remove && (
+        {allowsAction(space, row, 'remove') && (
           <button key="remove" type="button" tabIndex={tabIndex} onClick={openRemoveDialog}>
             Remove{nameForScreenReaders}
           </button>
