@@ -131,8 +131,9 @@ function chooseDefaultKey(
   const strings = keys.filter(({ field }) => field.type === 'String');
   const years = keys.filter(({ period }) => period === 'year');
   const openKeys = [...references, ...strings, ...years];
+  const declaredChoices = keys.filter((key) => categories.includes(key) || references.includes(key));
   const candidates = [
-    ...[...categories, ...openKeys].filter(splitsIntoFew),
+    ...[...declaredChoices, ...strings, ...years].filter(splitsIntoFew),
     ...categories,
     ...openKeys.toSorted((a, b) => countValues(a) - countValues(b)),
   ];
