@@ -34,6 +34,7 @@ import { isVariableSet } from '../config/environment.js';
 import { assignGatewayPort } from './gateway-port.js';
 import { recordRunningStart } from './running-start.js';
 import { getAppliedConfigPath } from './applied-config.js';
+import { describeViewAsLink } from './view-as-link.js';
 
 /** How long the cluster may take to become ready. Even a first start normally takes only two or three seconds. */
 const startTimeoutMs = 60_000;
@@ -195,8 +196,10 @@ async function runCluster(context: LaunchContext): Promise<void> {
   await waitUntilReady(service, nodeExit.signal, context);
   const startupSeconds = measureSecondsSinceCommand();
   await waitForFollowers(service, shutdown);
+  const viewAsLink = await describeViewAsLink(configuration, service.url);
   nodeExit.signal.throwIfAborted();
   printSummary(context, { service, nodes, startupSeconds });
+  if (viewAsLink !== null) terminal.say(viewAsLink);
   printWarnings(terminal, service.listWarnings?.() ?? []);
 
   const appliedPath = plan.gateway === null ? null : getAppliedConfigPath(configuration.settings.dataDir);
