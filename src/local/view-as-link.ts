@@ -19,8 +19,11 @@ export async function describeViewAsLink(
 ): Promise<string | null> {
   const isServed =
     url !== null && servesOnlyThisMachine(settings) && decideWebFeatures(settings).pages.includes('console');
-  const isLocked = decideAccessMode(settings) === 'token-required' || servesVisitors(settings, cluster);
+  const requiresTokens = decideAccessMode(settings) === 'token-required';
+  const isLocked = requiresTokens || servesVisitors(settings, cluster);
   if (!isServed || !isLocked) return null;
+  // A gateway with an identity provider can have real data, so its log must not get a token.
+  if (requiresTokens && !process.stdout.isTTY) return null;
 
   const tokens = new DevelopmentTokens({ settings, project: () => cluster, clock: systemClock });
   try {
