@@ -9,6 +9,8 @@ import { quoteForShell } from '../base/shell-words.js';
 import { alignColumns } from '../base/terminal.js';
 import { openFolder } from '../import-export/folder/folder.js';
 import { readOptionNames } from '../import-export/read/options.js';
+import { camelCase } from '../records/model/names.js';
+import { pluralize } from '../records/model/plurals.js';
 import type { CommandArguments, GivenOption } from './command-arguments.js';
 import { renderProblem, toPrintableLine } from './import-export/import-text.js';
 import {
@@ -89,7 +91,13 @@ function renderReport({ spaces, leftOut }: FilesProposal, notices: readonly stri
     `${location}: warning: The file gets no space`,
   ]);
 
-  const lines = [...(spaces.length > 0 ? table : []), ...notices, ...warnings, ...problems];
+  const lines = [
+    ...(spaces.length > 0 ? table : []),
+    ...spaces.flatMap(describeGuessedNames),
+    ...notices,
+    ...warnings,
+    ...problems,
+  ];
   return lines.map(toPrintableLine).join('\n');
 }
 
@@ -97,6 +105,14 @@ function describeSpace({ name, survey, key, fields }: SpaceDraft): readonly stri
   const keyNames = key.map(({ entry, column }) => (column === null ? `${entry.name} (new)` : entry.name));
   const targets = new Set(fields.flatMap(({ entry }) => entry.references ?? []));
   return [name, survey.rowCount.toLocaleString('en-US'), keyNames.join(', '), [...targets].join(', ')];
+}
+
+/** A name without an English plural ending is taken for a singular, which is wrong for a plural in another language. */
+function describeGuessedNames({ name, noun, graphqlNames }: SpaceDraft): readonly string[] {
+  if (noun !== name || graphqlNames.plural !== undefined) return [];
+
+  const guess = `In GraphQL, one row is ${camelCase(name)} and the list is ${camelCase(pluralize(name))}`;
+  return [`${name}: ${guess}. For other names, give the space singular: and plural: in config.yaml`];
 }
 
 function listWarnings({ survey }: SpaceDraft): readonly string[] {
@@ -157,10 +173,12 @@ function renderImportAdvice({ spaces }: FilesProposal, folder: string, args: Com
     );
   }
 
-  const questions = new Set(fields.flatMap((field) => [...(findFieldCandidate(field)?.questions ?? [])]));
+  const questions = new Set(fields.flatMap((field) => findFieldCandidate(field)?.listOpenQuestions() ?? []));
   questions.delete('timezone');
   if (questions.size > 0)
-    notes.push(`The import can also ask for ${Array.from(questions, (option) => `--${option}`).join(', ')}`);
+    notes.push(
+      `Some cells can be read in several ways, so the import will ask for ${Array.from(questions, (option) => `--${option}`).join(', ')}`,
+    );
 
   for (const { survey, fields: spaceFields } of spaces) {
     const renamedId = spaceFields.find(({ column, entry }) => column?.name === 'id' && entry.name !== 'id');

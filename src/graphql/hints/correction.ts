@@ -9,10 +9,11 @@ import {
   type GraphQLEnumType,
   type GraphQLInputType,
   type GraphQLScalarType,
-  type GraphQLSchema,
+  type GraphQLType,
 } from 'graphql';
 import { isAcceptedBy } from '../../records/values/scalars.js';
 import { scalarRules } from '../errors/coerce-arguments.js';
+import type { Api } from './fields.js';
 import { isCondition, isRowFilter, rewriteFilter, rewriteOperators } from './filters.js';
 import {
   buildExample,
@@ -23,9 +24,11 @@ import {
   listNames,
   toList,
   Variable,
+  type Field,
   type Input,
   type Values,
 } from './forms.js';
+import { isDeclaredNameOfId } from './keys.js';
 import { isGroupOrder, isOrder, rewriteGroupOrder, rewriteOrder } from './orders.js';
 import { findByName, findByTypo, inputSynonyms, normalizeName, valueSynonyms } from './vocabulary.js';
 
@@ -37,14 +40,29 @@ export class Correction {
   readonly notes = new Set<string>();
   /** True if a name was taken for a typing mistake. */
   hasTypo = false;
-  readonly #schema: GraphQLSchema;
+  readonly #api: Api;
 
-  constructor(schema: GraphQLSchema) {
-    this.#schema = schema;
+  constructor(api: Api) {
+    this.#api = api;
+  }
+
+  correctArguments(given: Values, { name, args, type }: Field): Values {
+    return this.#correctMembers(this.#renameKey(given, args, type), args, name);
+  }
+
+  /** Replaces the declared name of a key with `id`, unless that name is valid among the inputs. */
+  #renameKey(given: Values, inputs: readonly Input[], type: GraphQLType): Values {
+    if (Object.hasOwn(given, 'id')) return given;
+
+    const meansId = (name: string) =>
+      findByName(inputs, name) === undefined && isDeclaredNameOfId(name, type, this.#api.spaces);
+    return Object.fromEntries(
+      Object.entries(given).map(([name, value]) => [meansId(name) ? 'id' : name, value]),
+    );
   }
 
   /** Corrects the arguments of a field, or the fields of an input object. `owner` names that field or object in notes. */
-  correctMembers(given: Values, inputs: readonly Input[], owner: string): Values {
+  #correctMembers(given: Values, inputs: readonly Input[], owner: string): Values {
     const placed = new Map<Input, unknown>();
     const members = Object.entries(given)
       .flatMap((member) => unwrap(member, inputs))
@@ -90,9 +108,10 @@ export class Correction {
     if (isEnumType(type)) return this.#correctEnum(value, type, name);
     if (isLeafType(type)) return this.#correctScalar(value, type, name);
 
-    const rewritten = this.#rewrite(value, type);
+    const renamed = isValues(value) ? this.#renameKey(value, listInputs(type), type) : value;
+    const rewritten = this.#rewrite(renamed, type);
     if (!isValues(rewritten)) return this.#replace(type, `${name} must be an object.`);
-    return this.correctMembers(rewritten, listInputs(type), name);
+    return this.#correctMembers(rewritten, listInputs(type), name);
   }
 
   /** Gives a filter, an order or a batch the gateway's structure. The values inside are corrected afterwards. */
@@ -131,14 +150,15 @@ export class Correction {
   }
 
   #keepVariable(variable: Variable, type: GraphQLInputType): Variable {
-    const fits = variable.type !== undefined && isTypeSubTypeOf(this.#schema, variable.type, type);
+    const fits = variable.type !== undefined && isTypeSubTypeOf(this.#api.schema, variable.type, type);
     if (!fits) this.notes.add(`Declare the variable as ($${variable.name}: ${String(type)}).`);
     return variable;
   }
 
   #correctEnum(value: unknown, type: GraphQLEnumType, name: string): unknown {
     const values = type.getValues();
-    const guess = typeof value === 'string' ? value : '';
+    const text = typeof value === 'string' ? value : '';
+    const guess = isDeclaredNameOfId(text, type, this.#api.spaces) ? 'id' : text;
     const found = findByName(values, guess, valueSynonyms) ?? this.#findByTypo(values, guess);
     return found?.name ?? this.#replace(type, `${name} must be one of ${listNames(values)}.`);
   }

@@ -1,13 +1,15 @@
 import { OperationTypeNode, type GraphQLCompositeType, type GraphQLSchema } from 'graphql';
 import type { SpaceNames } from '../../records/model/names.js';
+import type { Space } from '../../records/model/space.js';
 import { isList, isRequired, listFields, type Field } from './forms.js';
+import { isDeclaredNameOfId } from './keys.js';
 import { fieldSynonyms, findByName, normalizeName } from './vocabulary.js';
 
 /* Finds the field that a client means by an unknown name. */
 
 export interface Api {
   readonly schema: GraphQLSchema;
-  readonly spaces: readonly { readonly names: SpaceNames }[];
+  readonly spaces: readonly Space[];
 }
 
 export interface IntendedField {
@@ -60,8 +62,13 @@ export function findIntendedFields(
   api: Api,
 ): readonly IntendedField[] {
   const fields = listFields(parent);
-  const sibling = findByName(fields, guess, fieldSynonyms);
+  const name = isDeclaredNameOfId(guess, parent, api.spaces) ? 'id' : guess;
+  const sibling = findByName(fields, name);
   if (sibling !== undefined) return [{ field: sibling }];
+
+  const synonym = findByName(fields, name, fieldSynonyms);
+  if (synonym !== undefined)
+    return [{ field: synonym, subfield: findByName(listFields(synonym.type), name) }];
 
   const isRoot = Object.values(OperationTypeNode).some((type) => api.schema.getRootType(type) === parent);
   const renamed = isRoot ? guessRootField(guess, parent, api) : guessRelation(guess, parent);
@@ -69,7 +76,20 @@ export function findIntendedFields(
 
   // No mutation is suggested only because its result has a field of this name.
   if (parent === api.schema.getMutationType()) return [];
-  return findNestedFields(guess, fields).slice(0, isRoot ? 1 : maxAlternatives);
+  return findNestedFields(name, fields).slice(0, isRoot ? 1 : maxAlternatives);
+}
+
+/** If the field is a space's query for one row or for a list, returns both queries. */
+export function findQueryPair(
+  { name }: Field,
+  parent: GraphQLCompositeType,
+  { spaces }: Api,
+): { one: Field; many: Field } | null {
+  const space = spaces.find(({ names }) => names.one === name || names.many === name);
+  const fields = listFields(parent);
+  const one = fields.find((field) => field.name === space?.names.one && field.args.some(isRequired));
+  const many = fields.find((field) => field.name === space?.names.many);
+  return one === undefined || many === undefined ? null : { one, many };
 }
 
 function guessRootField(

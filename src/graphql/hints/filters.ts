@@ -1,4 +1,5 @@
 import { getNamedType, isLeafType, type GraphQLInputType } from 'graphql';
+import { isAcceptedBy } from '../../records/values/scalars.js';
 import {
   buildExample,
   isList,
@@ -41,12 +42,30 @@ export function rewriteFilter(filter: unknown, type: GraphQLInputType, notes: Se
     if (input === undefined) return [splitOperatorSuffix(key, value, inputs)];
     if (value === null) notes.add('A condition with null is ignored; isNull finds nulls.');
     if (isCondition(input.type)) return rewriteCondition(input, value);
-    if (isRowFilter(input.type)) return rewriteNestedFilter(input, value);
+    if (isRowFilter(input.type)) return rewriteNestedFilter(input, expandRelatedValue(input, value, notes));
     return [{ [key]: value }];
   });
   const members = parts.flatMap((part) => Object.entries(part));
   const merged = Object.fromEntries(members);
   return Object.keys(merged).length === members.length ? merged : { and: parts };
+}
+
+/** `team: "Juniors"` -> `team: { name: "Juniors" }`, with the first field that can have the value. Any other filter is returned unchanged. */
+function expandRelatedValue({ name, type }: Input, value: unknown, notes: Set<string>): unknown {
+  const isBare = typeof value === 'string' || typeof value === 'number';
+  if (!isBare || ['and', 'or', 'not'].includes(name)) return value;
+
+  const field = listInputs(type).find((input) => canEqual(input, value));
+  if (field === undefined) return value;
+  notes.add(`${name} is a relation: name one of its fields.`);
+  return { [field.name]: value };
+}
+
+function canEqual({ type }: Input, value: string | number): boolean {
+  const operandType = getNamedType(findByName(listInputs(type), 'eq')?.type);
+  if (!isLeafType(operandType)) return false;
+  // The scalar ID accepts any text, but generated ids are numbers.
+  return operandType.name === 'ID' ? /^\d+$/.test(String(value)) : isAcceptedBy(operandType, value);
 }
 
 /** `salary_gt: 1` -> `salary: { gt: 1 }`. Any other member is returned unchanged. */

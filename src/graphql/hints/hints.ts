@@ -1,7 +1,9 @@
 import {
+  getNamedType,
   getNullableType,
   GraphQLNonNull,
   isInputType,
+  isLeafType,
   Kind,
   typeFromAST,
   TypeInfo,
@@ -20,7 +22,7 @@ import {
 import { isExactNumber } from '../../records/values/exact-number.js';
 import { hasLiveHint } from '../live/live-hints.js';
 import { Correction } from './correction.js';
-import { findIntendedFields, type Api, type IntendedField } from './fields.js';
+import { findIntendedFields, findQueryPair, type Api, type IntendedField } from './fields.js';
 import {
   listFields,
   listNames,
@@ -30,6 +32,7 @@ import {
   type Field,
   type Values,
 } from './forms.js';
+import { findByName, inputSynonyms } from './vocabulary.js';
 
 /*
  * graphql-js says what is wrong with a request; a hint adds the form to write. "Write:" precedes the client's own input in
@@ -49,6 +52,8 @@ interface Selection {
   readonly parent: GraphQLCompositeType;
   /** Null if the type has no such field. */
   readonly field: Field | null;
+  /** The field whose selection set has this field. */
+  readonly enclosing: Selection | undefined;
 }
 
 interface Hint {
@@ -124,11 +129,13 @@ function mapNodesToSelections(request: RefusedRequest): ReadonlyMap<ASTNode, Sel
 
   const typeInfo = new TypeInfo(request.schema);
   const visitor = visitWithTypeInfo(typeInfo, {
-    Field(node) {
+    Field(node, _key, _parent, _path, ancestors) {
       const parent = typeInfo.getParentType();
       if (parent == null) return;
 
-      const selection = { node, parent, field: typeInfo.getFieldDef() ?? null };
+      const owner = ancestors.at(-2);
+      const enclosing = owner !== undefined && 'kind' in owner ? selections.get(owner) : undefined;
+      const selection = { node, parent, enclosing, field: typeInfo.getFieldDef() ?? null };
       selections.set(node, selection);
       for (const argument of node.arguments ?? []) assign(argument, selection);
     },
@@ -139,37 +146,85 @@ function mapNodesToSelections(request: RefusedRequest): ReadonlyMap<ASTNode, Sel
 
 function buildVariableHint(
   definition: VariableDefinitionNode,
-  { schema, variables }: RefusedRequest,
+  { schema, spaces, variables }: RefusedRequest,
 ): Hint | null {
   const name = definition.variable.name.value;
   const value = Object.hasOwn(variables, name) ? variables[name] : null;
   const type = typeFromAST(schema, definition.type);
   if (!isInputType(type) || JSON.stringify(value ?? null).length > maxInputLength) return null;
 
-  const correction = new Correction(schema);
+  const correction = new Correction({ schema, spaces });
   const corrected = correction.correct(value, type, name);
   return buildHint(`"${name}": ${JSON.stringify(corrected)}`, correction);
 }
 
-function buildFieldHint({ node, parent, field }: Selection, request: RefusedRequest): Hint | null {
+/** Returns null if the arguments are too long for a hint. */
+function readArguments(node: FieldNode, request: RefusedRequest): Values | null {
   const { name, arguments: args = [] } = node;
   const lastNode = args.at(-1) ?? name;
   const length = (lastNode.loc?.end ?? 0) - (name.loc?.start ?? 0);
   if (length > maxInputLength) return null;
 
-  const given = Object.fromEntries(
+  return Object.fromEntries(
     args.map((argument) => [argument.name.value, readLiteral(argument.value, request)]),
   );
-  const correction = new Correction(request.schema);
-  const printCorrectedCall = (called: Field) =>
-    printCall(called, correction.correctMembers(given, called.args, called.name));
+}
+
+const listSelectedNames = ({ selectionSet }: FieldNode): readonly string[] =>
+  selectionSet?.selections.flatMap((node) => (node.kind === Kind.FIELD ? node.name.value : [])) ?? [];
+
+const hasSubfield = ({ type }: Field, wanted: string): boolean =>
+  listFields(type).some(({ name }) => name === wanted);
+
+/** Points to the list if the query for one row is used like a list, and the other way round. */
+function buildOtherQueryHint({ node, parent, field }: Selection, request: RefusedRequest): Hint | null {
+  const pair = field === null ? null : findQueryPair(field, parent, request);
+  const given = readArguments(node, request);
+  if (pair === null || given === null) return null;
+
+  const { one, many } = pair;
+  const asRow = new Correction(request);
+  const rowCall = printCall(one, asRow.correctArguments(given, one));
+  const asList = new Correction(request);
+  const listCall = printCall(many, asList.correctArguments(given, many));
+  const identifiesRow = asRow.notes.size === 0;
+  const argumentNames = Object.keys(given);
+  const hasListArgument = argumentNames.some(
+    (name) => findByName(many.args, name, inputSynonyms) && !findByName(one.args, name),
+  );
+  const selectsList = listSelectedNames(node).some(
+    (name) => hasSubfield(many, name) && !hasSubfield(one, name),
+  );
+
+  let hint: Hint | null = null;
+  if (field === many && identifiesRow && !hasListArgument)
+    hint = buildHint(rowCall + printOwnSelection(one, node), asRow);
+  if (field === one && (selectsList || (hasListArgument && !identifiesRow)))
+    hint = buildHint(listCall + printOwnSelection(many, node), asList);
+  if (hint === null) return null;
+  return { ...hint, text: `${one.name} is one row, and ${many.name} is the list. ${hint.text}` };
+}
+
+function buildFieldHint(selection: Selection, request: RefusedRequest): Hint | null {
+  const { node, parent, field, enclosing } = selection;
+  const query = field === null ? enclosing : selection;
+  const otherQueryHint = query === undefined ? null : buildOtherQueryHint(query, request);
+  if (otherQueryHint !== null) return otherQueryHint;
+
+  const given = readArguments(node, request);
+  if (given === null) return null;
+
+  const correction = new Correction(request);
+  const printCorrectedCall = (called: Field) => printCall(called, correction.correctArguments(given, called));
   if (field !== null && node.selectionSet !== undefined)
     return buildHint(printCorrectedCall(field), correction);
 
-  const intended = field === null ? findIntendedFields(name.value, parent, request) : [{ field }];
+  const intended = field === null ? findIntendedFields(node.name.value, parent, request) : [{ field }];
   if (intended.length === 0) return listAvailableFields(parent);
 
-  const forms = intended.map((candidate) => printInPlace(printCorrectedCall(candidate.field), candidate));
+  const forms = intended.map((candidate) =>
+    printInPlace(printCorrectedCall(candidate.field), candidate, node),
+  );
   return buildHint(forms.join(' or '), correction);
 }
 
@@ -179,12 +234,20 @@ function listAvailableFields(type: GraphQLCompositeType): Hint | null {
 }
 
 /** Adds a selection set to a call, and encloses the call in the fields or the operation that it belongs in. */
-function printInPlace(call: string, { field, subfield, within }: IntendedField): string {
+function printInPlace(call: string, { field, subfield, within }: IntendedField, node: FieldNode): string {
   const selection =
     subfield === undefined
-      ? printSelection(field.type)
-      : ` { ${subfield.name}${printSelection(subfield.type)} }`;
+      ? printOwnSelection(field, node)
+      : ` { ${subfield.name}${printOwnSelection(subfield, node)} }`;
   return within === undefined ? call + selection : `${within} { ${call}${selection} }`;
+}
+
+/** Prints the client's selection set if it has only scalars of the field, and otherwise an example. */
+function printOwnSelection({ type }: Field, node: FieldNode): string {
+  const names = listSelectedNames(node);
+  const scalars = listFields(type).filter((field) => isLeafType(getNamedType(field.type)));
+  const fits = names.length > 0 && names.every((name) => scalars.some((scalar) => scalar.name === name));
+  return fits ? ` { ${names.join(' ')} }` : printSelection(type);
 }
 
 /** Converts a literal to JSON. Variables stay variables, and a number that JSON would round becomes a string. */

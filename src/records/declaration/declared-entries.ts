@@ -59,7 +59,7 @@ function findKeyProblem(key: string, value: unknown, schema: KeyDefinitions): st
   const expectedType = Object.hasOwn(schema, key) ? schema[key]?.type : undefined;
   if (expectedType === undefined) {
     const knownKeys = Object.keys(schema);
-    return `is unknown; use ${knownKeys.join(', ')}${hintAtKey(key, knownKeys)}`;
+    return `is unknown${hintAtKey(key, knownKeys)}; use ${knownKeys.join(', ')}`;
   }
   if (hasType(value, expectedType)) return null;
   return expectedType === 'boolean' ? 'must be true or false, in lower case' : `must be a ${expectedType}`;

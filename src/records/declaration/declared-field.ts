@@ -27,7 +27,7 @@ import {
   type DeclaredFieldLocation,
 } from './field-keys.js';
 import type { SpaceOutline } from './space-outline.js';
-import { hintAtType } from './hints.js';
+import { hintAtFieldEntry, hintAtType } from './hints.js';
 
 /*
  * Parses one field of a space in config.yaml. A field is "serial" if it is a primary key that the database generates, or a reference to
@@ -43,8 +43,8 @@ interface FieldContext extends DeclaredFieldLocation {
 /** Parses the YAML of a field and reports its problems. Returns null if the field has no valid name or type. */
 export function parseField(entry: unknown, context: FieldContext, report: ReportProblem): SpaceField | null {
   const { path } = context;
-  if (!isNonEmptyMap(entry)) {
-    report(path, 'must be a map with name and type');
+  if (!isNonEmptyMap(entry) || (entry['name'] == null && entry['type'] == null)) {
+    report(path, `must be a map with name and type${hintAtFieldEntry(entry)}`);
     return null;
   }
 

@@ -1,4 +1,4 @@
-/* Guesses what the author of a declaration has meant. Each function returns an ending for a message: a hint in parentheses, or ''. */
+/* Guesses what the author of a declaration has meant. Each function returns a part of a message: a hint in parentheses, or ''. */
 import { findSimilarName } from '../../base/edit-distance.js';
 import { asObject } from '../../base/json.js';
 import { declarableTypes, fieldKeys } from './field-key-definitions.js';
@@ -107,6 +107,16 @@ export function hintAtKey(given: string, knownKeys: readonly string[]): string {
 
   const allowed = keySynonyms.filter(({ name }) => knownKeys.includes(name));
   return hintAtSynonym(given, allowed) ?? hintAtName(given, knownKeys);
+}
+
+/** For a field that is written as `size: number`, `size: { type: number }`, `size number` or `size`. */
+export function hintAtFieldEntry(entry: unknown): string {
+  const [name, value] =
+    typeof entry === 'string' ? entry.split(/[: ]+/) : (Object.entries(asObject(entry))[0] ?? []);
+  if (!name) return '';
+
+  const type = asObject(value)['type'] ?? value;
+  return formatHint(`write { name: ${name}, type: ${typeof type === 'string' ? type : 'string'} }`);
 }
 
 /** For an unknown type, which can have a size as in `varchar(20)`, or be a list as in `[string]`. */

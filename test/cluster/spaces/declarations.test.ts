@@ -49,6 +49,11 @@ function spacesWithFields(spaces: number, fields: number): string {
 const declarations: readonly Story[] = [
   ['nothing', '', ['spaces: must be a map with at least one space']],
   [
+    'a field written as name: type',
+    `as: {fields: [${id}, {size: number}]}`,
+    ['spaces.as.fields[1]: must be a map with name and type'],
+  ],
+  [
     'a label that names no fields',
     `
   as: {label: [name], fields: [${id}]}
@@ -717,7 +722,7 @@ describe('the node and the gateway report all problems of a declaration, with th
     ({ yaml, problems, index }) => {
       const onGateway = parseDeclaration(parseTarantoolYaml(yaml).value).problems;
       // Only the gateway adds hints.
-      expect(onGateway.map((problem) => problem.replace(/ \(hint: .*/, ''))).toEqual(problems);
+      expect(onGateway.map((problem) => problem.replace(/ \(hint: .*\)/, ''))).toEqual(problems);
       expect(onNode[index]).toEqual(problems);
     },
   );

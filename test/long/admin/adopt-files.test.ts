@@ -471,3 +471,14 @@ test('row numbers are no reference to a table that has the same column', async (
   });
   expect(spaces.goals.fields[1]).toEqual({ name: 'key_id', type: 'integer' });
 });
+
+test('a guessed plural is reported, with the way to choose another', async () => {
+  const { report } = await adopt({ 'Mitglieder.csv': 'id,name\n1,Ann' });
+  expect(report).toMatch(/the list is mitglieders\. .*singular: and plural:/);
+});
+
+test('--dates is announced only if no cell settles the order of day and month', async () => {
+  const ambiguous = 'id,born\n1,03/04/1985';
+  expect((await adopt({ 'users.csv': ambiguous })).advice).toContain('will ask for --dates');
+  expect((await adopt({ 'users.csv': `${ambiguous}\n2,21/11/2009` })).advice).not.toContain('--dates');
+});

@@ -28,7 +28,7 @@ function getMessages(text: string): string {
 }
 
 test.each([
-  ['type: decimal, optional: true', 'did you mean is_nullable?'],
+  ['type: decimal, optional: true', 'is unknown (hint: did you mean is_nullable?)'],
   ['type: decimal, isNullable: true', 'did you mean is_nullable?'],
   ['type: decimal, required: true', 'a field is required unless'],
   ['type: string, maxLength: 5', 'did you mean max?'],
@@ -86,3 +86,11 @@ test('any unknown key is found on its line', () => {
     }),
   );
 });
+
+test.each(['size: number', 'size: { type: number }', 'size number'])(
+  'the field "%s" is shown with name and type',
+  (field) => {
+    const config = buildConfig('type: number').replace('{ name: amount, type: number }', field);
+    expect(getMessages(config)).toContain('write { name: size, type: number }');
+  },
+);

@@ -45,8 +45,8 @@ export class TypeCandidate {
   hasValues = false;
   /** True if a cell such as `N/A` stands for null in this type, though not in a string. */
   hasNulls = false;
-  /** The options that the import can ask for, such as `timezone`. */
-  readonly questions = new Set<string>();
+  /** The options that the import can ask for, such as `timezone`, each with the last cell that raised the question. */
+  readonly questions = new Map<string, string>();
   /** The first different values, in lower case. */
   readonly spellings = new Set<string>();
 
@@ -55,6 +55,14 @@ export class TypeCandidate {
 
   constructor(probe: Probe) {
     this.probe = probe;
+  }
+
+  /** Returns the questions that no later cell has answered, as `21.11.2009` does for `03.04.1985`. */
+  listOpenQuestions(): readonly string[] {
+    return [...this.questions.values()].flatMap((text) => {
+      const result = this.probe(text);
+      return result instanceof CellMistake ? (result.question?.option ?? []) : [];
+    });
   }
 
   /** Returns false if the cell does not fit the type. A cell fits if the import can read it, possibly after a question. */
@@ -73,7 +81,7 @@ export class TypeCandidate {
     }
 
     this.hasValues = true;
-    if (question !== undefined) this.questions.add(question);
+    if (question !== undefined) this.questions.set(question, text);
     if (this.spellings.size < maxSpellings) this.spellings.add(text.trim().toLowerCase());
     return true;
   }

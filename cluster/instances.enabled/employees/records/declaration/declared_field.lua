@@ -239,7 +239,7 @@ end
 -- Returns the field, or nil if it is invalid. `place` is {number, path, space, outline_of(name), has_text_times}.
 function declared_field.parse(given, place, report)
     local path, space = place.path, place.space
-    if not entries.is_map(given) then
+    if not entries.is_map(given) or (given.name == nil and given.type == nil) then
         return report(path, 'must be a map with name and type')
     end
     given = expand_text(check_field_keys(given, place, report), place)
