@@ -50,9 +50,9 @@ const createByHand = `
 const differences = [
   'spaces.badges.fields[1]: department_id of row 1 refers to no row of departments',
   'spaces.desks.fields[1]: declared as unsigned, but it is stored as string; add another field',
-  'spaces.rooms.fields[1]: the space has rows without title; give it is_nullable: true, or a default, or its former name as renamed_from',
+  'spaces.rooms.fields[1]: the space has rows without title; give it is_nullable: true, a default, or its former name as renamed_from',
   'spaces.tools.fields[1]: needs a unique tree index of the fields 2, 1, but title is a TREE index of 2',
-  'spaces.visits.fields[2]: the space has rows without at; give it is_nullable: true, or a default, or its former name as renamed_from',
+  'spaces.visits.fields[2]: the space has rows without at; give it is_nullable: true, a default, or its former name as renamed_from',
 ];
 
 const definitions = `

@@ -129,7 +129,7 @@ end
 
 local function lacks_values(existing, field)
     return field.entry == nil and not layout.entry_of(field).is_nullable and #existing:format() > 0 and existing:len() > 0
-        and ('the space has rows without %s; give it is_nullable: true, or a default, or its former name as renamed_from'):format(field.name)
+        and ('the space has rows without %s; give it is_nullable: true, a default, or its former name as renamed_from'):format(field.name)
 end
 
 -- The problems that keep a bound space from being served, at most one per field. With `ignores_types`, without those that
