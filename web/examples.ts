@@ -12,6 +12,9 @@ export interface Example {
   readonly variables?: string;
 }
 
+/** The id of an existing row, by the name of its list query. */
+export type RowIds = ReadonlyMap<string, string>;
+
 /** Returns the operation in a link with `?query=...&variables=...`, or an empty list. The editors open it, but never run it. */
 export function parseLinkedExamples(search: string): readonly Example[] {
   const { query = '', variables = '' } = Object.fromEntries(new URLSearchParams(search));
@@ -19,15 +22,29 @@ export function parseLinkedExamples(search: string): readonly Example[] {
 }
 
 /** Returns examples for one space, preferably a space with a relation, and an example for the cluster. */
-export function buildEditorExamples(spaces: readonly SpaceDescription[]): readonly Example[] {
-  const space = spaces.find(hasRelation) ?? spaces[0];
+export function buildEditorExamples(
+  spaces: readonly SpaceDescription[],
+  ids: RowIds = new Map(),
+): readonly Example[] {
+  const space = chooseSpace(spaces);
   if (space === undefined) return [watchLeaderExample];
 
   const examples = [buildListExample(space)];
-  if (space.can.add) examples.push(buildAddExample(space));
+  if (space.can.add) examples.push(buildAddExample(space, ids));
   examples.push(buildLiveExample(space), buildWatchExample(space), watchLeaderExample);
   return examples;
 }
+
+/** Returns the list queries of the spaces to which the example mutation must refer. */
+export function listReferredLists(spaces: readonly SpaceDescription[]): readonly string[] {
+  const space = chooseSpace(spaces);
+  if (space === undefined || !space.can.add) return [];
+  const requiredFields = space.fields.filter((field) => field.isRequired);
+  return requiredFields.flatMap(({ relation }) => relation?.many ?? []);
+}
+
+const chooseSpace = (spaces: readonly SpaceDescription[]): SpaceDescription | undefined =>
+  spaces.find(hasRelation) ?? spaces[0];
 
 const hasRelation = ({ fields }: SpaceDescription): boolean =>
   fields.some(({ relation }) => relation !== null);
@@ -50,10 +67,10 @@ ${formatSelection(space)}
   };
 }
 
-function buildAddExample(space: SpaceDescription): Example {
+function buildAddExample(space: SpaceDescription, ids: RowIds): Example {
   const { one, type, fields } = space;
   const requiredFields = fields.filter((field) => field.isRequired);
-  const inputLines = requiredFields.map((field) => `      ${field.name}: ${buildExampleLiteral(field)}`);
+  const inputLines = requiredFields.map((field) => `      ${field.name}: ${formatInputValue(field, ids)}`);
   const article = /^[aeiou]/.test(one) ? 'an' : 'a';
   const idComment = fields.some(isSerialId) ? '# The cluster generates the id.\n' : '';
 
@@ -123,6 +140,16 @@ function formatSelection({ fields }: SpaceDescription, { indent = 6 } = {}): str
     else lines.push(`${relation.name} {`, `  ${relation.label ?? 'id'}`, '}');
   }
   return lines.map((line) => ' '.repeat(indent) + line).join('\n');
+}
+
+/** Returns the value of a field in the example mutation. A reference for which no row is known gets a comment. */
+function formatInputValue(field: FieldDescription, ids: RowIds): string {
+  if (field.relation === null) return buildExampleLiteral(field);
+
+  const { many } = field.relation;
+  const id = ids.get(many);
+  if (id !== undefined) return JSON.stringify(id);
+  return `${buildExampleLiteral(field)} # Fill in an id from ${many}. Add a row there if it has none.`;
 }
 
 const preferredExampleNumber = 1000;

@@ -13,9 +13,11 @@ import { createClient } from 'graphql-sse';
 import { h, render } from 'preact';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
+import { repairKeys } from '../editor-keys.js';
 import { decideDelivery, listOperations } from '../editor-operation.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
+import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { waitBeforeReconnect, createReconnectingClient } from '../socket-client.js';
@@ -25,7 +27,8 @@ import { writeStorage } from '../tab-storage.js';
 import { fetchWithToken, obtainToken, reportRefusal } from '../token-renewal.js';
 import { getTokenState } from '../token-store.js';
 import { ViewAs } from '../view-as.js';
-import { endWithTab, noteTabs, type Tabs } from './tab-runs.js';
+import { findFocusedEditor, hintSelector } from './monaco.js';
+import { endWithTab, noteTabs, stopOutdatedRun, type Tabs } from './tab-runs.js';
 
 const url = toGatewayUrl('graphql').href;
 
@@ -174,10 +177,11 @@ if (root !== null) {
   document.title = `GraphiQL · ${await loadProjectName()}`;
   const spaces = await fetchSpaces();
   await chooseEditorStorage(spaces);
+  const referredIds = await fetchReferredIds(spaces ?? []);
 
   const storage = new StorageAPI();
   const examplesFromLink = parseLinkedExamples(location.search);
-  const examples = [...examplesFromLink, ...buildEditorExamples(spaces ?? [])];
+  const examples = [...examplesFromLink, ...buildEditorExamples(spaces ?? [], referredIds)];
   // The query of a link is passed through the storage. GraphiQL would store an `initialQuery` only later, so an early reload would lose it.
   for (const { query, variables } of examplesFromLink) {
     storage.set('query', query);
@@ -189,6 +193,7 @@ if (root !== null) {
   const defaultTabs = examples.map(({ query, variables = null }) => ({ query, variables }));
   const logo = createElement(GraphiQL.Logo, null, createElement(PageLinks));
   createRoot(root).render(createElement(GraphiQL, { fetcher, defaultTabs, onTabChange }, logo));
+  repairKeys({ hintSelector, findFocusedEditor, stopOutdatedRun });
 
   // Reloads the schema by simulating GraphiQL's keyboard shortcut. Passing a new `fetcher` would close the open page of the documentation.
   void watchSchema(() => dispatchEvent(new KeyboardEvent('keydown', { ctrlKey: true, key: 'R' })));

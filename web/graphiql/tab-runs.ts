@@ -5,6 +5,7 @@
 
 import type { Delivery } from '../editor-operation.js';
 import { clearNotice, showNotice } from '../editor-status.js';
+import { serializeTab } from './monaco.js';
 
 export interface Tabs {
   readonly tabs: readonly { readonly id: string }[];
@@ -13,6 +14,8 @@ export interface Tabs {
 
 interface Run {
   readonly tabId: string | undefined;
+  /** The texts of the tab at the start. */
+  readonly texts: string;
   readonly delivery: Delivery;
   readonly controller: AbortController;
 }
@@ -42,6 +45,10 @@ export function noteTabs({ tabs, activeTabIndex }: Tabs): void {
   if (isTabOpen) showNotice('run', notices[delivery]);
 }
 
+export function stopOutdatedRun(): void {
+  if (currentRun !== null && currentRun.texts !== serializeTab()) currentRun.controller.abort();
+}
+
 /** Returns the results that arrive until the user stops the operation, or leaves the tab that is selected now. */
 export function endWithTab<Result>(
   results: AsyncIterable<Result>,
@@ -56,7 +63,7 @@ export function endWithTab<Result>(
   });
   clearNotice('run');
 
-  const run = { tabId: selectedTabId, delivery, controller };
+  const run = { tabId: selectedTabId, texts: serializeTab(), delivery, controller };
   const iterator: AsyncIterableIterator<Result> = {
     [Symbol.asyncIterator]: () => iterator,
     async next() {

@@ -1,13 +1,15 @@
 /* Repairs of single controls of Playground. */
 
 import { parse } from 'graphql';
+import { type FocusedEditor, repairKeys } from '../editor-keys.js';
 import { dispatch, type DocsSubject, intercept } from './library.js';
 import { formatCurl, parseHeaders, parseRequest, toErrorResult } from './request.js';
-import { showResult } from './runs.js';
+import { showResult, stopOutdatedRun } from './runs.js';
 import { fetchIntrospection } from './schema.js';
 import { getGlobalHeaders } from './settings.js';
 
 export function repairControls(): void {
+  repairKeys({ hintSelector: '.CodeMirror-hint', findFocusedEditor, stopOutdatedRun });
   removeClosedHints();
   closeHintsOfVariables();
   underlineUnexpectedEnd();
@@ -17,6 +19,22 @@ export function repairControls(): void {
   reportErrorsOfPrettify();
   beforeClickOn('Copy CURL', copyCurl);
   beforeClickOn('JSON', (click) => void downloadIntrospection(click));
+}
+
+function findFocusedEditor(): FocusedEditor | null {
+  const components = [window.g?.queryEditorComponent, window.g?.variableEditorComponent];
+  const editors = components.map((component) => component?.getCodeMirror());
+  const editor = editors.find((candidate) => candidate?.hasFocus() === true);
+  if (editor == null) return null;
+
+  return {
+    text: editor.getValue(),
+    cursor: editor.indexFromPos(editor.getCursor()),
+    hasSelection: editor.somethingSelected() || editor.listSelections().length > 1,
+    remove: ({ start, end }) => editor.replaceRange('', editor.posFromIndex(start), editor.posFromIndex(end)),
+    moveCursor: (offset) => editor.setCursor(editor.posFromIndex(offset)),
+    closeHints: () => editor.closeHint(),
+  };
 }
 
 function onChildrenChange(listener: (parent: Node) => void): void {

@@ -47,6 +47,13 @@ interface CodeMirror {
   indexFromPos(position: object): number;
   getHelper(position: object, kind: 'lint'): Linter;
   closeHint(): void;
+  hasFocus(): boolean;
+  getValue(): string;
+  somethingSelected(): boolean;
+  listSelections(): readonly object[];
+  posFromIndex(offset: number): object;
+  setCursor(position: object): void;
+  replaceRange(text: string, start: object, end: object): void;
 }
 
 interface EditorComponent {
@@ -82,6 +89,7 @@ declare global {
       readonly props: SchemaProps;
       /** While this is true, a loaded schema removes the error of a previous attempt. */
       initialSchemaFetch: boolean;
+      setState(change: object, onRendered: () => void): void;
       schemaGetter(props?: SchemaProps): Promise<void>;
     };
     /** The component with the editors and the results. It is replaced after each visit to the settings. */
@@ -101,6 +109,11 @@ declare global {
 
 export function dispatch(type: string, payload: object = {}): void {
   window.s.dispatch({ type, payload });
+}
+
+/** Renders only after all actions that `dispatchAll` sends. React batches the updates in a callback of `setState`. */
+export function renderOnce(dispatchAll: () => void): void {
+  window.p.setState({}, dispatchAll);
 }
 
 /**

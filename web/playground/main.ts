@@ -2,6 +2,7 @@
 
 import { showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
+import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
@@ -16,6 +17,7 @@ import { gatewayEndpoint as endpoint } from './transport.js';
 document.title = `GraphQL Playground · ${await loadProjectName()}`;
 const spaces = await fetchSpaces();
 await chooseEditorStorage(spaces);
+const referredIds = await fetchReferredIds(spaces ?? []);
 
 // The script is loaded after the storage has been chosen, because it reads the storage as soon as it runs.
 const library = document.createElement('script');
@@ -47,7 +49,7 @@ function openEditor(): void {
     // `tabs` would replace the stored tabs and history, so the examples are passed only on the first visit.
     tabs: hasStoredTabs
       ? undefined
-      : buildEditorExamples(spaces ?? []).map((example) => ({ ...example, endpoint })),
+      : buildEditorExamples(spaces ?? [], referredIds).map((example) => ({ ...example, endpoint })),
   });
   if (!hasStoredTabs) applyDefaultSettings();
   repairSchemaLoading();

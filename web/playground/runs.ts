@@ -4,8 +4,14 @@
  */
 
 import { clearNotice, showNotice } from '../editor-status.js';
-import { dispatch, intercept } from './library.js';
-import { type OperationChoice, parseRequest, type TabRequest, toErrorResult } from './request.js';
+import { dispatch, intercept, renderOnce } from './library.js';
+import {
+  type OperationChoice,
+  parseRequest,
+  type TabRequest,
+  type TabTexts,
+  toErrorResult,
+} from './request.js';
 import { fetchResult, streamResults } from './transport.js';
 
 interface Run {
@@ -13,10 +19,19 @@ interface Run {
   readonly signal: AbortSignal;
 }
 
+interface StartedRun {
+  readonly controller: AbortController;
+  /** The texts of the tab at the start. */
+  readonly texts: string;
+}
+
+/** Playground creates a text editor for each event, so a long list slows the page down. */
+const maxEvents = 30;
+
 const resumedNotice =
   'The connection was lost, and the subscription has resumed. Unless it selects `cursor`, events in between can be missing.';
 
-const runsBySessionId = new Map<string, AbortController>();
+const runsBySessionId = new Map<string, StartedRun>();
 const disconnectedSessionIds = new Set<string>();
 let lastResultId = 0;
 
@@ -48,7 +63,7 @@ async function runSelectedTab(choice: OperationChoice): Promise<void> {
 
   const controller = new AbortController();
   const { signal } = controller;
-  runsBySessionId.set(sessionId, controller);
+  runsBySessionId.set(sessionId, { controller, texts: serializeTab(session) });
   dispatch('CLEAR_RESPONSES');
   dispatch('START_QUERY', { queryRunning: true });
   try {
@@ -64,18 +79,20 @@ async function runSelectedTab(choice: OperationChoice): Promise<void> {
 
 function listen(request: TabRequest, { sessionId, signal }: Run): Promise<void> {
   const hasEvents = request.delivery === 'events';
-  const show = hasEvents ? appendResult : showResult;
+  const events = new EventList({ sessionId, signal });
   let hasConnected = false;
 
   dispatch('SET_SUBSCRIPTION_ACTIVE', { subscriptionActive: true });
   return streamResults(request, {
     signal,
     onResult(result) {
-      if (!signal.aborted) show(sessionId, result);
+      if (signal.aborted) return;
+      if (hasEvents) events.add(result);
+      else showResult(sessionId, result);
     },
     onConnected() {
       if (signal.aborted) return;
-      if (hasConnected && hasEvents) appendResult(sessionId, { notice: resumedNotice });
+      if (hasConnected && hasEvents) events.add({ notice: resumedNotice });
       hasConnected = true;
       clearDisconnection(sessionId);
       clearNotice('blocked sockets');
@@ -84,11 +101,21 @@ function listen(request: TabRequest, { sessionId, signal }: Run): Promise<void> 
       disconnectedSessionIds.add(sessionId);
       showNotice('connection', 'No connection to the gateway. Reconnecting automatically.');
     },
-  });
+  }).finally(() => events.render());
+}
+
+const serializeTab = ({ endpoint, query, variables, headers }: TabTexts): string =>
+  JSON.stringify([endpoint, query, variables, headers]);
+
+export function stopOutdatedRun(): void {
+  const session = window.session();
+  const run = runsBySessionId.get(session.id);
+  if (run !== undefined && run.texts !== serializeTab(session))
+    dispatch('STOP_QUERY', { sessionId: session.id });
 }
 
 function stopRun(sessionId: string): void {
-  runsBySessionId.get(sessionId)?.abort();
+  runsBySessionId.get(sessionId)?.controller.abort();
   runsBySessionId.delete(sessionId);
   clearDisconnection(sessionId);
 }
@@ -103,8 +130,44 @@ export function showResult(sessionId: string, result: unknown): void {
   dispatch('SET_RESPONSE', { sessionId, response: createResponse(result) });
 }
 
-function appendResult(sessionId: string, result: unknown): void {
-  dispatch('ADD_RESPONSE', { sessionId, response: createResponse(result) });
+/** The latest events of a subscription. They are rendered once per frame, so that a burst does not block the page. */
+class EventList {
+  readonly #run: Run;
+  readonly #responses: object[] = [];
+  #removedCount = 0;
+  #isRenderDue = false;
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  add(event: unknown): void {
+    this.#responses.push(createResponse(event));
+    if (this.#responses.length > maxEvents) {
+      this.#responses.shift();
+      this.#removedCount += 1;
+    }
+    if (!this.#isRenderDue) requestAnimationFrame(() => this.render());
+    this.#isRenderDue = true;
+  }
+
+  render(): void {
+    const { sessionId, signal } = this.#run;
+    if (!this.#isRenderDue || signal.aborted) return;
+    this.#isRenderDue = false;
+
+    const responses = [...this.#responses];
+    if (this.#removedCount > 0) {
+      const notice = `Earlier events that are not shown: ${this.#removedCount}`;
+      responses.unshift({ ...createResponse({ notice }), resultID: 'removed' });
+    }
+    // Playground has no action that removes one result, so the list is built again.
+    const [first, ...others] = responses;
+    renderOnce(() => {
+      dispatch('SET_RESPONSE', { sessionId, response: first });
+      for (const response of others) dispatch('ADD_RESPONSE', { sessionId, response });
+    });
+  }
 }
 
 function createResponse(result: unknown): object {

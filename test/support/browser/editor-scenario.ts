@@ -38,6 +38,15 @@ export async function seeLiveChange({ run, seesResult }: Editor, gateway: TestGa
   await seesResult(/"position": "After"/);
 }
 
+/** Replaces the text of a running operation in the focused editor, and runs the new text with one Ctrl+Enter. */
+export async function replaceRunningQuery({ page, seesResult }: Editor): Promise<void> {
+  await page.keyboard.press('Control+a');
+  await page.keyboard.press('Delete');
+  await page.keyboard.type('{ replaced: __typename }');
+  await page.keyboard.press('Control+Enter');
+  await seesResult(/"replaced": "Query"/);
+}
+
 /** Follows a link to an operation with variables, in an editor that has stored its tabs already. */
 export async function followLink({ page, run, seesResult }: Editor): Promise<void> {
   const query = 'query ($id: ID!) { linked: employee(id: $id) { name } }';

@@ -5,6 +5,7 @@ import { startGateway } from '../gateway.js';
 import { chromiumArgs, savePicture } from './browser.js';
 import { findChromium, findFirefox } from './find-browser.js';
 import { Person } from './person.js';
+import { removeIndentation, typedQueries } from './typed-queries.js';
 
 const editor = '.CodeMirror';
 const playButton = '[title^="Execute Query"]';
@@ -23,6 +24,10 @@ export async function followReadme(cluster: TestCluster, browser: SupportedBrows
   await page.goto(`${gateway.url}/playground`);
   // Hints and underlines need the schema.
   await page.waitForFunction('window.editor?.options.hintOptions.schema !== undefined');
+  for (const query of typedQueries) {
+    await person.retype(editor, query);
+    expect(removeIndentation(await page.evaluate('editor.getValue()'))).toBe(query);
+  }
   await queryWithMistake(page, person);
 
   // The editor closes the open braces.

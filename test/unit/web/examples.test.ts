@@ -2,7 +2,7 @@ import { parse, validate } from 'graphql';
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
-import { buildEditorExamples } from '../../../web/examples.js';
+import { buildEditorExamples, listReferredLists } from '../../../web/examples.js';
 import { spaces as library } from '../../support/library.js';
 import { declare, spaces as shipped } from '../../support/spaces.js';
 import { describeWithout, spaces } from './console-spaces.js';
@@ -43,3 +43,27 @@ test('the examples are valid with any key, with JSON, and without mutations', ()
   );
   expect(examples.flatMap(({ query }) => validate(schema, parse(query)))).toEqual([]);
 });
+
+test.each(['string', 'unsigned', 'integer', 'uuid'])(
+  'the example mutation refers to an existing row with a key of type %s, or says what to fill in',
+  (type) => {
+    const declared = declare({
+      teams: { fields: [{ name: 'code', type }] },
+      members: {
+        fields: [
+          { name: 'id', type: 'unsigned' },
+          { name: 'team_id', type, references: 'teams' },
+        ],
+      },
+    });
+    const schema = buildGatewaySchema(declared);
+    const described = describeSpaces({ spaces: declared, schema }, { has: () => true });
+    expect(listReferredLists(described)).toEqual(['teams']);
+
+    const withRow = buildEditorExamples(described, new Map([['teams', '7']]));
+    const withoutRow = buildEditorExamples(described);
+    expect(withRow[1]?.query).toContain('teamId: "7"\n');
+    expect(withoutRow[1]?.query).toMatch(/teamId: .* # Fill in an id from teams/);
+    for (const { query } of [...withRow, ...withoutRow]) expect(validate(schema, parse(query))).toEqual([]);
+  },
+);

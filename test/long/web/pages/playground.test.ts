@@ -8,6 +8,7 @@ import { useBrowser, type Visit, type VisitOptions } from '../../../support/brow
 import {
   followLink,
   listAndAdd,
+  replaceRunningQuery,
   seeLiveChange,
   seeText,
   watchLeaderDie,
@@ -54,7 +55,25 @@ test('Playground runs its examples, and the query of a link', async () => {
   await listAndAdd(editor, 'playground');
   await editor.choose('Live employees');
   await seeLiveChange(editor, gateway);
+  await editor.page.locator('.CodeMirror').first().click();
+  await replaceRunningQuery(editor);
   await followLink(editor);
+});
+
+test('the list of events does not grow without a limit', async () => {
+  const { employees } = asObject(await gateway.ask('{ employees { changesCursor } }'));
+  const cursor = JSON.stringify(asObject(employees)['changesCursor']);
+  const { page, run, seesResult } = await openPlayground();
+  await retype(page, '');
+  await page.keyboard.insertText(
+    `subscription { employeeChanged(after: ${cursor}) { employee { salary } } }`,
+  );
+  for (let salary = 1; salary <= 101; salary++) {
+    await gateway.ask(`mutation { updateEmployee(input: { id: 1, salary: ${salary} }) { bookmark } }`);
+  }
+  await run();
+  await seesResult(/not shown: 71[^]*"salary": 101/);
+  expect(await page.evaluate('session().responses.size')).toBe(31);
 });
 
 test('what was typed in Playground survives a reload and a link', async () => {

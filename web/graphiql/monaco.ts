@@ -1,0 +1,64 @@
+/* The text editors of GraphiQL. It loads their library, Monaco, after its first render, and publishes it as a global. */
+
+import type { FocusedEditor } from '../editor-keys.js';
+
+interface TextModel {
+  getOffsetAt(position: object): number;
+  getPositionAt(offset: number): object;
+}
+
+interface MonacoEditor {
+  getRawOptions(): { readonly readOnly?: boolean };
+  hasTextFocus(): boolean;
+  getValue(): string;
+  getModel(): TextModel;
+  getPosition(): object;
+  setPosition(position: object): void;
+  getSelections(): readonly { isEmpty(): boolean }[];
+  executeEdits(source: string, edits: readonly { readonly range: object; readonly text: string }[]): void;
+  trigger(source: string, command: string): void;
+}
+
+interface Monaco {
+  readonly editor: { getEditors(): readonly MonacoEditor[] };
+  readonly Range: { fromPositions(start: object, end: object): object };
+}
+
+declare global {
+  interface Window {
+    __MONACO?: Monaco;
+  }
+}
+
+export const hintSelector = '.suggest-widget.visible .label-name';
+
+const getMonaco = (): Monaco | undefined => window['__MONACO'];
+
+function listWritableEditors(): readonly MonacoEditor[] {
+  const editors = getMonaco()?.editor.getEditors() ?? [];
+  return editors.filter((editor) => editor.getRawOptions().readOnly !== true);
+}
+
+/** Returns the query, the variables and the headers of the selected tab as one text. */
+export const serializeTab = (): string =>
+  JSON.stringify(listWritableEditors().map((editor) => editor.getValue()));
+
+export function findFocusedEditor(): FocusedEditor | null {
+  const monaco = getMonaco();
+  const editor = listWritableEditors().find((candidate) => candidate.hasTextFocus());
+  if (monaco === undefined || editor === undefined) return null;
+
+  const model = editor.getModel();
+  const selections = editor.getSelections();
+  return {
+    text: editor.getValue(),
+    cursor: model.getOffsetAt(editor.getPosition()),
+    hasSelection: selections.length > 1 || selections.some((selection) => !selection.isEmpty()),
+    remove({ start, end }) {
+      const range = monaco.Range.fromPositions(model.getPositionAt(start), model.getPositionAt(end));
+      editor.executeEdits('keyboard', [{ range, text: '' }]);
+    },
+    moveCursor: (offset) => editor.setPosition(model.getPositionAt(offset)),
+    closeHints: () => editor.trigger('keyboard', 'hideSuggestWidget'),
+  };
+}
