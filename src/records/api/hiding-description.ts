@@ -1,7 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { listOperands } from '../model/derived.js';
 import { toAllRowsPermissions } from '../model/permissions.js';
-import { findRulePath, findSpace, type Relation, type Space, type SpaceField } from '../model/space.js';
+import { decideRule, type Rule } from '../model/rule.js';
+import {
+  findRulePath,
+  findSpace,
+  hasReferentialIntegrity,
+  type Relation,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
 import type { ClientView } from './client-view.js';
 
 /** What row-level rules can hide from one client in a field. A property is absent if it does not apply. */
@@ -51,12 +59,27 @@ export function canHideRelatedRows(
 ): boolean {
   const related = findSpace(relation.space, view.spaces);
   if (!canHide(findRulePath(related, 'read'), view)) return false;
+  if (matchesEveryRow(related, getReadRule(related), view)) return false;
 
   // A child that inherits the rule of its parent is visible together with that parent.
   const [parent, child] = relation.isList ? [space, related] : [related, space];
   const rule = getReadRule(child);
   if (typeof rule === 'boolean' || rule.kind !== 'relation' || rule.by !== relation.field.name) return true;
   return !isDeepStrictEqual(rule.rule, getReadRule(parent));
+}
+
+/** Unlike `decideRule`, which grants access, this assumes that every required and enforced reference leads to a row. */
+function matchesEveryRow(space: Space, rule: Rule, view: ClientView): boolean {
+  if (typeof rule === 'boolean') return rule;
+  if (rule.kind === 'and') return rule.rules.every((part) => matchesEveryRow(space, part, view));
+  if (rule.kind === 'or') return rule.rules.some((part) => matchesEveryRow(space, part, view));
+  if (rule.kind !== 'relation' || rule.isList || rule.isRecursive)
+    return decideRule(rule, view.permissions) === true;
+
+  const parent = findSpace(rule.space, view.spaces);
+  const isRequired = space.fields.some(({ name, isNullable }) => name === rule.by && !isNullable);
+  const isEnforced = hasReferentialIntegrity(space) && hasReferentialIntegrity(parent);
+  return isRequired && isEnforced && matchesEveryRow(parent, rule.rule, view);
 }
 
 const getReadRule = (space: Space) => space.rules.get(findRulePath(space, 'read') ?? '') ?? true;

@@ -149,4 +149,8 @@ test('the console shows an operation with its missing index', async () => {
   );
   expect(await panel.innerText()).toContain('Plan: ');
   expect(await panel.innerText()).not.toContain('secret');
+
+  await page.setViewportSize({ width: 390, height: 800 });
+  const table = await panel.getByRole('table').boundingBox();
+  expect(table?.width, 'no column is clipped on a phone').toBeLessThan(390);
 });

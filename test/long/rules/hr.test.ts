@@ -28,6 +28,8 @@ test('one click in the console leads to a user, who is told what is hidden', asy
   await chooseSpace(page, 'Employees');
   await page.locator('[data-id="1"] [data-field=grossPay]', { hasText: 'hidden' }).waitFor();
   await page.getByText('Allowance total (visible only)').waitFor();
+  await page.locator('[data-id="1"] [data-field=position]').press('x');
+  await page.getByText('You may not change this value.').waitFor();
   await page.getByRole('link', { name: 'Groups' }).click();
   await page.getByText('Sums and averages of Salary leave out').waitFor();
 
@@ -37,6 +39,21 @@ test('one click in the console leads to a user, who is told what is hidden', asy
   await page.getByRole('link', { name: 'Ann Berg' }).first().click();
   await page.getByRole('heading', { name: 'Ann Berg' }).waitFor();
   await addProfile.waitFor({ state: 'detached' });
+});
+
+test('HR is not told of hidden rows, and is not offered rows that cannot be put in', async () => {
+  const { page } = await open(await project.waitForViewAsLink());
+  await page.getByRole('button', { name: 'Role hr' }).click();
+  await chooseSpace(page, 'Employees');
+  await page.goto(`${project.url}/#space=employees&row=2`);
+  await page.getByRole('button', { name: 'Change reports' }).click();
+  expect(await page.locator('.row-page').innerText()).not.toMatch(/that you can see|visible only/);
+
+  const dialog = page.getByRole('dialog', { name: 'Bob Conti' });
+  await dialog.getByRole('group', { name: 'Stored employee 4' }).waitFor();
+  await dialog.getByLabel('Put in an existing employee').click();
+  const readOptions = () => page.locator('[role=option] span').allInnerTexts();
+  await expect.poll(readOptions).toEqual(['3 · Eve Dahl', '5 · Max Greco']);
 });
 
 test('the requests of the README show each user their part of the pay', async () => {

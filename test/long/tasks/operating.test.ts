@@ -168,10 +168,15 @@ test('the console lists, resumes, retries and cancels, and gets no message of an
   await press('Next');
   const rows = page.getByRole('region', { name: 'Tasks' }).getByRole('rowheader');
   await waitFor('the second page is shown', async () => (await rows.count()) === 10);
-  await press('Cancel all');
-  await page.getByRole('dialog', { name: 'Cancel 60 tasks of former?' }).waitFor();
+  const id = await rows.first().locator('code').innerText();
+  await page.getByRole('button', { name: 'Cancel', exact: true }).first().click();
+  await page.getByRole('dialog', { name: `Cancel task ${id} of former` }).waitFor();
   await press('Yes, cancel');
-  await page.getByText('Canceled 60 tasks.').waitFor();
+  await page.locator('#task-list-title:focus').waitFor();
+  await press('Cancel all');
+  await page.getByRole('dialog', { name: 'Cancel 59 tasks of former?' }).waitFor();
+  await press('Yes, cancel');
+  await page.getByText('Canceled 59 tasks.').waitFor();
 });
 
 test('a cancellation of many tasks goes on through a failover', async () => {

@@ -1,4 +1,5 @@
-import { toLiveQueryText } from '../graphql/records.js';
+import type { SpaceDescription } from '../../spaces.js';
+import { type ApiRow, toLiveQueryText } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import { type RowFamily, buildFamilyQuery } from '../graphql/row-queries.js';
 import { unescapeRowId } from '../state/address.js';
@@ -39,4 +40,11 @@ export async function readFamily(
     }
   }
   throw lastRefusal;
+}
+
+/** Reads the visible rows above a row of a tree. Rejects with ApiError. */
+export async function readAncestors(space: SpaceDescription, id: string): Promise<readonly ApiRow[]> {
+  const operation = buildFamilyQuery({ ...space, derived: [] }, [], { isCounted: false });
+  const { tree } = await queryGateway(operation, { id, read: {} });
+  return tree?.ancestors.nodes ?? [];
 }

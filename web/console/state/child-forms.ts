@@ -200,7 +200,14 @@ function listProblemLocations(family: FamilyForm): readonly ProblemLocation[] {
     // The reference to the parent has no input that could show its problem.
     const inputFields = fields.filter((field) => field !== form.parentReference);
     for (const { name } of inputFields) locations.push({ name: prefix + name, path: `${path}.${name}` });
-    locations.push({ name: getChildName(child), path, subject: `This ${camelCaseToWords(space.one)}` });
+
+    const wholeChild = { name: getChildName(child), path, subject: `This ${camelCaseToWords(space.one)}` };
+    const reference = form.parentReference;
+    if (child.kind === 'move' && reference !== undefined && reference.name === space.treeField) {
+      const title = `${wholeChild.subject} cannot be put in`;
+      locations.push({ ...wholeChild, path: `${path}.${reference.name}`, title });
+    }
+    locations.push(wholeChild);
   }
   return locations;
 }

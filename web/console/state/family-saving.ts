@@ -6,10 +6,11 @@ import {
   type TransactionStep,
   type WritePayload,
 } from '../graphql/records.js';
+import type { ChildChange } from './child-changes.js';
 import type { FamilyForm, MoveBatch, ParsedFamily } from './child-forms.js';
 import { formatRowName } from './values.js';
 
-/* The request that saves a family form (child-forms.ts), and the words for the rows that this request deletes. */
+/* The request that saves a family form (child-forms.ts), and the words for the rows that this request moves or deletes. */
 
 const toStep = ({ space, input }: MoveBatch): TransactionStep => ({ mutation: space.updateMany, input });
 
@@ -32,15 +33,31 @@ export function buildFamilyRequest(
 const maxNamedRows = 5;
 
 /** Returns a phrase such as `2 players (Ann, Bob)`. Null if saving deletes no row. */
-export function describeDeletedChildren({ lists, changes }: FamilyForm): string | null {
-  const phrases = lists.flatMap(({ name, space }) => {
-    const removals = (changes[name] ?? []).filter(({ isRemoved }) => isRemoved);
-    if (removals.length === 0) return [];
+export const describeDeletedChildren = (family: FamilyForm): string | null =>
+  describeChildren(family, ({ isRemoved }) => isRemoved);
 
-    const noun = camelCaseToWords(removals.length === 1 ? space.one : space.many);
-    const names = removals.slice(0, maxNamedRows).map(({ row }) => formatRowName(space, row));
-    if (removals.length > maxNamedRows) names.push('…');
-    return `${removals.length} ${noun} (${names.join(', ')})`;
+/** Returns phrases such as `Taken out: 1 player (Ann)`. */
+export function describeSavedChildren(family: FamilyForm): readonly string[] {
+  const outcomes = [
+    { title: 'Put in', rows: describeChildren(family, ({ move }) => move === 'in') },
+    { title: 'Taken out', rows: describeChildren(family, ({ move }) => move === 'out') },
+    { title: 'Deleted', rows: describeDeletedChildren(family) },
+  ];
+  return outcomes.flatMap(({ title, rows }) => (rows === null ? [] : `${title}: ${rows}`));
+}
+
+function describeChildren(
+  { lists, changes }: FamilyForm,
+  isIncluded: (change: ChildChange) => boolean,
+): string | null {
+  const phrases = lists.flatMap(({ name, space }) => {
+    const included = (changes[name] ?? []).filter(isIncluded);
+    if (included.length === 0) return [];
+
+    const noun = camelCaseToWords(included.length === 1 ? space.one : space.many);
+    const names = included.slice(0, maxNamedRows).map(({ row }) => formatRowName(space, row));
+    if (included.length > maxNamedRows) names.push('…');
+    return `${included.length} ${noun} (${names.join(', ')})`;
   });
   return phrases.length === 0 ? null : phrases.join(' and ');
 }

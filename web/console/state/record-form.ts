@@ -214,6 +214,8 @@ export function buildInvalidInput(
 
 /** A place of a form that can show a problem: an input, or a child as a whole. */
 export interface ProblemLocation {
+  /** Introduces a violation in place of the title of its field, which the form does not show. */
+  readonly title?: string;
   readonly name: string;
   /** The path in the input of the mutation, if it differs from `name`. */
   readonly path?: string;
@@ -250,7 +252,7 @@ function describeProblem(
   const violation = explainViolation(error, spaces);
   if (violation !== null) {
     const isAtInput = location !== undefined && location.subject === undefined;
-    return isAtInput ? violation.sentence : `${violation.title}: ${violation.sentence}`;
+    return isAtInput ? violation.sentence : `${location?.title ?? violation.title}: ${violation.sentence}`;
   }
 
   if (location === undefined || error.reason === null) return describeError(error);

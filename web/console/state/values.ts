@@ -109,6 +109,12 @@ export function formatRowLabel({ fields, labelFields }: SpaceDescription, row: A
   return joinLabel(parts);
 }
 
+/** Returns a text such as `12 · Research`, or only the id of a row without a label. */
+export function formatIdAndLabel(space: SpaceDescription, row: ApiRow): string {
+  const label = formatRowLabel(space, row);
+  return label === null ? row.id : `${row.id} · ${label}`;
+}
+
 /** Returns the label of a row, or else its type and id, such as `employee 5`. */
 export const formatRowName = (space: SpaceDescription, row: ApiRow): string =>
   formatRowLabel(space, row) ?? `${camelCaseToWords(space.one)} ${row.id}`;

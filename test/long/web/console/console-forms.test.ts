@@ -328,7 +328,9 @@ test('a player who is taken out of a team is not deleted, and the form names the
   await page.getByText('Saving moves Cid here from Blue.').waitFor();
   await page.getByText('Saving deletes 1 player (Bob).').waitFor();
   await save(page);
-  await page.getByText('Red was changed. Deleted: 1 player (Bob)').waitFor();
+  await page
+    .getByText('Red was changed. Put in: 1 player (Cid). Taken out: 1 player (Ann). Deleted: 1 player (Bob)')
+    .waitFor();
   expect(await gateway.ask('{ players(first: 2) { nodes { name teamId } } }')).toEqual({
     players: {
       nodes: [

@@ -147,7 +147,7 @@ describe('employees', () => {
   test('changed by another user are not overwritten without a warning', async () => {
     const { page } = await openLoaded();
     await page.getByRole('button', { name: 'Edit Person 10' }).click();
-    const id = (await page.locator('dialog h2').textContent())?.replace('Edit employee ', '') ?? '';
+    const id = (await page.locator('dialog h2').textContent())?.match(/\d+/)?.[0] ?? '';
     await gateway.ask('mutation ($id: ID!) { updateEmployee(input: {id: $id, salary: 9999}) { bookmark } }', {
       id,
     });

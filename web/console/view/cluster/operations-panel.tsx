@@ -32,7 +32,7 @@ function OperationTable({ operations }: { operations: readonly OperationCost[] |
 
   return (
     <div class="scroll" tabIndex={0} role="group" aria-labelledby="operations-title">
-      <table>
+      <table class="card-table">
         <thead>
           <tr>
             <th scope="col">Operation</th>
@@ -62,14 +62,28 @@ function OperationRow({ signature, count, totalMs, maxMs, rowsExamined, largestR
   return (
     <tr>
       <th scope="row">
-        <code>{signature}</code>
+        <details>
+          <summary>
+            <code>{signature}</code>
+          </summary>
+        </details>
         {largestRead !== null && <LargestRead {...largestRead} />}
       </th>
-      <td class="number">{hasFinishedRuns ? formatCount(count) : '–'}</td>
-      <td class="number">{formatMs(totalMs)}</td>
-      <td class="number">{formatMs(totalMs / count)}</td>
-      <td class="number">{formatMs(maxMs)}</td>
-      <td class="number">{formatCount(rowsExamined)}</td>
+      <td data-label="Runs" class="number">
+        {hasFinishedRuns ? formatCount(count) : '–'}
+      </td>
+      <td data-label="Total time" class="number">
+        {formatMs(totalMs)}
+      </td>
+      <td data-label="Average" class="number">
+        {formatMs(totalMs / count)}
+      </td>
+      <td data-label="Slowest" class="number">
+        {formatMs(maxMs)}
+      </td>
+      <td data-label="Rows examined" class="number">
+        {formatCount(rowsExamined)}
+      </td>
     </tr>
   );
 }

@@ -4,10 +4,10 @@ import { camelCaseToWords } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import { listChildForms, canChangeChildren } from '../../state/child-forms.js';
-import { describeDeletedChildren } from '../../state/family-saving.js';
+import { describeSavedChildren } from '../../state/family-saving.js';
 import { listOrphanedInput } from '../../state/orphaned-input.js';
 import { type Edits, listEditableFields, dropVersionEdits } from '../../state/record-form.js';
-import { formatRowName } from '../../state/values.js';
+import { formatIdAndLabel, formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { closeDialog } from '../navigation.js';
 import { FormFields, NewChildren } from '../row/form-fields.js';
@@ -61,12 +61,11 @@ export function RecordDialog(props: Props) {
     const verb = row === null ? 'added' : 'changed';
     const savedRow = written.row ?? row;
     const message = `${savedRow === null ? noun : formatRowName(space, savedRow)} was ${verb}`;
-    const deleted = describeDeletedChildren(form.family);
-    onFinish(deleted === null ? message : `${message}. Deleted: ${deleted}`, written);
+    onFinish([message, ...describeSavedChildren(form.family)].join('. '), written);
   }
 
   const noun = camelCaseToWords(space.one);
-  const title = row === null ? `Add ${noun}` : `Edit ${noun} ${row.id}`;
+  const title = row === null ? `Add ${noun}` : `Edit ${noun} ${formatIdAndLabel(space, row)}`;
   const { family } = form;
   const showsChildren = family.lists.some(
     (list) => isListOpen(family, list) || listChildForms(family, list).length > 0,

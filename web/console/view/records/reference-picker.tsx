@@ -9,7 +9,7 @@ import {
   selectExactMatches,
   formatChoiceText,
 } from '../../state/references.js';
-import { formatFieldTitle, formatRowLabel, formatRowName } from '../../state/values.js';
+import { formatFieldTitle, formatIdAndLabel, formatRowName } from '../../state/values.js';
 import { SuggestionPopup } from './suggestion-popup.js';
 import { type RowLookupResult, useRowLookup } from './use-row-lookup.js';
 import type { ChoiceLimits, ValueInputProps } from './value-input-props.js';
@@ -17,17 +17,27 @@ import type { ChoiceLimits, ValueInputProps } from './value-input-props.js';
 interface Props extends ValueInputProps, Pick<ChoiceLimits, 'sharedValues'> {
   /** The space that `field` refers to. */
   readonly space: SpaceDescription;
+  /** Says whether a row that was found is suggested. By default, all are. */
+  readonly isOffered?: (row: ApiRow) => boolean;
 }
 
 /**
  * A combobox for a reference. It suggests the rows whose id or words match the text, and shows which row the text stands for. Choosing a
  * row sets the text to its id; a generated id also gets a label: `12 · Research`.
  */
-export function ReferencePicker({ field, space, sharedValues, value, onInput, ...attributes }: Props) {
+export function ReferencePicker({
+  field,
+  space,
+  sharedValues,
+  isOffered = () => true,
+  value,
+  onInput,
+  ...attributes
+}: Props) {
   const listId = useId();
   const input = useRef<HTMLInputElement>(null);
   const lookup = { field, space, text: value, sharedValues };
-  const picker = usePickerState(lookup, onInput);
+  const picker = usePickerState(lookup, { onInput, isOffered });
   const { isOpen, result, activeIndex } = picker;
 
   // The error message for an ambiguous text tells the user to choose from the list, so the list must be open.
@@ -71,7 +81,10 @@ export function ReferencePicker({ field, space, sharedValues, value, onInput, ..
 type PickerState = ReturnType<typeof usePickerState>;
 
 /** Loads the suggestions, and tracks whether their list is open and which row is active (highlighted by the arrow keys). */
-function usePickerState(lookup: ReferenceLookup, onInput: Props['onInput']) {
+function usePickerState(
+  lookup: ReferenceLookup,
+  { onInput, isOffered }: Required<Pick<Props, 'onInput' | 'isOffered'>>,
+) {
   const { field, space, text } = lookup;
   const [isOpen, setIsOpen] = useState(false);
   const [activeRowId, setActiveRowId] = useState<string | null>(null);
@@ -82,7 +95,7 @@ function usePickerState(lookup: ReferenceLookup, onInput: Props['onInput']) {
   const isChosenRow = isChoiceText(field, text) && text !== lastTypedText;
   const isUnverifiedText = text !== '' && !isChosenRow;
   const result = useRowLookup(isOpen || isUnverifiedText ? lookup : null);
-  const suggestions = listSuggestions(result);
+  const suggestions = listSuggestions(result).filter(isOffered);
   // The index is -1 if no row is active.
   const activeIndex = isOpen ? suggestions.findIndex(({ id }) => id === activeRowId) : -1;
 
@@ -173,6 +186,7 @@ function SuggestionList({
   const { space, text } = lookup;
   const { suggestions, activeIndex } = picker;
   const hasFailed = picker.result === 'failed';
+  const foundCount = listSuggestions(picker.result).length;
 
   return (
     <>
@@ -188,14 +202,17 @@ function SuggestionList({
             aria-selected={index === activeIndex}
             onClick={() => picker.choose(row)}
           >
-            <span>{formatSuggestion(space, row)}</span>{' '}
+            <span>{formatIdAndLabel(space, row)}</span>{' '}
             <small>{describeCandidateRow(space, row, text)}</small>
           </div>
         ))}
       </div>
       {hasFailed && <p>The search has failed.</p>}
-      {!hasFailed && suggestions.length === 0 && <p>{describeEmptyResult(lookup)}</p>}
-      {suggestions.length >= maxSuggestions && <p>Type more to find others.</p>}
+      {!hasFailed && foundCount === 0 && <p>{describeEmptyResult(lookup)}</p>}
+      {foundCount > 0 && suggestions.length === 0 && (
+        <p>The rows found are already here, or cannot be chosen.</p>
+      )}
+      {foundCount >= maxSuggestions && <p>Type more to find others.</p>}
     </>
   );
 }
@@ -212,11 +229,6 @@ function describeEmptyResult({ space, sharedValues = [] }: ReferenceLookup): str
 function listSuggestions(result: RowLookupResult): readonly ApiRow[] {
   if (result === 'pending' || result === 'failed') return [];
   return result.withId === undefined ? result.others : [result.withId, ...result.others];
-}
-
-function formatSuggestion(space: SpaceDescription, row: ApiRow): string {
-  const label = formatRowLabel(space, row);
-  return label === null ? row.id : `${row.id} · ${label}`;
 }
 
 /** Names the row that the text identifies. Returns '' if there is not exactly one such row, and null without a result. */

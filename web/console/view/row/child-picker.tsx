@@ -1,7 +1,8 @@
-import { useId, useLayoutEffect, useState } from 'preact/hooks';
+import { useEffect, useId, useLayoutEffect, useState } from 'preact/hooks';
 import { camelCaseToWords, type FieldDescription } from '../../../spaces.js';
 import { findKnownSpace } from '../../api/known-spaces.js';
-import type { ApiRow } from '../../graphql/records.js';
+import { readAncestors } from '../../api/read-family.js';
+import { type ApiRow, getCellValue } from '../../graphql/records.js';
 import type { ChildList } from '../../graphql/row-queries.js';
 import type { FamilyForm } from '../../state/child-forms.js';
 import { type ChosenRow, listSharedValues } from '../../state/shared-values.js';
@@ -17,6 +18,7 @@ interface Props {
 export function ChildPicker({ family, list, onChoose }: Props) {
   const inputId = useId();
   const [text, setText] = useState('');
+  const cyclicIds = useCyclicIds(family, list);
 
   // A chosen row appears above the input, and could push the input under the footer.
   useLayoutEffect(() => {
@@ -29,6 +31,12 @@ export function ChildPicker({ family, list, onChoose }: Props) {
 
   const textId: FieldDescription = { ...list.reference, input: 'text', values: null };
   const idField = space.fields.find(({ name }) => name === 'id') ?? textId;
+
+  function isOffered(row: ApiRow): boolean {
+    const isChild = String(getCellValue(row, list.reference)) === family.form.row?.id;
+    const isInForm = family.changes[list.name]?.some((change) => change.row.id === row.id) === true;
+    return !isChild && !isInForm && !cyclicIds.includes(row.id);
+  }
 
   function handleInput(typedText: string, chosen?: ChosenRow): void {
     setText(chosen === undefined ? typedText : '');
@@ -50,6 +58,7 @@ export function ChildPicker({ family, list, onChoose }: Props) {
         field={idField}
         space={space}
         sharedValues={listSharedValues(family, list.reference)}
+        isOffered={isOffered}
         value={text}
         placeholder="Search, and choose from the list"
         aria-invalid={false}
@@ -57,4 +66,20 @@ export function ChildPicker({ family, list, onChoose }: Props) {
       />
     </div>
   );
+}
+
+/** Returns the ids of the rows that a tree forbids as children: the parent itself, and its ancestors. */
+function useCyclicIds({ space, form }: FamilyForm, list: ChildList): readonly string[] {
+  const [ancestors, setAncestors] = useState<readonly ApiRow[]>([]);
+  const isTree = list.space.many === space.many && list.reference.name === space.treeField;
+  const parentId = isTree ? form.row?.id : undefined;
+
+  useEffect(() => {
+    // After a failure, the ancestors are offered, and saving refuses them.
+    if (parentId !== undefined) readAncestors(space, parentId).then(setAncestors, () => setAncestors([]));
+  }, [space, parentId]);
+
+  if (parentId === undefined) return [];
+  const isParentMoved = Object.hasOwn(form.edits, list.reference.name);
+  return isParentMoved ? [parentId] : [parentId, ...ancestors.map(({ id }) => id)];
 }

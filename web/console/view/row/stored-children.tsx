@@ -91,9 +91,7 @@ function OpenList(props: Props & { readonly onLoad: () => void }) {
   const noun = camelCaseToWords(list.name);
 
   function putIn(row: ApiRow): void {
-    const isChild = String(getCellValue(row, list.reference)) === family.form.row?.id;
-    const edits = changes.find((change) => change.row.id === row.id)?.edits ?? {};
-    onChange(withChildChange(changes, { row, edits, isRemoved: false, move: isChild ? undefined : 'in' }));
+    onChange(withChildChange(changes, { row, edits: {}, isRemoved: false, move: 'in' }));
   }
 
   return (

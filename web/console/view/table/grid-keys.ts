@@ -66,8 +66,13 @@ function handleCellKey(event: KeyboardEvent, grid: Grid, cell: GridCell): void {
   }
 }
 
-/** Says why a cell cannot be edited. Null if the cell is editable, or needs no explanation, like an id. */
-export function explainReadOnlyCell({ space, row, field }: GridCell): string | null {
+/** Says why a cell cannot be edited. Null if the cell is editable. */
+export function explainReadOnlyCell(cell: GridCell): string | null {
+  if (canChangeValue(cell.field, cell.row)) return null;
+  return findSpecificReason(cell) ?? 'You may not change this value.';
+}
+
+function findSpecificReason({ space, row, field }: GridCell): string | null {
   return space.derived.includes(field) ? 'Derived from other fields.' : explainFixedValue(field, row);
 }
 
@@ -79,7 +84,9 @@ export function beginCellEdit(grid: Grid, cell: GridCell, mode: 'amend' | 'repla
     return true;
   }
 
-  const isFixed = grid.space.can.update && explainReadOnlyCell({ ...cell, row }) !== null;
+  // Typing always gets a response. Enter and a double click have other uses in an id, or in a read-only table.
+  const isUnexpected = grid.space.can.update && findSpecificReason({ ...cell, row }) !== null;
+  const isFixed = mode === 'replace' || isUnexpected;
   if (isFixed) grid.setCellMode(cell, 'fixed');
   return isFixed;
 }

@@ -7,7 +7,7 @@ export function KindTable({ kinds }: { kinds: readonly KindSummary[] }) {
   if (kinds.length === 0) return <p class="muted">No tasks.</p>;
   return (
     <div class="scroll" tabIndex={0} role="group" aria-labelledby="task-kinds-title">
-      <table>
+      <table class="card-table">
         <thead>
           <tr>
             <th scope="col">Kind</th>
@@ -40,11 +40,21 @@ function KindRow({ kind }: { kind: KindSummary }) {
           </p>
         ))}
       </th>
-      <td class="number">{formatCount(waiting)}</td>
-      <td class="number">{formatCount(running)}</td>
-      <td class={failed > 0 ? 'number failed' : 'number'}>{formatCount(failed)}</td>
-      <td class="number">{oldestDueSeconds > 0 ? formatTimeSpan(oldestDueSeconds * 1_000) : '–'}</td>
-      <td class="number">{backlog === null ? '–' : formatCount(backlog)}</td>
+      <td data-label="Waiting" class="number">
+        {formatCount(waiting)}
+      </td>
+      <td data-label="Running" class="number">
+        {formatCount(running)}
+      </td>
+      <td data-label="Failed" class={failed > 0 ? 'number failed' : 'number'}>
+        {formatCount(failed)}
+      </td>
+      <td data-label="Oldest due" class="number">
+        {oldestDueSeconds > 0 ? formatTimeSpan(oldestDueSeconds * 1_000) : '–'}
+      </td>
+      <td data-label="Unread changes" class="number">
+        {backlog === null ? '–' : formatCount(backlog)}
+      </td>
     </tr>
   );
 }

@@ -33,7 +33,10 @@ export function ListControls({ kinds, filter, isBusy, onFilter, onAsk }: Props) 
 
   return (
     <div class="tasks-head">
-      <h2 id="task-list-title">Tasks</h2>
+      {/* Takes the focus when the row of a focused button is removed. */}
+      <h2 id="task-list-title" tabIndex={-1}>
+        Tasks
+      </h2>
       <Select
         aria-label="Kind"
         value={filter.kind}

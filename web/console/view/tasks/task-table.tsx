@@ -13,7 +13,7 @@ export function TaskTable({ tasks, ...actions }: Actions & { readonly tasks: rea
   if (tasks.length === 0) return <p class="muted">No matching tasks.</p>;
   return (
     <div class="scroll" tabIndex={0} role="group" aria-labelledby="task-list-title">
-      <table class="task-list">
+      <table class="card-table">
         <thead>
           <tr>
             {['Task', 'State', 'Attempts', 'Due', 'Last error'].map((title) => (
@@ -43,6 +43,12 @@ function describeTime({ state, dueAt, keptUntil }: ConsoleTask): string {
   return state === 'waiting' ? 'After an earlier task' : '–';
 }
 
+function describeLastError({ errorCode }: ConsoleTask) {
+  if (errorCode === null) return '–';
+  // An error without a code is recorded by the name of its class.
+  return errorCode === 'Error' ? "Thrown: see the gateway's log" : <code>{errorCode}</code>;
+}
+
 function Progress({ progress }: { readonly progress: RowProgress }) {
   const { done, failed, retried, total = 0 } = progress;
   return (
@@ -67,7 +73,7 @@ function TaskRow({ task, isBusy, onRetry, onCancel }: Actions & { readonly task:
       <td class={state}>{state}</td>
       <td data-label="Attempts">{formatCount(attempts)}</td>
       <td data-label={dueAt === null ? undefined : 'Due'}>{describeTime(task)}</td>
-      <td data-label="Error">{hasFailedBefore ? <code>{errorCode}</code> : '–'}</td>
+      <td data-label="Last error">{describeLastError(task)}</td>
       <td class="actions">
         {canRetry && (
           <Button kind="small" isDisabled={isBusy} onPress={() => onRetry(task)}>

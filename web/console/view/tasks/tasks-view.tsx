@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { ConsoleTask } from '../../../../src/tasks/admin/model.js';
+import { formatTime } from '../../state/format.js';
 import type { TaskFilter } from '../../state/tasks.js';
 import '../../style/tasks.css';
 import { Button } from '../button.js';
@@ -14,10 +15,10 @@ const resumeQuestion: TaskQuestion = {
   subject: 'tasks, schedules and expiry',
 };
 
-const buildCancelQuestion = ({ id, kind }: ConsoleTask): TaskQuestion => ({
-  command: { action: 'cancel', id },
-  subject: `this task of ${kind}`,
-});
+function buildCancelQuestion({ id, kind, state, dueAt }: ConsoleTask): TaskQuestion {
+  const status = dueAt === null ? state : `due ${formatTime(dueAt, new Date().toISOString())}`;
+  return { command: { action: 'cancel', id }, subject: `task ${id} of ${kind} (${status})` };
+}
 
 /** The Tasks view: the counts of each kind, and a list from which tasks are retried and canceled. */
 export function TasksView() {
