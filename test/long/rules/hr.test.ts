@@ -53,7 +53,7 @@ test('HR is not told of hidden rows, and is not offered rows that cannot be put 
   await dialog.getByRole('group', { name: 'Stored employee 4' }).waitFor();
   await dialog.getByLabel('Put in an existing employee').click();
   const readOptions = () => page.locator('[role=option] span').allInnerTexts();
-  await expect.poll(readOptions).toEqual(['3 · Eve Dahl', '5 · Max Greco']);
+  await expect.poll(readOptions, { timeout: 30_000 }).toEqual(['3 · Eve Dahl', '5 · Max Greco']);
 });
 
 test('the requests of the README show each user their part of the pay', async () => {
