@@ -62,7 +62,7 @@ function OperationRow({ signature, count, totalMs, maxMs, rowsExamined, largestR
   return (
     <tr>
       <th scope="row">
-        <details>
+        <details aria-label={signature}>
           <summary>
             <code>{signature}</code>
           </summary>
