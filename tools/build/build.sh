@@ -8,8 +8,10 @@
 set -eu
 cd "$(dirname "$0")/../.."
 PATH="$PWD/node_modules/.bin:$PATH"
+# The compiler is a Go program, and is faster if it collects its garbage less often.
+export GOGC=400
 
-# The compiler itself takes seconds to find that nothing has changed.
+# An incremental compilation would take seconds to find that nothing has changed.
 checksum=$(find src tools tsconfig*.json package*.json -type f -exec cksum {} + | sort | cksum)
 
 # Arguments: a folder in dist/, and the command that builds this folder.

@@ -22,13 +22,15 @@ if (unknown.length > 0) {
   terminal.say(`Unknown page ${unknown.join(', ')}: use ${known.join(', ')}`);
   process.exitCode = 1;
 } else {
-  const results: PageResult[] = [];
-  for (const page of named.length > 0 ? named : await findStalePages(directories)) {
-    // One after another: each build uses all cores.
-    results.push(await terminal.showProgress(`Building the page ${page}`, buildPage(page, directories)));
-  }
+  const results = await buildPages(named.length > 0 ? named : await findStalePages(directories));
   for (const line of alignColumns(results.map(describeResult))) terminal.say(line);
   if (!isOptional && results.some(({ kind }) => kind === 'failed')) process.exitCode = 1;
+}
+
+async function buildPages(pages: readonly string[]): Promise<readonly PageResult[]> {
+  if (pages.length === 0) return [];
+  const builds = pages.map((page) => buildPage(page, directories));
+  return terminal.showProgress(`Building ${pages.join(', ')}`, Promise.all(builds));
 }
 
 function describeResult(result: PageResult): string[] {
