@@ -8,7 +8,6 @@ import { maxKeyBytes, RemoteKeys } from './remote-keys.js';
 import type { RolePermissions } from './roles.js';
 import { parseStaticKeys, type StaticKeys, UnusableKeyError } from './static-keys.js';
 import { createTokenAuthenticator } from './token-authenticator.js';
-import type { TokenKeys } from './verify-token.js';
 
 /** The `JWT_` settings. Tokens are not verified if there is neither a URL nor a file with keys. */
 interface IdentitySettings {
@@ -28,8 +27,7 @@ interface AuthenticatorDeps {
   readonly log: Log;
 }
 
-interface VerificationKeys {
-  readonly keys: TokenKeys;
+interface VerificationKeys extends Pick<StaticKeys, 'keys' | 'jwks'> {
   readonly algorithms: readonly Algorithm[];
   /** Warnings about keys that are not used. */
   readonly warnings: readonly string[];
@@ -58,7 +56,7 @@ export async function createAuthenticator(
 
 function createAuthenticatorWithKeys(
   settings: IdentitySettings,
-  { keys, algorithms }: Omit<VerificationKeys, 'warnings'>,
+  { keys, algorithms }: Pick<VerificationKeys, 'keys' | 'algorithms'>,
   clock: Clock,
 ): Authenticator {
   return createTokenAuthenticator({
@@ -80,10 +78,10 @@ function createAuthenticatorWithKeys(
  * the file is invalid or supports no accepted algorithm.
  */
 export async function readKeyFile(path: string, accepted: readonly Algorithm[]): Promise<VerificationKeys> {
-  const { keys, algorithms: supported, skipped } = await parseKeyFile(path);
+  const { keys, jwks, algorithms: supported, skipped } = await parseKeyFile(path);
   const algorithms = accepted.filter((algorithm) => supported.has(algorithm));
   const warnings = skipped.map((reason) => `A key in JWT_KEY_FILE ${path} is not used: ${reason}`);
-  if (algorithms.length > 0) return { keys, algorithms, warnings };
+  if (algorithms.length > 0) return { keys, jwks, algorithms, warnings };
 
   const supportedNames = [...supported].join(', ') || 'no known algorithm';
   throw new ConfigError('Conflicting settings', [

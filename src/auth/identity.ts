@@ -42,6 +42,10 @@ export interface Identity {
   readonly expiresAt: number | null;
 }
 
+/** True if two identities are the same user or visitor. A subject is unique only within its issuer. */
+export const isSameCaller = (a: Identity, b: Identity): boolean =>
+  a.subject === b.subject && a.claims?.['iss'] === b.claims?.['iss'];
+
 /** The parts of a request that authentication reads. */
 export interface Credentials {
   /** The header `Authorization`, or the field of that name in a WebSocket's `connection_init`; null if absent. */

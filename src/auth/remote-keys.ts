@@ -1,3 +1,4 @@
+import type { JsonWebKey } from 'node:crypto';
 import {
   createRemoteJWKSet,
   customFetch,
@@ -10,6 +11,7 @@ import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
 import type { Log } from '../observability/log.js';
 import { AuthenticationUnavailableError } from './errors.js';
+import { createKeyFinder } from './key-issuers.js';
 import { selectUsableKeys } from './static-keys.js';
 import type { TokenKeys } from './verify-token.js';
 
@@ -31,8 +33,8 @@ const coolDownMs = 10_000;
 const retryAfterMs = 1_000;
 
 /**
- * The public keys that an identity provider publishes at a JWKS URL (RFC 7517). The library jose fetches them and
- * selects the key for a token; this class decides when to fetch.
+ * The public keys that an identity provider publishes at a JWKS URL (RFC 7517). The library jose fetches them;
+ * this class decides when to fetch.
  *
  * | age of the keys   | token with a known key                   | token with an unknown key  |
  * | ----------------- | ---------------------------------------- | -------------------------- |
@@ -48,6 +50,8 @@ export class RemoteKeys implements TokenKeys {
   readonly #options: RemoteKeysOptions;
   /** Keys of the last response that are not used, with the reason. */
   #skipped: readonly string[] = [];
+  #jwks: readonly JsonWebKey[] = [];
+  #findFetched = createKeyFinder([]);
   #version = 0;
   /** The last fetched keys as JSON, to detect a change. */
   #keysJson = '';
@@ -88,14 +92,20 @@ export class RemoteKeys implements TokenKeys {
   readonly find: JWTVerifyGetKey = async (header, token) => {
     if (this.version === null) await this.#fetch();
     try {
-      return await this.#keySet(header, token);
+      return await this.#findFetched(header, token);
     } catch (error) {
       const isUnknownKey = error instanceof errors.JWKSNoMatchingKey;
       if (!isUnknownKey || this.#ageMs < coolDownMs) throw error;
       await this.#fetch();
-      return this.#keySet(header, token);
+      return this.#findFetched(header, token);
     }
   };
+
+  /** Resolves to the keys that the provider publishes now. Rejects with AuthenticationUnavailableError. */
+  async fetchAll(): Promise<readonly JsonWebKey[]> {
+    await this.#fetch();
+    return this.#jwks;
+  }
 
   get #ageMs(): number {
     return this.#fetchedAt === null ? Infinity : this.#options.clock.now() - this.#fetchedAt;
@@ -130,18 +140,20 @@ export class RemoteKeys implements TokenKeys {
     if (this.#failedAt !== null) log.info({ url: source }, 'Fetched the keys for token verification again');
     this.#failedAt = null;
     this.#fetchedAt = clock.now();
-    this.#updateVersion(source);
+    this.#adoptKeys(source);
   }
 
-  /** Increases the version and logs the keys, if the last fetch has changed them. `source` is the URL for the log. */
-  #updateVersion(source: string): void {
+  /** Uses and logs the keys of the last fetch, if they have changed. `source` is the URL for the log. */
+  #adoptKeys(source: string): void {
     const { log } = this.#options;
     const keysJson = JSON.stringify(this.#keySet.jwks());
     if (keysJson === this.#keysJson) return;
     this.#keysJson = keysJson;
+    this.#jwks = selectUsableKeys(this.#keySet.jwks()?.keys ?? []).usable;
+    this.#findFetched = createKeyFinder(this.#jwks);
     this.#version += 1;
 
-    const keyIds = this.#keySet.jwks()?.keys.map(({ kid }) => kid);
+    const keyIds = this.#jwks.map(({ kid }) => kid);
     log.info({ url: source, keys: keyIds }, 'Updated the keys for token verification');
     if (this.#skipped.length > 0)
       log.warn({ url: source, keys: this.#skipped }, 'Some keys for token verification are not used');

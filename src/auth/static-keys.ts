@@ -9,11 +9,14 @@ import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose';
 import { asError } from '../base/errors.js';
 import { isObject, parseJson } from '../base/json.js';
 import { listKeyAlgorithms, type Algorithm } from './algorithms.js';
+import { assertKeyOfIssuer, createKeyFinder } from './key-issuers.js';
 import type { TokenKeys } from './verify-token.js';
 
 /** The keys for token verification that a file contains. Unlike keys at a URL, they never change. */
 export interface StaticKeys {
   readonly keys: TokenKeys;
+  /** The usable keys as JWKs. */
+  readonly jwks: readonly JsonWebKey[];
   /** The signature algorithms that at least one key supports. */
   readonly algorithms: ReadonlySet<Algorithm>;
   /** For each key that is not used, the reason. */
@@ -69,7 +72,7 @@ export function parseStaticKeys(text: string): StaticKeys {
 
   const json = parseKeyJson(text);
   if (Array.isArray(json['keys'])) return parseKeySet(json['keys']);
-  return buildFromSingleKey(importJwk(json));
+  return buildFromSingleKey(importJwk(json), json);
 }
 
 function parseKeyJson(text: string): JsonWebKey {
@@ -87,8 +90,7 @@ function parseKeySet(members: readonly unknown[]): StaticKeys {
   if (keys.some(isPrivateKey)) throw new UnusableKeyError(privateKeyMessage);
 
   const selection = selectUsableKeys(members);
-  const find = createLocalJWKSet({ keys: [...selection.usable] });
-  return buildFromKeySet(selection, find);
+  return buildFromKeySet(selection, createKeyFinder(selection.usable));
 }
 
 /** Parses all keys of a PEM file, not only the first: issuers publish their next key beside the current key. */
@@ -102,7 +104,10 @@ function parsePem(text: string): StaticKeys {
   if (beginLineCount > blocks.length) {
     problems.push('a key is incomplete: its END line is missing, or differs from its BEGIN line');
   }
-  if (blocks.length === 1) return buildFromSingleKey(importPublicKey(firstBlock.pem), problems);
+  if (blocks.length === 1) {
+    const single = buildFromSingleKey(importPublicKey(firstBlock.pem), convertPemToJwk(firstBlock));
+    return { ...single, skipped: problems };
+  }
 
   const { usable, skipped } = selectUsableKeys(blocks.map(convertPemToJwk));
   const find = createLocalJWKSet({ keys: [...usable] });
@@ -132,11 +137,16 @@ function convertPemToJwk({ label, pem }: PemBlock): JsonWebKey {
 }
 
 /** Returns keys that verify every token with one key, whatever key id (`kid`) the token has. */
-function buildFromSingleKey(key: KeyObject, skipped: readonly string[] = []): StaticKeys {
+function buildFromSingleKey(key: KeyObject, jwk: JsonWebKey): StaticKeys {
+  const find: JWTVerifyGetKey = async (_header, token) => {
+    assertKeyOfIssuer(jwk, token);
+    return key;
+  };
   return {
-    keys: createFixedTokenKeys(async () => key),
+    keys: createFixedTokenKeys(find),
+    jwks: [jwk],
     algorithms: new Set(listKeyAlgorithms(key)),
-    skipped,
+    skipped: [],
   };
 }
 
@@ -149,7 +159,7 @@ function buildFromKeySet({ usable, skipped }: KeySelection, find: JWTVerifyGetKe
   }
 
   const algorithms = new Set(usable.map(importJwk).flatMap(listKeyAlgorithms));
-  return { keys: createFixedTokenKeys(find), algorithms, skipped };
+  return { keys: createFixedTokenKeys(find), jwks: usable, algorithms, skipped };
 }
 
 function createFixedTokenKeys(find: JWTVerifyGetKey): TokenKeys {

@@ -1,6 +1,7 @@
 import { errors, jwtVerify, type JWTPayload, type JWTVerifyGetKey, type JWTVerifyOptions } from 'jose';
 import type { Algorithm } from './algorithms.js';
 import { AuthenticationUnavailableError, InvalidTokenError } from './errors.js';
+import { OtherIssuerKeyError } from './key-issuers.js';
 
 /** The keys that verify signatures of tokens. */
 export interface TokenKeys {
@@ -140,6 +141,7 @@ function describeFailure(cause: unknown): string {
   if (cause instanceof errors.JWTClaimValidationFailed)
     return messagesByInvalidClaim[cause.claim] ?? genericMessage;
   if (cause instanceof errors.JOSEAlgNotAllowed) return 'Signature algorithm not accepted (alg)';
+  if (cause instanceof OtherIssuerKeyError) return 'The signing key belongs to another issuer (iss)';
   if (cause instanceof errors.JWKSNoMatchingKey) return 'Unknown signing key (kid)';
   return genericMessage;
 }

@@ -2,6 +2,8 @@ import { stat } from 'node:fs/promises';
 import { type Algorithm, isSymmetric } from '../../auth/algorithms.js';
 import { readKeyFile } from '../../auth/create-authenticator.js';
 import { isLoopbackHost } from '../../auth/loopback.js';
+import { RemoteKeys } from '../../auth/remote-keys.js';
+import { systemClock } from '../../base/clock.js';
 import {
   decideAccessMode,
   isDefaultPassword,
@@ -14,15 +16,17 @@ import {
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
+import { silentLog } from '../../observability/log.js';
 import { expiresFieldCheck } from './expiry-checks.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
+import { type IssuerFacts, issuersCheck } from './issuers-check.js';
 import { rolesCheck, visitorsCheck } from './permission-checks.js';
 import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
 import { rulesCheck } from './rules-check.js';
 import { writeOnlyCheck } from './write-only-check.js';
 
 /** The configuration, and facts about the files that it names. */
-interface SettingsFacts extends Configuration {
+interface SettingsFacts extends Configuration, IssuerFacts {
   /** The accepted signature algorithms of tokens; empty if tokens are not used. */
   readonly algorithms: readonly Algorithm[];
   readonly files: readonly SettingFile[];
@@ -41,19 +45,25 @@ interface SettingFile {
 
 /** Reads what `settingsChecks` need beside the configuration. Rejects with ConfigError if JWT_KEY_FILE is invalid. */
 export async function gatherSettingsFacts(configuration: Configuration): Promise<SettingsFacts> {
-  const { jwtKeyFile, jwtJwksUrl, jwtAlgorithms } = configuration.settings;
+  const { jwtKeyFile, jwtJwksUrl, jwtAlgorithms, jwtIssuer } = configuration.settings;
   const warnings = [...configuration.warnings];
   let algorithms: readonly Algorithm[] = [];
+  let jwks: IssuerFacts['jwks'] = null;
   if (jwtKeyFile !== null) {
     const keyFile = await readKeyFile(jwtKeyFile, jwtAlgorithms);
     algorithms = keyFile.algorithms;
+    jwks = keyFile.jwks;
     warnings.push(...keyFile.warnings);
   } else if (jwtJwksUrl !== null) {
     algorithms = jwtAlgorithms;
+    if (jwtIssuer.length > 1) {
+      const keys = new RemoteKeys({ url: new URL(jwtJwksUrl), clock: systemClock, log: silentLog });
+      jwks = await keys.fetchAll().catch(() => null);
+    }
   }
 
   const files = await inspectFiles(configuration, algorithms);
-  return { ...configuration, warnings, algorithms, files };
+  return { ...configuration, warnings, algorithms, jwks, files };
 }
 
 /** Resolves to the files that the gateway uses, with their modes. */
@@ -220,6 +230,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
           );
     },
   },
+  issuers: issuersCheck,
   roles: rolesCheck,
   'trusted-documents': {
     rule: 'If there is a manifest of trusted documents, other documents are rejected.',

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { Identity } from '../../auth/identity.js';
+import { type Identity, isSameCaller } from '../../auth/identity.js';
 import type { GatewayContext } from '../../graphql/context.js';
 import { findHttpError, type GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { eventStream } from '../../graphql/media-type.js';
@@ -88,9 +88,9 @@ export class EventStreams {
       return this.#runOnOwnStream(request, reply);
     }
 
-    // The stream of another subject is treated like an unknown stream.
+    // The stream of another caller is treated like an unknown stream.
     const shared = this.#sharedStreams.get(token);
-    if (shared === undefined || shared.subject !== request.identity.subject)
+    if (shared === undefined || !isSameCaller(shared.owner, request.identity))
       throw new HttpRequestError(404, 'NOT_FOUND', 'There is no stream with this token: reserve one by PUT');
     if (request.method === 'DELETE') {
       shared.operations.cancel(search.get('operationId') ?? '');
@@ -145,10 +145,11 @@ export class EventStreams {
   }
 
   /** Reserves a shared stream, and responds with its token. */
-  #reserve({ subject }: Identity, reply: FastifyReply): FastifyReply {
+  #reserve(owner: Identity, reply: FastifyReply): FastifyReply {
+    const { subject } = owner;
     const { connections } = this.#options;
     const allStreams = [...this.#sharedStreams.values()];
-    const reservations = allStreams.filter((stream) => stream.subject === subject && !stream.isOpen);
+    const reservations = allStreams.filter((stream) => stream.owner.subject === subject && !stream.isOpen);
     if (reservations.length >= maxReservations) {
       throw new HttpRequestError(503, 'OVERLOADED', `${maxReservations} reserved streams wait to be opened`);
     }
@@ -156,7 +157,7 @@ export class EventStreams {
     if (releaseConnection === null) throw connections.createLimitError();
 
     const token = randomUUID();
-    const shared = new SharedStream(subject);
+    const shared = new SharedStream(owner);
     this.#sharedStreams.set(token, shared);
     shared.closed.addEventListener('abort', () => {
       this.#sharedStreams.delete(token);

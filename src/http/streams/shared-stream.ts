@@ -13,7 +13,7 @@ const openTimeoutMs = 3_000;
  */
 export class SharedStream {
   /** The user or client network that has reserved the stream, and alone may use it. */
-  readonly subject: string;
+  readonly owner: Identity;
   readonly operations = new ActiveOperations();
   readonly #closed = new AbortController();
   readonly #openTimer: NodeJS.Timeout;
@@ -24,8 +24,8 @@ export class SharedStream {
   /** The time at which the first of the authentication tokens used with this stream expires. */
   #earliestExpiry = Infinity;
 
-  constructor(subject: string) {
-    this.subject = subject;
+  constructor(owner: Identity) {
+    this.owner = owner;
     this.#opened = new Promise((resolve) => {
       this.#resolveOpened = resolve;
     });

@@ -165,6 +165,8 @@ const hashPreset = (value: StoredValue): string =>
 function encodeExtras(write: Write): object {
   const presets = write.presets ?? collectPresets(write.steps);
   const hashesByClaim = Array.from(presets, ([claim, value]) => [claim, hashPreset(value)]);
+  // The issuer is compared like a preset. In the fingerprint, it would make a retry differ from an attempt through version 0.7.0.
+  if (write.issuer !== undefined) hashesByClaim.push(['$issuer', hashPreset(write.issuer)]);
   return {
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
     ...(write.advancesIds === true && { advances_ids: true }),

@@ -164,6 +164,8 @@ export interface Write {
   readonly response?: string | undefined;
   /** True if a caller with another subject may retry the write. For callers that are known only by their address. */
   readonly isRepeatableByAnyone?: boolean;
+  /** The issuer of the caller's token. A retry with a token of another issuer is refused. */
+  readonly issuer?: string;
   /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputPathResolver;
   /** The caller's access rules as filters. The `Store` sets them if a written or referenced space has rules. */

@@ -333,8 +333,13 @@ export class Store {
     const seesEverything = !isCallerSpecific && privatePermissions.every((name) => permissions.has(name));
     const repeatableBy = seesEverything || write.isRepeatableByAnyone === true ? null : subject;
 
+    // Two issuers can give the same subject to different users. A route that needs a token compares the subject by itself.
+    const issuer = this.#caller.claims?.['iss'];
+    const comparesSubject = repeatableBy !== null || write.isRepeatableByAnyone === false;
+    const sent = comparesSubject && typeof issuer === 'string' ? { ...write, issuer } : write;
+
     const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation, skipsTasks } };
-    const writing = writer(write, attempt, this.#operation);
+    const writing = writer(sent, attempt, this.#operation);
     return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
   }
 

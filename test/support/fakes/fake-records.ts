@@ -1,3 +1,4 @@
+import { asObject } from '../../../src/base/json.js';
 import { formatId, type Id } from '../../../src/records/model/ids.js';
 import { parseRows } from '../../../src/records/model/row.js';
 import { listSpaceUniqueKeys, type Space, type SpaceField } from '../../../src/records/model/space.js';
@@ -140,7 +141,10 @@ export class FakeRecords {
   /** How many rows one call examines before it says where it stopped. */
   examinedPerCall = 500;
   readonly #spaces: ReadonlyMap<string, FakeSpace>;
-  readonly #requests = new Map<string, { readonly fingerprint: string; readonly reply: Reply }>();
+  readonly #requests = new Map<
+    string,
+    { readonly fingerprint: string; readonly issuer: unknown; readonly reply: Reply }
+  >();
 
   constructor(spaces: readonly Space[], rows: Readonly<Record<string, readonly Row[]>> = {}) {
     this.#spaces = new Map(spaces.map((space) => [space.name, new FakeSpace(space)]));
@@ -172,7 +176,7 @@ export class FakeRecords {
     );
   }
 
-  call(fn: string, argument: unknown, wallClockMs: number): Reply {
+  call(fn: string, argument: unknown, wallClockMs: number, extras?: unknown): Reply {
     // As after a journey over the wire: no undefined, no references that are shared.
     const request = JSON.parse(JSON.stringify(argument));
     switch (fn) {
@@ -183,7 +187,7 @@ export class FakeRecords {
       case 'records.count':
         return this.#count(request);
       case 'records.write':
-        return this.#write(request, wallClockMs);
+        return this.#write(request, wallClockMs, asObject(asObject(extras)['presets'])['$issuer']);
       default:
         throw new Error(`No function is named ${fn}`);
     }
@@ -268,7 +272,7 @@ export class FakeRecords {
     return null;
   }
 
-  #write(request: WriteRequest, wallClockMs: number): Reply {
+  #write(request: WriteRequest, wallClockMs: number, issuer: unknown): Reply {
     if (!Number.isInteger(request.deadline)) throw new Error('A deadline is whole milliseconds');
     if (wallClockMs > request.deadline) throw new Error('The write came after its deadline');
     if ('is_trial' in request) return { status: 'rejected', code: 'TRIAL_PASSED' };
@@ -276,7 +280,8 @@ export class FakeRecords {
     const fingerprint = JSON.stringify([space, operation, identity ?? request.arguments, repeatableBy]);
     const known = this.#requests.get(request.request_id);
     if (known !== undefined) {
-      return known.fingerprint === fingerprint
+      const isOtherIssuer = known.issuer !== undefined && issuer !== undefined && known.issuer !== issuer;
+      return known.fingerprint === fingerprint && !isOtherIssuer
         ? known.reply
         : { status: 'rejected', code: 'IDEMPOTENCY_KEY_REUSED' };
     }
@@ -298,7 +303,7 @@ export class FakeRecords {
       for (const [id, row] of copy) if (!rows.has(id)) log.append(row, null);
       for (const [id, row] of rows) if (copy.get(id) !== row) log.append(copy.get(id) ?? null, row);
     }
-    this.#requests.set(request.request_id, { fingerprint, reply });
+    this.#requests.set(request.request_id, { fingerprint, issuer, reply });
     return reply;
   }
 

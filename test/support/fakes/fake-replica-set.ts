@@ -104,14 +104,15 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     args: readonly unknown[],
     { deadlineAt, signal = null }: ReplicaSetRequestOptions,
   ): Promise<Reply> {
-    return this.#call({
+    const call: RecordedCall = {
       kind: 'write',
       fn,
       argument: args[0],
       target: { kind: 'leader' },
       deadlineAt,
       signal,
-    });
+    };
+    return this.#call(call, args[4]);
   }
 
   async transferLeadership(to: string): Promise<void> {
@@ -187,12 +188,12 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     for (const listener of this.#leadershipListeners) listener(complete);
   }
 
-  async #call(call: RecordedCall): Promise<Reply> {
+  async #call(call: RecordedCall, extras?: unknown): Promise<Reply> {
     this.calls.push(call);
     await this.beforeCall(call);
     const { space, changes } = Object(call.argument);
     if (changes !== undefined) return this.records.space(space).log.read(changes);
-    const reply = this.records.call(call.fn, call.argument, this.#clock.date().getTime());
+    const reply = this.records.call(call.fn, call.argument, this.#clock.date().getTime(), extras);
     const logs: readonly string[] | undefined = Object(call.options).logs;
     const ends = logs?.map((name) => this.records.space(name).log.position[0]);
     return ends === undefined ? reply : { ...reply, stamp: { first: ends, last: ends } };

@@ -1,0 +1,43 @@
+/*
+ * Binds keys to issuers. A JWK with the member `iss`, a string or a list, verifies only the tokens of those issuers. The member `issuer`
+ * of Entra ID is ignored: it can be a template, and the same key also signs tokens of version 1, which have another issuer.
+ */
+import type { JsonWebKey } from 'node:crypto';
+import { createLocalJWKSet, decodeJwt, errors, type FlattenedJWSInput, type JWTVerifyGetKey } from 'jose';
+
+/** The key of a token is known, but not for the token's issuer. */
+export class OtherIssuerKeyError extends errors.JWKSNoMatchingKey {}
+
+export const isUnbound = (key: JsonWebKey): boolean => key['iss'] === undefined;
+
+const listIssuers = (key: JsonWebKey): readonly unknown[] => (isUnbound(key) ? [] : [key['iss']].flat());
+
+export const canSignFor = (key: JsonWebKey, issuer: unknown): boolean =>
+  isUnbound(key) || listIssuers(key).includes(issuer);
+
+/** Returns the claim `iss` before the signature is verified. Throws an error of jose if the payload is malformed. */
+const readClaimedIssuer = ({ payload }: FlattenedJWSInput): unknown => decodeJwt(`.${String(payload)}.`).iss;
+
+/** @throws OtherIssuerKeyError */
+export function assertKeyOfIssuer(key: JsonWebKey, token: FlattenedJWSInput): void {
+  if (!canSignFor(key, readClaimedIssuer(token))) throw new OtherIssuerKeyError();
+}
+
+/** Returns a function that finds the key of a token among the keys of its issuer. Two issuers can use the same key id. */
+export function createKeyFinder(keys: readonly JsonWebKey[]): JWTVerifyGetKey {
+  const findUnbound = createLocalJWKSet({ keys: keys.filter(isUnbound) });
+  const findersByIssuer = new Map<unknown, JWTVerifyGetKey>();
+  for (const issuer of new Set(keys.flatMap(listIssuers))) {
+    findersByIssuer.set(issuer, createLocalJWKSet({ keys: keys.filter((key) => canSignFor(key, issuer)) }));
+  }
+
+  return async (header, token) => {
+    const issuer = readClaimedIssuer(token);
+    const namedKeys = keys.filter((key) => header.kid === undefined || key['kid'] === header.kid);
+    const isOfOtherIssuer = namedKeys.length > 0 && !namedKeys.some((key) => canSignFor(key, issuer));
+    if (isOfOtherIssuer) throw new OtherIssuerKeyError();
+
+    const find = findersByIssuer.get(issuer) ?? findUnbound;
+    return find(header, token);
+  };
+}

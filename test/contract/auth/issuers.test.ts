@@ -1,0 +1,114 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { runChecks } from '../../../src/admin/checks/findings.js';
+import { gatherSettingsFacts, settingsChecks } from '../../../src/admin/checks/settings-checks.js';
+import { readConfiguration } from '../../../src/config/configuration.js';
+import { createSigner, TokenIssuer } from '../../support/fakes/token-issuer.js';
+import { jwtSettings, startGatewayWith } from './gateway-with-identities.js';
+
+const server = await TokenIssuer.start();
+const directory = await mkdtemp(join(tmpdir(), 'issuers-'));
+afterAll(() => Promise.all([server.close(), rm(directory, { recursive: true })]));
+
+const signers = { staff: await createSigner('ES256', 's'), shop: await createSigner('ES256', 'p') };
+type Issuer = keyof typeof signers;
+const staffKey = { ...signers.staff.publicJwk, iss: 'staff' };
+const shopKey = { ...signers.shop.publicJwk, iss: ['shop', 'former-shop'] };
+const sources = ['JWT_KEY_FILE', 'JWT_JWKS_URL'] as const;
+
+/** Publishes keys, and resolves to the settings that use them. */
+async function publish(keys: object, source: (typeof sources)[number] = 'JWT_KEY_FILE') {
+  const path = join(directory, 'keys.json');
+  await writeFile(path, JSON.stringify(keys));
+  server.answer = (response) => response.end(JSON.stringify(keys));
+  return {
+    ...jwtSettings,
+    JWT_ISSUER: 'staff,shop',
+    JWT_ROLE_PERMISSIONS: 'hr=employees:read,employees:write',
+    [source]: source === 'JWT_KEY_FILE' ? path : server.url,
+  };
+}
+
+async function authorize(iss: Issuer, signedBy = iss, header = {}) {
+  return {
+    authorization: `Bearer ${await server.token({ signer: signers[signedBy], claims: { iss }, header })}`,
+  };
+}
+
+async function start(...keys: Parameters<typeof publish>) {
+  const { gateway } = await startGatewayWith(await publish(...keys));
+  onTestFinished(() => gateway.stop());
+  const ask = async (...token: Parameters<typeof authorize>) => {
+    const { body } = await gateway.post('{ __typename }', {}, await authorize(...token));
+    return body.errors?.[0]?.message ?? 'accepted';
+  };
+  return { gateway, ask };
+}
+
+test.for(sources)('a bound key in %s does not sign for another issuer', async (source) => {
+  const { ask } = await start({ keys: [staffKey, shopKey] }, source);
+  expect(await ask('staff')).toBe('accepted');
+  expect(await ask('shop')).toBe('accepted');
+  expect(await ask('staff', 'shop')).toBe('The signing key belongs to another issuer (iss)');
+  expect(await ask('staff', 'shop', { kid: undefined })).toBe('The token is not valid');
+});
+
+test('two issuers with the same key id do not sign for each other', async () => {
+  const { ask } = await start({ keys: [staffKey, { ...shopKey, kid: 's' }] });
+  expect(await ask('shop', 'shop', { kid: 's' })).toBe('accepted');
+  expect(await ask('staff', 'shop', { kid: 's' })).toBe('The token is not valid');
+});
+
+test('a single JWK can be bound', async () => {
+  const { ask } = await start(shopKey);
+  expect(await ask('shop')).toBe('accepted');
+  expect(await ask('staff', 'shop')).toContain('another issuer');
+});
+
+test('a key without iss signs for every issuer', async () => {
+  const { ask } = await start({ keys: [staffKey, signers.shop.publicJwk] });
+  expect(await ask('shop')).toBe('accepted');
+  expect(await ask('staff', 'shop')).toBe('accepted');
+});
+
+test.for(sources)('check warns of an unbound key, and of an issuer without a key, in %s', async (source) => {
+  const check = async (...keys: readonly object[]) => {
+    const facts = await gatherSettingsFacts(await readConfiguration(await publish({ keys }, source)));
+    const finding = runChecks(settingsChecks, facts).find(({ item }) => item === 'issuers');
+    return `${finding?.level}: ${finding?.text}`;
+  };
+  expect(await check(staffKey, shopKey)).toBe('ok: staff, shop');
+  expect(await check(staffKey, signers.shop.publicJwk)).toBe(
+    'warning: 1 of 2 keys can sign tokens for every issuer',
+  );
+  expect(await check(staffKey)).toBe('warning: no key verifies tokens of shop');
+});
+
+test('equal subjects of two issuers do not share a stored result', async () => {
+  const { gateway } = await start({ keys: [staffKey, shopKey] });
+  const mutation = 'mutation { removeEmployee(input: { id: 1, idempotencyKey: "k" }) { employee { name } } }';
+  const remove = async (iss: Issuer) => (await gateway.post(mutation, {}, await authorize(iss))).body;
+
+  const result = { data: { removeEmployee: { employee: { name: 'John Doe' } } } };
+  expect(await remove('staff')).toEqual(result);
+  expect(await remove('shop')).toMatchObject({
+    errors: [{ extensions: { code: 'IDEMPOTENCY_KEY_REUSED' } }],
+  });
+  expect(await remove('staff')).toEqual(result);
+  // This part of the fingerprint must stay as version 0.7.0 has stored it.
+  expect(gateway.replicaSet.writes[0]?.argument).toMatchObject({ repeatable_by: 'ada' });
+});
+
+test('equal subjects of two issuers do not share an event stream', async () => {
+  const { gateway } = await start({ keys: [staffKey, shopKey] });
+  const url = `${gateway.url}/graphql/stream`;
+  const reservation = await fetch(url, { method: 'PUT', headers: await authorize('staff') });
+  const operationUrl = `${url}?operationId=1&token=${await reservation.text()}`;
+  const cancel = async (iss: Issuer) =>
+    fetch(operationUrl, { method: 'DELETE', headers: await authorize(iss) });
+
+  expect((await cancel('shop')).status).toBe(404);
+  expect((await cancel('staff')).status).toBe(200);
+});
