@@ -13,6 +13,7 @@ import type { ReplicaSetView } from '../replicaset/view.js';
 import { createNodeOpener } from '../select-only/select-only-node.js';
 import { waitForViews } from '../shards/observed-shards.js';
 import { OpenShards } from '../shards/open-shards.js';
+import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
 import { connectToNodeOnce } from './checks/cluster-facts.js';
 import type { EvaluateOnNode } from './node-steps.js';
@@ -98,7 +99,10 @@ export class ClusterConnection {
       try {
         return await withNodeConnection(address, login, (node) => evaluateLua(node, expression, signal));
       } catch (cause) {
-        const title = `Cannot call ${name} as user ${JSON.stringify(login.user)}, who needs the role super`;
+        // A missing privilege has the code NOT_READY.
+        const isRefused = cause instanceof NodeError && ['ACCESS_DENIED', 'NOT_READY'].includes(cause.code);
+        const asUser = ` as user ${JSON.stringify(login.user)}, who needs the role super`;
+        const title = `Cannot call ${name}${isRefused ? asUser : ''}`;
         throw new OperatorError(title, [getErrorMessage(cause)], { cause });
       }
     };

@@ -6,8 +6,15 @@ import { explainNotWritable } from '../replicaset/view.js';
 import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import { NodeError, type NodeErrorCode } from '../tarantool/errors.js';
+import { getNodeVersion, hasFeature, type NodeFeature, nodeFeatures } from '../tarantool/node-features.js';
+import type { NodeStatus } from '../tarantool/node-status.js';
 import { prepareStepCall, StepRefusedError, type StepCall } from './steps/step-protocol.js';
-import type { NodeStepArguments, NodeStepName, NodeStepResult } from './steps/step-table.js';
+import {
+  featuresByStep,
+  type NodeStepArguments,
+  type NodeStepName,
+  type NodeStepResult,
+} from './steps/step-table.js';
 import { WaitTracker } from './waits.js';
 
 /** Evaluates a Lua expression on a node, with the privileges of an operator. Resolves to output that contains its value. */
@@ -180,7 +187,7 @@ export class NodeSteps {
     abandon?: AbortSignal,
   ): Promise<Attempt<Result>> {
     if (!this.isReachable(node)) return { isDone: false, reasons: [`${node} is unreachable`] };
-    this.#assertSupportsSteps(node);
+    this.#assertSupportsStep(node, call.step);
 
     const abandoned = new AbortController();
     const abandonCall = () => abandoned.abort();
@@ -215,18 +222,32 @@ export class NodeSteps {
   }
 
   /**
-   * Refuses a node that runs a version before 0.5, which is recognized by a status without `declaration`. The step itself need not fail
+   * Refuses a node that lacks the step. A version before 0.5, whose status has no `declaration`, lacks all. The step itself need not fail
    * there: if newer Lua files have already been copied to the host, the old process would load them.
    */
-  #assertSupportsSteps(name: string): void {
-    const isTooOld = listAllNodes(this.shards).some(
-      (node) => node.name === name && node.status?.declaration === undefined,
-    );
-    if (isTooOld)
-      throw new OperatorError(`${name} is too old for this command`, [
-        'first restart it with this version of the package: docs/upgrading.md',
-      ]);
+  #assertSupportsStep(name: string, step: NodeStepName): void {
+    const node = listAllNodes(this.shards).find((candidate) => candidate.name === name);
+    if (node?.status?.declaration === undefined)
+      throw new OperatorError(`${name} is too old for this command`, [upgradeAdvice]);
+
+    const feature = featuresByStep[step];
+    if (feature !== undefined) assertNodeHasFeature(node, feature);
   }
+}
+
+const upgradeAdvice = 'first restart it with this version of the package: docs/upgrading.md';
+
+/** @throws OperatorError */
+export function assertNodeHasFeature(
+  { name, status }: { readonly name: string; readonly status: NodeStatus | null },
+  feature: NodeFeature,
+): void {
+  if (hasFeature(status, feature)) return;
+  const version = getNodeVersion(status) ?? '0.4.0 or older';
+  throw new OperatorError(`${name} is too old for this command`, [
+    `it runs version ${version}, and needs ${nodeFeatures[feature]}`,
+    upgradeAdvice,
+  ]);
 }
 
 const connectionFailures: ReadonlySet<NodeErrorCode> = new Set([

@@ -1,11 +1,9 @@
 import { findLeaderStatus } from '../../shards/observed-shards.js';
+import { hasFeature } from '../../tarantool/node-features.js';
 import { findFormerValueProblem } from './former-values.js';
 import { listReferencedRows } from './selection.js';
 import type { Reversal } from './undo-plan.js';
 import { type ClusterAccess, encodeReversal, explainRejection, findShard, splitIntoBatches } from './undo.js';
-
-/** These leaders refuse invalid values only when the undo is applied. */
-const versionsWithoutCheck = /^0\.[0-6]\./;
 
 export interface UndoCheck {
   /** The reversals that cannot be applied, with the reasons. */
@@ -28,8 +26,7 @@ export async function checkUndo(
 
   for (const batch of splitIntoBatches(reversals.filter((reversal) => !refused.has(reversal)))) {
     const shard = findShard(batch, nodes.shards);
-    if (versionsWithoutCheck.test(findLeaderStatus(shard.replicaSet.view)?.packageVersion ?? '0.0.0'))
-      continue;
+    if (!hasFeature(findLeaderStatus(shard.replicaSet.view), 'undoCheck')) continue;
 
     const request = {
       hash: source.space.declarationHash,

@@ -1,5 +1,7 @@
 import { OperatorError } from '../../base/errors.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
+import { compareVersions } from '../../config/options/versions.js';
+import { getNodeVersion } from '../../tarantool/node-features.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
 import { listNewerKeys, type NewerKey, type ReleasedProject } from './newer-keys.js';
 
@@ -20,10 +22,9 @@ interface Program {
   readonly version: string;
 }
 
-/** The first version that takes releases. Its nodes report themselves as 0.4.0, and its gateways report no version. */
+/** The first version that takes releases. Its gateways report no version. */
 const firstVersion = '0.5.0';
 
-const compareVersions = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
 const isBefore = (a: string, b: string): boolean => compareVersions(a, b) < 0;
 const listVersions = (items: readonly (Program | NewerKey)[]): readonly string[] =>
   [...new Set(items.map(({ version }) => version))].toSorted(compareVersions);
@@ -66,9 +67,8 @@ export function checkVersionsKnowKeys(
 }
 
 function identifyNode({ name, status }: ObservedNode): readonly Program[] {
-  const reported = status?.packageVersion;
-  if (reported === undefined) return [];
-  return [{ name, version: isBefore(reported, firstVersion) ? firstVersion : reported }];
+  const version = getNodeVersion(status);
+  return version === null ? [] : [{ name, version }];
 }
 
 function listGateways({ status }: ObservedNode): readonly Program[] {

@@ -46,6 +46,7 @@ export class StepRefusedError extends OperatorError {
 
 /** A step with its argument, ready to be sent to any node. */
 export interface StepCall<Result> {
+  readonly step: NodeStepName;
   /** The Lua expression that runs the step. */
   readonly expression: string;
   /** Returns the result in the output of the expression. Throws like `decodeStepReply` and `parseStepResult`. */
@@ -57,6 +58,7 @@ export function prepareStepCall<Name extends NodeStepName>(
   ...args: NodeStepArguments<Name>
 ): StepCall<NodeStepResult<Name>> {
   return {
+    step,
     expression: encodeStepCall(step, args[0]),
     parseOutput: (node, output) => parseStepResult(step, decodeStepReply(node, output)),
   };

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Id } from '../../records/model/ids.js';
 import type { StepFinding } from '../../records/protocol/writes.js';
 import type { ArchiveGap } from '../../tarantool/archive-status.js';
+import type { NodeFeature } from '../../tarantool/node-features.js';
 import { parseAs } from '../../tarantool/node-status.js';
 import {
   archivedShardSchema,
@@ -70,17 +71,17 @@ const success = z.literal(true);
 export const stepTable = {
   /** Takes the key `spaces` of a config.yaml, which the node validates. */
   'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
-  /** Like `release.plan`, with `access` of the file, or with a test of all constraints. Nodes of version 0.5.0 lack this step. */
+  /** Like `release.plan`, with `access` of the file, or with a test of all constraints. */
   'release.plan_with_options': {
     arguments: takes<{ spaces: unknown; access: unknown; tests_all?: boolean }>(),
     result: shardPlanSchema,
   },
-  /** Returns a page of the stored values of one field. Nodes of version 0.5.0 lack this step. */
+  /** Returns a page of the stored values of one field. */
   'release.read_values': { arguments: takes<ValuePageRequest>(), result: valuePageSchema },
   /** Returns the hash of the declaration that the node has read, or null if it has none. */
   'release.reload': { arguments: takesNothing, result: z.string().nullable() },
   'release.progress': { arguments: takesNothing, result: releaseProgressSchema },
-  /** Returns `space.field` for each erased field. Nodes of version 0.5.0 lack this step. */
+  /** Returns `space.field` for each erased field. */
   'release.erasures': { arguments: takesNothing, result: z.array(z.string()) },
   'release.announce': { arguments: takes<{ id: string; hash: string }>(), result: success },
   'release.wait_for_schema': { arguments: takesNothing, result: walPositionSchema },
@@ -105,7 +106,7 @@ export const stepTable = {
     result: z.string().nullable(),
   },
 
-  // Nodes of version 0.5.0 lack the steps of `archive`. Times are microseconds since 1970.
+  // The times of `archive` are microseconds since 1970.
   'archive.identify': { arguments: takesNothing, result: archivedShardSchema },
   /** Returns null if the node has other data. */
   'archive.mark': {
@@ -133,6 +134,17 @@ export const stepTable = {
 };
 
 export type NodeStepName = keyof typeof stepTable;
+
+/** The feature that a node needs for each step that is newer than version 0.5.0. */
+export const featuresByStep: Readonly<Partial<Record<NodeStepName, NodeFeature>>> = {
+  'release.plan_with_options': 'detailedPlans',
+  'release.read_values': 'detailedPlans',
+  'release.erasures': 'detailedPlans',
+  'archive.identify': 'archive',
+  'archive.mark': 'archive',
+  'archive.retire': 'archive',
+  'undo.check': 'undoCheck',
+};
 /** The argument of a step as a list for a rest parameter: empty if the step takes nothing. */
 export type NodeStepArguments<Name extends NodeStepName> = z.output<(typeof stepTable)[Name]['arguments']>;
 export type NodeStepResult<Name extends NodeStepName> = z.output<(typeof stepTable)[Name]['result']>;

@@ -3,6 +3,7 @@ import { Archiver } from '../../admin/backup/archive/archiver.js';
 import { openArchive } from '../../admin/backup/archive/create-archive.js';
 import { ShardTracker } from '../../admin/backup/archive/shard-tracker.js';
 import { explainFileError } from '../../admin/backup/scratch-copy.js';
+import { assertNodeHasFeature } from '../../admin/node-steps.js';
 import { formatAddress } from '../../base/address.js';
 import { DisposeStack } from '../../base/dispose-stack.js';
 import { ConfigError, OperatorError } from '../../base/errors.js';
@@ -105,10 +106,7 @@ function assertSupported({ nodes }: OperatorSession, tarantool: LocalBackup['tar
       throw new OperatorError(`An archive needs Tarantool 3, but ${name} runs ${status.version}`, [
         'use employee-gateway backup, or see docs/upgrading.md',
       ]);
-    if (status.packageVersion === undefined || status.packageVersion.startsWith('0.5.'))
-      throw new OperatorError(`${name} is too old for an archive`, [
-        'first restart it with this version of the package: docs/upgrading.md',
-      ]);
+    assertNodeHasFeature({ name, status }, 'archive');
   }
 
   if (tarantool.engine !== 'tarantool3')

@@ -11,6 +11,7 @@ import { readChangeLogEnd } from '../../records/protocol/changes.js';
 import { waitForView } from '../../replicaset/replica-set.js';
 import { findLeaderStatus } from '../../shards/observed-shards.js';
 import type { OpenShards } from '../../shards/open-shards.js';
+import { hasFeature, nodeFeatures } from '../../tarantool/node-features.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
 import { describeTasksOfImport } from '../tasks/caused-tasks.js';
 import { readChangeLogLimits, type ChangeLogLimits } from './change-log-limits.js';
@@ -33,9 +34,6 @@ interface ChangeLogUsage {
 
 /** The share of the change log that an import must fill to get a warning. A smaller import leaves most of the history in place. */
 const minShareForWarning = 1 / 2;
-
-/** Versions 0.0 to 0.5 of the Lua application, which do not move the id sequence past imported ids. */
-const versionsWithoutSequenceUpdate = /^0\.[0-5]\./;
 
 /** Returns what an operator should know before an import writes. `check` is the result of validating the whole file. */
 export async function warnBeforeWriting(
@@ -77,16 +75,13 @@ function warnOfFieldsSetOnUpdate({ plan, counts }: ImportCheck): readonly string
   return warnings;
 }
 
-function warnOfOlderLeader(
-  { plan, rowsByPass }: ImportCheck,
-  { packageVersion = '0.0.0' }: NodeStatus,
-): readonly string[] {
+function warnOfOlderLeader({ plan, rowsByPass }: ImportCheck, leader: NodeStatus): readonly string[] {
   const hasIdSequence = hasSerialIds(plan.space) && plan.space.shardingKey === null;
   const importsIds = rowsByPass.withIds > 0;
   if (!hasIdSequence || !importsIds) return [];
-  if (!versionsWithoutSequenceUpdate.test(packageVersion)) return [];
+  if (hasFeature(leader, 'idsAfterImport')) return [];
   return [
-    'The leader is older than version 0.6.0, so later generated ids can be lower than those of this file',
+    `The leader is older than version ${nodeFeatures.idsAfterImport}, so later generated ids can be lower than those of this file`,
   ];
 }
 

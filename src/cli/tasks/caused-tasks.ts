@@ -6,6 +6,7 @@ import type { Space } from '../../records/model/space.js';
 import type { Follower } from '../../records/protocol/task-admin-calls.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import type { Shards } from '../../shards/shards.js';
+import { nodeFeatures } from '../../tarantool/node-features.js';
 import { listFollowers } from '../../tasks/admin/followers.js';
 
 /* Tells the operator which change tasks the writes of `undo` or `import` cause. */
@@ -27,8 +28,12 @@ export async function describeCausedTasks(
   const followers = await listFollowers(shards, { hash: job.space.declarationHash ?? null });
   if (followers === null) {
     if (skipsTasks)
-      throw new OperatorError('--skip-tasks needs nodes of version 0.7.0', ['upgrade the nodes first']);
-    return ['These changes can cause change tasks. A leader before version 0.7.0 cannot name them'];
+      throw new OperatorError(`--skip-tasks needs nodes of version ${nodeFeatures.taskCommands}`, [
+        'upgrade the nodes first',
+      ]);
+    return [
+      `These changes can cause change tasks. A leader before version ${nodeFeatures.taskCommands} cannot name them`,
+    ];
   }
 
   return followers.flatMap((follower) => {

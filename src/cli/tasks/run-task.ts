@@ -11,6 +11,7 @@ import { isNameOfSpace } from '../../records/model/former-names.js';
 import { encodeQueueLimits, type QueueReply } from '../../records/protocol/task-calls.js';
 import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { homeBucket } from '../../shards/bucket-router.js';
+import { nodeFeatures } from '../../tarantool/node-features.js';
 import { describeCallFailure } from '../../tasks/admin/call-failures.js';
 import { describeProgress, type TaskSummary } from '../../tasks/admin/model.js';
 import { pauseMessage } from '../../tasks/pause.js';
@@ -111,7 +112,11 @@ async function startTask(
   };
   const reply = await queue.callBucket({ bucket: homeBucket }, 'start', request).catch((cause: unknown) => {
     if (!(cause instanceof NodeOutdatedError)) throw cause;
-    throw new OperatorError('run needs nodes of version 0.7.0', [`upgrade ${cause.node}`], { cause });
+    throw new OperatorError(
+      `run needs nodes of version ${nodeFeatures.taskCommands}`,
+      [`upgrade ${cause.node}`],
+      { cause },
+    );
   });
   if (reply.is_full)
     throw new OperatorError(`The queue of ${kind.name} is full`, ['wait for its tasks, or cancel them']);

@@ -2,7 +2,12 @@ import { cpSync, readdirSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { prepareStepCall, stepRefusalCodes } from '../../../src/admin/steps/step-protocol.js';
-import { stepTable, type NodeStepArguments, type NodeStepName } from '../../../src/admin/steps/step-table.js';
+import {
+  featuresByStep,
+  stepTable,
+  type NodeStepArguments,
+  type NodeStepName,
+} from '../../../src/admin/steps/step-table.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
@@ -143,15 +148,7 @@ function testSteps(version: 'current' | '0.5.0'): void {
     }
 
     const uncalledSteps = stepNames.filter((name) => !calledSteps.has(name));
-    const newerSteps = [
-      'archive.identify',
-      'archive.mark',
-      'archive.retire',
-      'release.erasures',
-      'release.plan_with_options',
-      'release.read_values',
-      'undo.check',
-    ];
+    const newerSteps = Object.keys(featuresByStep).toSorted();
     expect(uncalledSteps.toSorted()).toEqual(isCurrent ? [] : newerSteps);
   });
 

@@ -1,0 +1,33 @@
+/* What each version of the package can do on a node. The keys of config.yaml are in admin/release/newer-keys.ts. */
+import type { NodeStatus } from './node-status.js';
+
+/** The first version with each feature. */
+export const nodeFeatures = {
+  /** Runs the steps of `archive`. */
+  archive: '0.6.0',
+  /** Plans a release with `access` and constraints, and reports stored values and erased fields. */
+  detailedPlans: '0.6.0',
+  /** Moves the id sequence past imported ids. */
+  idsAfterImport: '0.6.0',
+  /** Finds invalid values before an undo is applied. */
+  undoCheck: '0.7.0',
+  /** Runs and skips tasks for an operator, and names the change tasks of a space. */
+  taskCommands: '0.7.0',
+} as const;
+
+export type NodeFeature = keyof typeof nodeFeatures;
+
+type VersionedStatus = Pick<NodeStatus, 'packageVersion'> | null;
+
+/** Returns the version of the package on a node. Null if the node is unreachable, or older than 0.5.0. */
+export function getNodeVersion(status: VersionedStatus): string | null {
+  const reported = status?.packageVersion ?? null;
+  // Version 0.5.0, the first to report a version, was released with the number of its predecessor.
+  return reported === '0.4.0' ? '0.5.0' : reported;
+}
+
+/** True if the node is known to have the feature. */
+export function hasFeature(status: VersionedStatus, feature: NodeFeature): boolean {
+  const version = getNodeVersion(status);
+  return version !== null && version.localeCompare(nodeFeatures[feature], 'en', { numeric: true }) >= 0;
+}

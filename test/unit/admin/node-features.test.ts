@@ -1,0 +1,55 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ClusterConnection } from '../../../src/admin/cluster-connection.js';
+import { type EvaluateOnNode, NodeSteps } from '../../../src/admin/node-steps.js';
+import { systemClock } from '../../../src/base/clock.js';
+import { readConfiguration } from '../../../src/config/configuration.js';
+import { hasFeature } from '../../../src/tarantool/node-features.js';
+import { ChangingShards } from '../../support/fakes/changing-shards.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { FakeTarantool } from '../../support/fakes/fake-tarantool.js';
+
+const { signal } = new AbortController();
+
+test.for([
+  [undefined, false],
+  ['0.6.9', false],
+  ['0.7.0', true],
+  ['0.10.0', true],
+  ['1.0.0', true],
+] as const)('a node of version %s can check an undo: %s', ([packageVersion, expected]) => {
+  expect(hasFeature({ packageVersion }, 'undoCheck')).toBe(expected);
+});
+
+test.for(['archive.identify', 'archive.retire', 'release.erasures'] as const)(
+  'a node of 0.5.0, which reports 0.4.0, is named as too old for %s',
+  async (step) => {
+    const replicaSet = new FakeReplicaSet(systemClock);
+    const declaration = { hash: 'a', ageSeconds: 0, ofGateways: [], release: null, needsOutline: false };
+    replicaSet.observeNode('instance001', {}, { declaration, packageVersion: '0.4.0' });
+    const evaluate = vi.fn<EvaluateOnNode>();
+    const nodes = new NodeSteps(new ChangingShards({ shard: replicaSet }), { evaluate, signal });
+
+    await expect(nodes.tryOnNode('instance001', step)).rejects.toThrow(
+      /^instance001 is too old.*it runs version 0.5.0, and needs 0.6.0/s,
+    );
+    expect(evaluate).not.toHaveBeenCalled();
+  },
+);
+
+test.for([
+  [32, 'module not found', 'Cannot call instance001: module not found'],
+  [42, 'access is denied', 'who needs the role super: access is denied'],
+] as const)('only a refused user is told to get the role super: error %i', async ([code, text, message]) => {
+  const fake = await FakeTarantool.start();
+  onTestFinished(() => fake.stop());
+  fake.onCall = (request, peer) => peer.fail(request, code, text);
+  const configuration = await readConfiguration({});
+  const nodes = configuration.cluster.nodes.map((node) => ({ ...node, host: '127.0.0.1', port: fake.port }));
+  const connection = new ClusterConnection({
+    ...configuration,
+    cluster: { ...configuration.cluster, nodes },
+  });
+
+  const evaluate = connection.createEvaluator({ user: 'gateway', password: 'secret' });
+  await expect(evaluate('instance001', '1', signal)).rejects.toThrow(message);
+});
