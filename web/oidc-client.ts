@@ -6,7 +6,7 @@
 import * as oauth from 'oauth4webapi';
 import type { SignInClient } from '../src/auth/sign-in-client.js';
 import { toGatewayUrl } from './gateway-url.js';
-import { ProviderUnavailableError, SignInError } from './sign-in-error.js';
+import { GrantEndedError, ProviderUnavailableError, SignInError } from './sign-in-error.js';
 import type { ProviderSession } from './token-store.js';
 
 const timeoutMs = 10_000;
@@ -74,14 +74,18 @@ export function redeemCode(
     const tokens = await oauth.processAuthorizationCodeResponse(server, metadata, response, {
       expectedNonce: nonce,
     });
-    return applyTokens({ client, userName: readUserName(tokens), refreshToken: null, idToken: null }, tokens);
+    // A response without a scope grants the requested scope: RFC 6749, 5.1.
+    const scope = tokens.scope ?? client.parameters['scope'];
+    const userName = readUserName(tokens);
+    return applyTokens({ client, userName, scope, refreshToken: null, idToken: null }, tokens);
   });
 }
 
 /** Resolves to the session with a new access token. A provider that rotates refresh tokens accepts each of them only once. */
 export function refreshSession(session: ProviderSession, refreshToken: string): Promise<ProviderSession> {
   return callProvider(session.client, async (server, metadata) => {
-    const options = buildGrantOptions(session.client);
+    // Entra ID needs the scope to tell which API the token is for. Other providers refuse more than the granted scope.
+    const options = buildGrantOptions(session.client, session.scope);
     const response = await oauth.refreshTokenGrantRequest(
       server,
       metadata,
@@ -105,6 +109,8 @@ export function prepareSignOut({ client, refreshToken, idToken }: ProviderSessio
     if (server.end_session_endpoint === undefined) return null;
 
     const parameters: Record<string, string> = { post_logout_redirect_uri: getRedirectUri() };
+    // Amazon Cognito knows only its own name for that parameter.
+    parameters['logout_uri'] = getRedirectUri();
     if (idToken !== null) parameters['id_token_hint'] = idToken;
     return buildPageUrl(client, server.end_session_endpoint, parameters);
   });
@@ -140,6 +146,8 @@ async function callProvider<Result>(
     return await call(server, { client_id: client.clientId, [oauth.clockTolerance]: clockToleranceSeconds });
   } catch (error) {
     if (error instanceof SignInError) throw error;
+    if (error instanceof oauth.ResponseBodyError && error.error === 'invalid_grant')
+      throw new GrantEndedError(describeFailure(error), { cause: error });
     throw new SignInError(describeFailure(error), { cause: error });
   }
 }
@@ -186,9 +194,12 @@ const buildRequestOptions = (client: SignInClient) => ({
 });
 
 /** Returns the options of a request for tokens, which must repeat the `resource` of the sign-in (RFC 8707). */
-function buildGrantOptions(client: SignInClient): oauth.TokenEndpointRequestOptions {
+function buildGrantOptions(client: SignInClient, scope = ''): oauth.TokenEndpointRequestOptions {
   const { resource } = client.parameters;
-  return { ...buildRequestOptions(client), additionalParameters: resource === undefined ? {} : { resource } };
+  const additionalParameters = new URLSearchParams();
+  if (resource !== undefined) additionalParameters.set('resource', resource);
+  if (scope !== '') additionalParameters.set('scope', scope);
+  return { ...buildRequestOptions(client), additionalParameters };
 }
 
 async function fetchFromProvider(

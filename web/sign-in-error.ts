@@ -7,3 +7,8 @@ export class SignInError extends Error {
 export class ProviderUnavailableError extends SignInError {
   override readonly name = 'ProviderUnavailableError';
 }
+
+/** The code or the refresh token has expired or was revoked. A new sign-in is the remedy. */
+export class GrantEndedError extends SignInError {
+  override readonly name = 'GrantEndedError';
+}

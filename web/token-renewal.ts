@@ -13,7 +13,7 @@
  */
 
 import { toGatewayUrl } from './gateway-url.js';
-import { ProviderUnavailableError, SignInError } from './sign-in-error.js';
+import { GrantEndedError, ProviderUnavailableError, SignInError } from './sign-in-error.js';
 import { buildAuthorizationHeader } from './socket-client.js';
 import { getTokenState, type ProviderSession, rejectToken, updateSession } from './token-store.js';
 
@@ -125,7 +125,8 @@ async function runRefresh(session: ProviderSession, grant: string): Promise<void
         problem: error.message,
         retryAt: performance.now() + retryAfterMs,
       };
-    else stopRefreshing(session, null);
+    else if (error instanceof GrantEndedError) stopRefreshing(session, null);
+    else stopRefreshing(session, error instanceof Error ? error.message : String(error));
     return;
   }
   if (getTokenState().session !== session) return;

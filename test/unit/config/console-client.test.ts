@@ -30,6 +30,13 @@ test('parameters go to the provider, except issuer and token_origin', () => {
   });
 });
 
+test('quotes that Kustomize leaves in the value are no part of the client id', () => {
+  expect(resolveSignInClient(parse('"web?audience=api&scope=profile+offline_access"'))).toMatchObject({
+    clientId: 'web',
+    parameters: { scope: 'openid profile offline_access' },
+  });
+});
+
 test.each([
   ['web audience=api', {}, 'use a client id such as console'],
   ['?audience=api', {}, 'use a client id such as console'],
