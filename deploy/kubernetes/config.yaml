@@ -61,7 +61,7 @@ replication:
   # A year. A node stays a read-only orphan while its replication lag exceeds this, and the lag includes clock skew: with the
   # default of 10 s, a clock that is 10 s ahead keeps the node an orphan.
   sync_lag: 31536000
-  # Two leaders were writable at once in 13 of 40 partitions with the default, in 0 of 30 with strict.
+  # A leader without a majority stops writing before another node can be elected.
   election_fencing_mode: strict
   synchro_quorum: N / 2 + 1
 

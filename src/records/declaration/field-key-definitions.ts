@@ -14,7 +14,7 @@ export const fieldKeys = {
   default: {
     type: 'any',
     description:
-      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. If the field is unique or in the primary key, its default must be a claim. Older rows show a constant default, unless the field is nullable. In a nullable field, only a claim replaces an explicit null.',
+      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. A unique or primary key accepts only a claim. An explicit null in a nullable field stays null, unless the default is a claim. A new default can also apply to [older rows](releases.md#add-or-require-a-field).',
   },
   deprecated: {
     type: 'any',

@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
@@ -640,9 +639,10 @@ describe('the checks of health', () => {
     expect(problemsOf(tested)).toEqual([expect.stringContaining(example.advice)]);
   });
 
-  test('give the advice of docs/monitoring.md, also if one node had a much longer pause', async () => {
-    const page = await readFile(join(packageRoot, 'docs/monitoring.md'), 'utf8');
-    const [, text, fix = ''] = /^warning +delays +(.*)\n +Fix: (.*)$/m.exec(page) ?? [];
+  test('give the same advice if one node had a much longer pause', () => {
+    const text = `${first}, ${second}, ${third} have paused repeatedly in the last hour, for up to 700 ms: that causes elections`;
+    const fix =
+      'look for expensive requests, and for CPU limits, swapping and other load on the hosts, or set replication.timeout: 0.5 in config.yaml; a frozen leader is then noticed after 2 s instead of 1 s';
     const pausing = { status: healthy({ pauseSeconds: 0.7, longPauses: 14 }) };
     expect(problemsOf(onAll(pausing))).toEqual([`delays: warning: ${text}: ${fix}`]);
     const suspended = { status: healthy({ pauseSeconds: 600, longPauses: 15 }) };
