@@ -165,7 +165,7 @@ export class Pipeline {
     { after = null, events }: Resumption,
   ): ReturnType<ResumeOperation> {
     const { operationName, variableValues: variables, contextValue: earlierContext } = earlier;
-    const { tracker, transport, byGet, signal } = earlierContext;
+    const { tracker, transport, byGet, signal, progress } = earlierContext;
     const context = this.createContext({
       tracker,
       transport,
@@ -178,7 +178,7 @@ export class Pipeline {
     });
 
     const request = { query: tracker.text, operationName, variables };
-    const prepared = this.prepare(request, { ...context, resumeAfter: after });
+    const prepared = this.prepare(request, { ...context, resumeAfter: after, progress });
     const results = isPrepared(prepared)
       ? await this.#openSubscription(prepared, events)
       : { errors: prepared };

@@ -1,7 +1,7 @@
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { Space } from './model/space.js';
 import type { IdempotencyKeys } from './query/idempotency-keys.js';
-import type { ChangeLogPosition, ChangeLogPositions } from './query/position.js';
+import type { ChangeLogPosition, ChangeLogPositions, ProgressListener } from './query/position.js';
 import type { ReadMode } from './query/read-mode.js';
 import type { Store } from './store/store.js';
 
@@ -32,4 +32,6 @@ export interface RecordContext {
    * client has reconnected. Overrides the argument `after`. A string is an encoded cursor.
    */
   readonly resumeAfter?: ChangeLogPosition | ChangeLogPositions | string | null;
+  /** Set if the client of a subscription asks for its position in the change log. */
+  readonly progress?: ProgressListener | undefined;
 }

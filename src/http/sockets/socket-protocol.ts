@@ -1,6 +1,7 @@
 import { execute, GraphQLError, subscribe, type ExecutionArgs, type ExecutionResult } from 'graphql';
 import {
   CloseCode,
+  GRAPHQL_TRANSPORT_WS_PROTOCOL,
   makeServer,
   type ConnectionInitMessage,
   type Server,
@@ -22,6 +23,7 @@ import type { TraceContext } from '../../observability/operation-observer.js';
 import { StoppingError } from '../../replicaset/errors.js';
 import type { ActiveOperations } from '../active-operations.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
+import { CursorReporter } from './cursor-reporter.js';
 
 /** The state of one socket, which graphql-ws passes to its hooks as `extra`. */
 export interface SocketContext {
@@ -35,6 +37,8 @@ export interface SocketContext {
   /** Aborted when either side closes the socket. */
   readonly closed: AbortSignal;
   readonly close: (code: number, reason: string) => void;
+  /** Sends a message of the protocol. Resolves when the next message may be sent. */
+  readonly send: (text: string) => Promise<void>;
   /** Sends a serialized result. Resolves when the next result may be sent. */
   readonly sendResult: (operationId: string, resultJson: string) => Promise<void>;
   /** The client's identity. It has no permissions until `connection_init` is accepted. */
@@ -81,6 +85,7 @@ interface StartedOperation {
 type SocketOperation = PreparedOperation & {
   readonly pipeline: Pipeline;
   readonly send: (result: string) => Promise<void>;
+  readonly reporter?: CursorReporter;
 };
 
 /**
@@ -126,7 +131,15 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     if (isErrorList) return prepared;
 
     if (isSubscription(prepared)) operations.markSubscription(id);
-    return { ...prepared, pipeline, send: (result) => socket.sendResult(id, result) };
+    const reportsCursor =
+      isSubscription(prepared) &&
+      request.extensions?.['reportCursor'] === true &&
+      socket.transport === GRAPHQL_TRANSPORT_WS_PROTOCOL;
+    if (!reportsCursor) return { ...prepared, pipeline, send: (result) => socket.sendResult(id, result) };
+
+    const reporter = new CursorReporter(id, socket.send);
+    const contextValue = { ...prepared.contextValue, progress: reporter };
+    return { ...prepared, contextValue, pipeline, reporter, send: (result) => reporter.sendResult(result) };
   }
 
   return makeServer<ConnectionInitMessage['payload'], SocketContext>({
@@ -201,8 +214,12 @@ async function streamResults(
   if (!(Symbol.asyncIterator in results)) return results;
 
   const sendAllResults = async () => {
-    for await (const result of results) await operation.send(result);
-    return iteratorDone;
+    try {
+      for await (const result of results) await operation.send(result);
+      return iteratorDone;
+    } finally {
+      operation.reporter?.stop();
+    }
   };
   const unsubscribe = () => results.return(undefined);
   return createGenerator<never>(sendAllResults, unsubscribe);

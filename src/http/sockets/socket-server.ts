@@ -149,6 +149,7 @@ export class SocketServer {
       traceContext: request.headers,
       identity: unauthenticatedIdentity,
       closed: closed.signal,
+      send: (text) => messages.send(text),
       sendResult: (id, resultJson) => messages.sendResult(id, resultJson),
       close: (code, reason) => void messages.close(code, reason),
     };

@@ -31,14 +31,14 @@ export const changesFeature: SpaceFeature = (space, { spaces, names }) => {
     members: {
       [coordinate]: {
         ...permissionsAndCost,
-        subscribe(_source, { after, filter }: ChangesArgs, { store, resumeAfter }: RecordContext) {
+        subscribe(_source, { after, filter }: ChangesArgs, { store, resumeAfter, progress }: RecordContext) {
           // The filter of a subscription cannot use relations, so the parser gets no related spaces.
           const relatedSpaces = null;
           const rowFilter = parseFilter(space, filter, relatedSpaces);
           // `resumeAfter` is set when the subscription continues after a reconnect, or after a change of the spaces in config.yaml.
           const start = resumeAfter ?? after ?? null;
           const position = typeof start === 'string' ? decodeChangesCursor(space, start) : start;
-          return store.follow(space, rowFilter, position);
+          return store.follow(space, rowFilter, { after: position, progress });
         },
         resolve: (change: RowChange) => change,
       },

@@ -38,6 +38,14 @@ export function parsePosition(value: unknown): ChangeLogPosition | null {
  */
 export type ChangeLogPositions = ReadonlyMap<string, ChangeLogPosition>;
 
+/** Learns how far a subscription has come. Each call implies that the subscriber has taken all earlier events. */
+export interface ProgressListener {
+  /** The event with this cursor is next. */
+  noteEvent(cursor: string): void;
+  /** The subscription has started, or has advanced without an event. `encodeCursor` is valid until the next call of this listener. */
+  notePosition(encodeCursor: () => string): void;
+}
+
 /**
  * A "stamp" says where the change logs of a shard ended while a node built one reply. Both lists have one entry number for
  * each requested log: `first` as of the start of the reply, and `last` as of its end.

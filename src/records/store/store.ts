@@ -9,7 +9,13 @@ import { hasDerivedFields } from '../query/derived-reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
 import type { Order } from '../query/order.js';
-import { requireSinglePosition, type ChangeLogPosition, type ChangeLogPositions } from '../query/position.js';
+import {
+  encodeChangesCursor,
+  requireSinglePosition,
+  type ChangeLogPosition,
+  type ChangeLogPositions,
+  type ProgressListener,
+} from '../query/position.js';
 import { withOrderFields } from '../query/projection.js';
 import { leaderMode, type ReadMode } from '../query/read-mode.js';
 import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
@@ -355,7 +361,10 @@ export class Store {
   follow(
     space: Space,
     filter: RowFilter,
-    after: ChangeLogPosition | ChangeLogPositions | null,
+    {
+      after,
+      progress,
+    }: { after: ChangeLogPosition | ChangeLogPositions | null; progress?: ProgressListener | undefined },
   ): ClosableGenerator<RowChange> {
     const { feed, shardedFeed, clock } = this.#services;
     const { subject } = this.#caller;
@@ -369,8 +378,14 @@ export class Store {
     });
     // Evaluates the filter and the rules on a changed row before it becomes an event.
     const prepare = view.createPreparer(scope);
-    const toEvent = (entry: ChangeLogEntry, positions?: ChangeLogPositions) =>
-      toRowChange(entry, view, positions);
+    const onPosition = (position: ChangeLogPosition | ChangeLogPositions) =>
+      progress?.notePosition(() => encodeChangesCursor(space, position));
+    const toEvent = (entry: ChangeLogEntry, positions?: ChangeLogPositions) => {
+      const event = toRowChange(entry, view, positions);
+      if (event === null) onPosition(positions ?? entry);
+      else progress?.noteEvent(event.cursor);
+      return event;
+    };
 
     // If rules read other spaces, a change in those spaces can also show or hide rows.
     const dependencies = this.#access?.listRuleDependencies(space) ?? [];
@@ -379,14 +394,15 @@ export class Store {
       const { rules } = view;
       return followWithRelatedRules(
         feed,
-        { space, filter, rules, dependencies, after, prepare, applyRules, toEvent },
+        { space, filter, rules, dependencies, after, prepare, applyRules, toEvent, onPosition },
         scope,
       );
     }
 
+    const hooks = { prepare, onStart: onPosition };
     if (shardedFeed !== null && space.shardingKey !== null)
-      return shardedFeed.subscribe(space, after, toEvent, prepare);
-    return feed.subscribe(space, after && requireSinglePosition(after), toEvent, prepare);
+      return shardedFeed.subscribe(space, after, toEvent, hooks);
+    return feed.subscribe(space, after && requireSinglePosition(after), toEvent, hooks);
   }
 
   /** Reads past changes. The rules are evaluated on each version of a row. Rejects like `readHistory`. */

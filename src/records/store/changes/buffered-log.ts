@@ -42,12 +42,9 @@ export class BufferedLog {
   async open(after: ChangeLogPosition | undefined): Promise<ChangeLogPosition> {
     this.position = after ?? (await this.#feed.readLogEnd(this.space));
     if (this.#isClosed) throw new CursorExpiredError();
-    this.#subscription = this.#feed.subscribe(
-      this.space,
-      this.position,
-      (entry) => entry,
-      this.#options.prepare,
-    );
+    this.#subscription = this.#feed.subscribe(this.space, this.position, (entry) => entry, {
+      prepare: this.#options.prepare,
+    });
     this.#startPrefetch();
     return this.position;
   }

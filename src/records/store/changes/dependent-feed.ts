@@ -32,6 +32,8 @@ interface DependentSubscription<T> extends SubscribedRows {
   readonly prepare: PrepareRow;
   /** Converts an entry to its event. Returns null to skip the entry. */
   readonly toEvent: (entry: ChangeLogEntry, positions: ChangeLogPositions) => T | null;
+  /** Gets the positions at the start and after each batch: related changes move them without an event. */
+  readonly onPosition: (positions: ChangeLogPositions) => void;
 }
 
 const maxBatchEntries = 500;
@@ -124,6 +126,7 @@ class DependentSubscriber<T> {
       else await this.#openLogsAtCursor();
 
       while (!this.#isClosed) {
+        this.#subscription.onPosition(this.#cursor);
         if (!this.#allLogs.some((log) => log.hasPending)) await this.#waitForArrival();
 
         await this.#subscribedLog.readToEnd(maxBatchEntries);

@@ -46,11 +46,16 @@ interface Channel {
   readonly testText: TextTester;
 }
 
+export interface SubscriberHooks<Position> {
+  readonly prepare?: PrepareRow | undefined;
+  /** Gets the position at which a subscription without a cursor starts, before its first event. */
+  readonly onStart?: ((position: Position) => void) | undefined;
+}
+
 /** Nothing is queued for a subscriber: it takes the entries after its position when its client is ready for them. */
-interface Subscriber {
+interface Subscriber extends SubscriberHooks<ChangeLogPosition> {
   /** The last entry that the subscriber has handled. Null if the subscriber starts at the end of the log, which is not known yet. */
   position: ChangeLogPosition | null;
-  readonly prepare: PrepareRow | undefined;
   /** Ends the subscriber's wait for new entries. */
   wake: () => void;
 }
@@ -75,11 +80,12 @@ export class ChangeFeed {
     space: Space,
     after: ChangeLogPosition | null,
     toEvent: (entry: ChangeLogEntry) => T | null,
-    prepare?: PrepareRow,
+    { prepare, onStart }: SubscriberHooks<ChangeLogPosition> = {},
   ): ClosableGenerator<T> {
     const channel = this.#channels.get(space) ?? this.#openChannel(space);
     const position = after ?? channel.log?.end ?? null;
-    const subscriber: Subscriber = { position, prepare, wake: () => {} };
+    const subscriber: Subscriber = { position, prepare, onStart, wake: () => {} };
+    if (after === null && position !== null) onStart?.(position);
     channel.subscribers.add(subscriber);
 
     const unsubscribe = (): void => {
@@ -160,6 +166,7 @@ export class ChangeFeed {
       });
       let entries: readonly ChangeLogEntry[] = [];
       if (log !== null) {
+        if (subscriber.position === null) subscriber.onStart?.(log.end);
         subscriber.position ??= log.end;
         entries = await log.readEntriesAfter(subscriber.position);
       }

@@ -13,9 +13,8 @@ import {
   type ChangeLogPositions,
 } from '../../query/position.js';
 import { collectShardPositions } from '../sharded/sharded-page.js';
-import { ChangeFeed, feedTimeoutMs, type LogSource } from './feed.js';
+import { ChangeFeed, feedTimeoutMs, type LogSource, type SubscriberHooks } from './feed.js';
 import { MergedLogs } from './merge.js';
-import type { PrepareRow } from './row-matcher.js';
 
 /**
  * Delivers the changes of sharded spaces by merging one `ChangeFeed` per shard. Each change is delivered once, and the changes of a
@@ -43,13 +42,17 @@ export class ShardedFeed {
     space: Space,
     after: ChangeLogPosition | ChangeLogPositions | null,
     toEvent: (entry: ChangeLogEntry, positions: ChangeLogPositions) => T | null,
-    prepare?: PrepareRow,
+    { prepare, onStart }: SubscriberHooks<ChangeLogPositions> = {},
   ): ClosableGenerator<T> {
     const logs = new MergedLogs((shardName, position) => {
-      const subscribe = (feed: ChangeFeed) => feed.subscribe(space, position, (entry) => entry, prepare);
+      const subscribe = (feed: ChangeFeed) => feed.subscribe(space, position, (entry) => entry, { prepare });
       return this.#openShardLog(shardName, subscribe);
     });
-    logs.start(this.#findStartPositions(space, after));
+    const starting = this.#findStartPositions(space, after).then((positions) => {
+      if (after === null) onStart?.(positions);
+      return positions;
+    });
+    logs.start(starting);
 
     const events = generateEvents(logs, toEvent);
     return createGenerator(
