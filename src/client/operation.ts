@@ -29,6 +29,13 @@ export function findOperationKind({ query, operationName }: JsonObject): Operati
   return 'unknown';
 }
 
+/** True for a mutation, and for a query whose document has no `@live`. */
+export function hasOneResult(request: JsonObject): boolean {
+  const kind = findOperationKind(request);
+  if (kind !== 'query') return kind === 'mutation';
+  return !/@\s*live\b/.test(String(request['query']));
+}
+
 /** Matches a block string, a string, a comment, a name or a bracket. */
 const lexicalToken = /"""(?:\\"""|[^])*?"""|"(?:\\.|[^"\\])*"|#[^\n\r]*|@?\w+|[{}()]/g;
 

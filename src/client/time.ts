@@ -4,6 +4,9 @@ export const defaultTimeoutMs = 15_000;
 /** Enough for a failover and the restart of a gateway, and for a second attempt after a timeout. */
 export const defaultRetryForMs = 30_000;
 
+/** The longest delay of `setTimeout`. */
+export const maxTimeoutMs = 2 ** 31 - 1;
+
 /** Browsers round both clocks, and time synchronization makes small corrections. */
 const clockToleranceMs = 1_000;
 

@@ -1,4 +1,5 @@
-import { runWithTimeout } from './time.js';
+import { raceAbort, runWithTimeout } from './time.js';
+import { type Caller, hasUserChanged, identifyUser, visitor } from './users.js';
 
 /**
  * Returns the user's access token, without `Bearer`, or nothing for a visitor. `fresh` is true if the gateway has refused the
@@ -8,59 +9,94 @@ export type GetToken = (options: {
   readonly fresh: boolean;
 }) => string | null | undefined | PromiseLike<string | null | undefined>;
 
-export interface Credentials {
-  /** The value of `Authorization`. Null for a visitor. */
-  readonly authorization: string | null;
-  /** The number of renewals that had finished when the token was requested. */
-  readonly generation: number;
+/** The options that `fetch` and the socket have in common. */
+export interface TokenOptions {
+  /** Supplies the token of each operation, unless a request has an `Authorization` header. */
+  readonly getToken?: GetToken | undefined;
+  /** The claims that identify a user besides `iss` and `sub`, such as `['tenant']`. An operation fails if they change. */
+  readonly userClaims?: readonly string[] | undefined;
 }
 
-/** Calls `getToken` with a deadline. Requests that are refused together share one renewal: a refresh token may work only once. */
+export interface Credentials extends Caller {
+  /** A `successor` was in the application's cache after a refusal. Only the refusal of a `renewal` is final. */
+  readonly origin: 'cache' | 'successor' | 'renewal';
+}
+
+interface Renewal {
+  readonly refused: Credentials;
+  readonly result: Promise<Credentials>;
+}
+
+/** The renewals in flight, by user, or else by token. All clients share them, because a refresh token may work only once. */
+const renewals = new Map<string | null, Renewal>();
+
+/** Calls `getToken` with a deadline. Keeps no token: on a server, each call can be for another user. */
 export class Tokens {
   readonly #getToken: GetToken;
-  readonly #timeoutMs: number;
-  #generation = 0;
-  #renewal: Promise<Credentials> | null = null;
+  readonly #userClaims: readonly string[];
+  readonly #deadline: { readonly subject: string; readonly timeoutMs: number };
 
-  constructor(getToken: GetToken | undefined, timeoutMs: number) {
-    if (getToken !== undefined && typeof getToken !== 'function')
+  constructor({ getToken = () => null, userClaims = [] }: TokenOptions, timeoutMs: number) {
+    if (typeof getToken !== 'function')
       throw new TypeError('getToken must be a function, such as () => token');
-    this.#getToken = getToken ?? (() => null);
-    this.#timeoutMs = timeoutMs;
+    if (!Array.isArray(userClaims) || userClaims.some((name) => typeof name !== 'string'))
+      throw new TypeError('userClaims must be a list of claim names, such as ["tenant"]');
+    this.#getToken = getToken;
+    this.#userClaims = userClaims;
+    this.#deadline = { subject: 'getToken', timeoutMs };
   }
 
-  /** Rejects if `getToken` fails or does not return in time. */
+  /** Calls `getToken` synchronously. Rejects if it fails or does not return in time. */
   async get(): Promise<Credentials> {
-    if (this.#renewal !== null) return this.#renewal;
-    const generation = this.#generation;
-    return { authorization: await this.#ask({ fresh: false }), generation };
+    const caller = await runWithTimeout(() => this.#ask({ fresh: false }), this.#deadline);
+    return { ...caller, origin: 'cache' };
   }
 
-  /** Resolves to the successor of refused credentials. Rejects like `get`. */
-  async renew(refused: Credentials): Promise<Credentials> {
-    if (refused.generation < this.#generation) {
-      const current = await this.get();
-      if (current.authorization !== refused.authorization) return current;
+  /** Resolves to the credentials to try after a refusal, which can be those of another user. Rejects like `get`. */
+  renew(refused: Credentials): Promise<Credentials> {
+    return runWithTimeout(({ signal }) => this.#renewInTurn(refused, signal), this.#deadline);
+  }
+
+  async #renewInTurn(refused: Credentials, signal: AbortSignal): Promise<Credentials> {
+    // Without `userClaims`, in which two clients of one user can differ.
+    const key = identifyUser(refused.authorization ?? '', []) ?? refused.authorization;
+    for (let running = renewals.get(key); running !== undefined; running = renewals.get(key)) {
+      // Only an identical JWT proves the same caller. Different callers can both have no token, or a placeholder.
+      const isSameCaller = refused.user !== null && running.refused.authorization === refused.authorization;
+      if (isSameCaller) {
+        const { authorization, origin } = await running.result;
+        if (origin === 'renewal') return { ...this.#identify(authorization), origin };
+      }
+      await Promise.allSettled([running.result]);
+      signal.throwIfAborted();
     }
-    this.#renewal ??= this.#runRenewal();
-    return this.#renewal;
+
+    const result = raceAbort(this.#replace(refused), signal).finally(() => renewals.delete(key));
+    renewals.set(key, { refused, result });
+    return result;
   }
 
-  async #runRenewal(): Promise<Credentials> {
-    try {
-      const authorization = await this.#ask({ fresh: true });
-      this.#generation += 1;
-      return { authorization, generation: this.#generation };
-    } finally {
-      this.#renewal = null;
-    }
+  async #replace(refused: Credentials): Promise<Credentials> {
+    const cached = await this.#ask({ fresh: false });
+    const isReplaced = cached.authorization !== null && cached.authorization !== refused.authorization;
+    // A user gets one successor, because `getToken` may return another invalid token each time.
+    const mayTry = refused.origin === 'cache' || hasUserChanged(refused, cached);
+    if (isReplaced && mayTry) return { ...cached, origin: 'successor' };
+
+    const renewed = await this.#ask({ fresh: true });
+    return { ...renewed, origin: 'renewal' };
   }
 
-  async #ask(options: { readonly fresh: boolean }): Promise<string | null> {
-    const deadline = { subject: 'getToken', timeoutMs: this.#timeoutMs };
-    const token = await runWithTimeout(async () => this.#getToken(options), deadline);
-    if (token == null || token === '') return null;
-    if (typeof token === 'string' && /^[\x21-\x7e]+$/.test(token.trim())) return `Bearer ${token.trim()}`;
+  async #ask(options: { readonly fresh: boolean }): Promise<Caller> {
+    const token = await this.#getToken(options);
+    if (token == null || token === '') return visitor;
+    if (typeof token === 'string' && /^[\x21-\x7e]+$/.test(token.trim()))
+      return this.#identify(`Bearer ${token.trim()}`);
     throw new TypeError('getToken must return the token as a string without "Bearer", or null for a visitor');
+  }
+
+  #identify(authorization: string | null): Caller {
+    if (authorization === null) return visitor;
+    return { authorization, user: identifyUser(authorization, this.#userClaims) };
   }
 }

@@ -27,3 +27,23 @@ export function toPost(operation: object, headers: Readonly<Record<string, strin
     body: JSON.stringify(operation),
   };
 }
+
+/** Subscribes, and runs `write` between two connections, before any event. Resolves to the first result. */
+export async function receiveAfterReconnect(
+  query: string,
+  { url, token, write }: { url: string; token?: string | undefined; write: () => Promise<unknown> },
+): Promise<unknown> {
+  const socket = createClient({
+    ...createSocketOptions({ url, getToken: () => token }),
+    webSocketImpl: WebSocket,
+    retryWait: async () => void (await write()),
+  });
+  const results = socket.iterate({ query });
+  await new Promise((resolve) => socket.on('connected', resolve));
+  // The next message reports where the subscription starts.
+  await new Promise((resolve) => socket.on('message', resolve));
+  socket.terminate();
+  const { value } = await results.next();
+  await socket.dispose();
+  return value;
+}

@@ -1,4 +1,4 @@
-import { tryParseJson } from '../json.js';
+import { isObject, tryParseJson } from '../json.js';
 import { getRetryAfterMs, isResult, isRetryable, type Result } from '../results.js';
 import { runWithTimeout } from '../time.js';
 
@@ -13,7 +13,7 @@ export type Attempt =
   /** There is no complete response. */
   | { readonly kind: 'failure'; readonly error: unknown };
 
-/** Sends a request and receives its whole body, which stays readable. Never rejects. */
+/** Sends a request and receives its whole body, which stays readable. Rejects only for an invalid URL. */
 export async function runAttempt(
   send: (signal: AbortSignal) => Promise<Response>,
   { signal, timeoutMs }: { readonly signal: AbortSignal | null; readonly timeoutMs: number },
@@ -34,15 +34,40 @@ export async function runAttempt(
   try {
     return await runWithTimeout(receive, { subject: 'The gateway', timeoutMs });
   } catch (error) {
+    if (isInvalidUrl(error)) throw error;
     return { kind: 'failure', error };
   }
 }
 
-async function readResponse(response: Response): Promise<Attempt> {
-  const mediaType = response.headers.get('content-type') ?? '';
-  if (response.ok && mediaType.startsWith('text/event-stream')) return { kind: 'stream', response };
+/** True for the error with which Node.js refuses a relative URL. Nothing was sent, and a retry cannot help. */
+function isInvalidUrl(error: unknown): boolean {
+  const cause = isObject(error) ? (error['cause'] ?? error) : null;
+  return isObject(cause) && cause['code'] === 'ERR_INVALID_URL';
+}
 
-  const body = tryParseJson(await response.clone().text());
+/**
+ * Returns a readable copy of a consumed response. `clone()` is no alternative: with node-fetch, it stalls until both bodies are
+ * read, and some versions of Node.js cancel the original body when the clone is collected.
+ */
+function copyResponse(original: Response, bytes: ArrayBuffer): Response {
+  const { status, statusText, headers, url, redirected, type } = original;
+  // The constructor refuses the status of an opaque response, which has no body.
+  if (status === 0) return original;
+  const copy = new Response(bytes.byteLength === 0 ? null : bytes, { status, statusText, headers });
+  return Object.defineProperties(copy, {
+    url: { value: url },
+    redirected: { value: redirected },
+    type: { value: type },
+  });
+}
+
+async function readResponse(original: Response): Promise<Attempt> {
+  const mediaType = original.headers.get('content-type') ?? '';
+  if (original.ok && mediaType.startsWith('text/event-stream')) return { kind: 'stream', response: original };
+
+  const bytes = await original.arrayBuffer();
+  const response = copyResponse(original, bytes);
+  const body = tryParseJson(new TextDecoder().decode(bytes));
   // Without a content length, a body that is cut off ends like a complete one.
   if (body === undefined && response.ok && mediaType.includes('json'))
     throw new TypeError('The response is incomplete');

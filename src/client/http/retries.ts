@@ -1,7 +1,8 @@
 import type { JsonObject } from '../json.js';
 import type { MutationAttempts } from '../mutation-attempts.js';
 import { chooseBackoffMs, raceAbort, sleep } from '../time.js';
-import type { Tokens } from '../tokens.js';
+import type { Credentials, Tokens } from '../tokens.js';
+import { hasUserChanged, userChanged } from '../users.js';
 import { type Attempt, findMinPauseMs, isLost, runAttempt } from './attempt.js';
 
 /** A user waits for the response, so a gateway that is back must be noticed soon. */
@@ -21,16 +22,38 @@ export interface Call {
   readonly mutation: MutationAttempts | null;
   readonly send: (request: OutgoingRequest) => Promise<Response>;
   readonly tokens: Tokens;
+  /** The token of the user who has begun the call. */
+  readonly credentials: Credentials;
   readonly signal: AbortSignal | null;
   readonly timeoutMs: number;
   readonly retryForMs: number;
 }
 
+/** Resolves to the credentials with which a refused request may be repeated, or to the reason why there are none. */
+export async function renewForSameUser(
+  refused: Credentials,
+  { tokens, signal }: Pick<Call, 'tokens' | 'signal'>,
+): Promise<Credentials | 'refused' | 'userChanged'> {
+  if (refused.origin === 'renewal') return 'refused';
+  const renewed = await raceAbort(tokens.renew(refused), signal);
+  // The request of a user who has signed out must not run as that of a visitor.
+  if (renewed.authorization === null) return 'refused';
+  // An application may get its first token only when the gateway demands one.
+  if (refused.authorization === null) return renewed;
+  if (hasUserChanged(refused, renewed)) return 'userChanged';
+  return { ...renewed, user: renewed.user ?? refused.user };
+}
+
+/** With this media type, GraphQL clients read the errors despite the status. */
+function respondUserChanged(): Response {
+  const headers = { 'content-type': 'application/graphql-response+json' };
+  return new Response(JSON.stringify(userChanged), { status: 401, headers });
+}
+
 /** Repeats a request while that is safe and can help. Resolves to the last attempt; rejects after an abort or without a token. */
 export async function sendWithRetries(call: Call): Promise<Attempt> {
-  const { mutation, tokens, signal, retryForMs } = call;
-  let credentials = await raceAbort(tokens.get(), signal);
-  let isTokenFresh = false;
+  const { mutation, signal, retryForMs } = call;
+  let { credentials } = call;
   let attempt: Attempt = { kind: 'failure', error: new Error('It is too late for a retry') };
   const giveUpAt = performance.now() + retryForMs;
 
@@ -46,14 +69,15 @@ export async function sendWithRetries(call: Call): Promise<Attempt> {
 
     const isTokenRefused = attempt.kind !== 'failure' && attempt.response.status === 401;
     if (isTokenRefused) {
-      if (isTokenFresh) return attempt;
-      credentials = await raceAbort(tokens.renew(credentials), signal);
-      // The request of a user who has signed out must not run as that of a visitor.
-      if (credentials.authorization === null) return attempt;
-      isTokenFresh = true;
+      const renewed = await renewForSameUser(credentials, call);
+      if (renewed === 'refused') return attempt;
+      if (renewed === 'userChanged')
+        return { kind: 'result', response: respondUserChanged(), result: userChanged };
+      credentials = renewed;
       continue;
     }
-    isTokenFresh = false;
+    // Even a fresh token can expire before the next attempt.
+    credentials = { ...credentials, origin: 'cache' };
 
     const minPauseMs = findMinPauseMs(attempt);
     if (minPauseMs === null) return attempt;

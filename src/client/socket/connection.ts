@@ -19,6 +19,10 @@ export class Connection {
   #socket: Socket | null = null;
   readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
 
+  get socket(): object | null {
+    return this.#socket;
+  }
+
   get isOpen(): boolean {
     return this.#socket !== null;
   }
@@ -29,6 +33,8 @@ export class Connection {
   }
 
   noteClosed(): void {
+    // After `terminate()`, a late event would move the cursor of its subscription without reaching the application.
+    if (this.#socket !== null) this.#socket.onmessage = null;
     this.#socket = null;
     for (const name of this.#timers.keys()) this.clearTimer(name);
   }

@@ -1,59 +1,93 @@
 import { isObject, type JsonObject } from '../json.js';
 import { MutationAttempts } from '../mutation-attempts.js';
-import { addExtensions, findOperationKind, getExtensions } from '../operation.js';
+import {
+  addExtensions,
+  findOperationKind,
+  getExtensions,
+  hasOneResult,
+  type OperationKind,
+} from '../operation.js';
 import { getRetryAfterMs, isRetryable, type Result } from '../results.js';
 import { chooseBackoffMs, defaultRetryForMs } from '../time.js';
+import type { Owner } from './session.js';
 
 /** With these, a refused operation is repeated for about half a minute, like a request over HTTP. */
 const maxRefusals = 12;
 export const maxBackoffMs = 5_000;
 
-/** graphql-ws cannot be kept from sending an open operation again. This request takes the place of an expired mutation. */
+/** graphql-ws cannot be kept from sending an open operation again. This request takes the place of an operation that must not run. */
 const harmlessRequest = { query: '{ __typename }' };
 const tooLate: Result = { errors: [{ message: 'The connection was lost for too long' }] };
 
 /** One operation of a graphql-ws client, across its connections. */
 export class SocketOperation {
   readonly request: JsonObject;
+  readonly owner: Owner;
   /** Null if the operation writes nothing. */
   readonly #mutation: MutationAttempts | null = null;
-  readonly #isKindKnown: boolean;
+  readonly #kind: OperationKind;
+  readonly #hasOneResult: boolean;
   #isInFlight = false;
-  #isExpired = false;
+  /** The last result of an operation that the client has given up. */
+  #failure: Result | null = null;
   #hasResult = false;
+  #isFinished = false;
   #cursor: string | null = null;
   #refusals = 0;
 
-  constructor(request: JsonObject) {
+  constructor(request: JsonObject, owner: Owner) {
     this.request = request;
-    const kind = findOperationKind(request);
-    this.#isKindKnown = kind !== 'unknown';
-    if (kind === 'mutation' || kind === 'unknown')
+    this.owner = owner;
+    this.#kind = findOperationKind(request);
+    this.#hasOneResult = hasOneResult(request);
+    if (this.#kind === 'mutation' || this.#kind === 'unknown')
       this.#mutation = new MutationAttempts(getExtensions(request)['idempotencyKey']);
+  }
+
+  get canWrite(): boolean {
+    return this.#mutation !== null && !this.#hasResult && this.#cursor === null;
+  }
+
+  /** True if the application has the last result. The connection can still be lost before the message `complete`. */
+  get isFinished(): boolean {
+    return this.#isFinished;
   }
 
   /** Returns the request of the next attempt. */
   begin(): JsonObject {
-    const resumeAfter = this.#cursor;
-    const request = resumeAfter === null ? this.request : addExtensions(this.request, { resumeAfter });
+    if (this.#failure !== null || this.#isFinished) return harmlessRequest;
+    const request = this.#addResumption();
     if (this.#mutation === null) return request;
 
     if (this.#isInFlight) this.#mutation.noteLoss();
     this.#isInFlight = true;
     // A hash can stand for a subscription, which never expires. The gateway knows the kind, and checks the age of a mutation.
-    const keyed = this.#mutation.begin(request, this.#isKindKnown ? defaultRetryForMs : Infinity);
-    this.#isExpired = keyed === null;
+    const keyed = this.#mutation.begin(request, this.#kind === 'unknown' ? Infinity : defaultRetryForMs);
+    if (keyed === null) this.giveUp(tooLate);
     return keyed ?? harmlessRequest;
+  }
+
+  /** Prevents further attempts. Returns the last result: the reason, or OUTCOME_UNKNOWN if a mutation may have been applied. */
+  giveUp(reason: Result): Result {
+    if (this.#isInFlight) this.#mutation?.noteLoss();
+    this.#failure ??= this.#conclude(reason);
+    return this.#failure;
   }
 
   /** Notes a result, and returns what the application gets for it. */
   receive(result: Result): Result {
+    const concluded = this.#failure ?? this.#conclude(result);
     this.#refusals = 0;
-    this.#cursor = findCursor(result) ?? this.#cursor;
-    // Only subscriptions and live queries have several results.
-    if (this.#hasResult && !this.#isKindKnown) return result;
+    // A gateway before 0.8 reports no cursors. If the event has none either, an earlier cursor would repeat the event.
+    if (isObject(result.data)) this.#cursor = findCursor(result);
     this.#hasResult = true;
-    return this.#mutation?.conclude(this.#isExpired ? tooLate : result) ?? result;
+    this.#isFinished = this.#hasOneResult || this.#failure !== null;
+    return concluded;
+  }
+
+  /** Notes where the subscription resumes, as reported by src/http/sockets/cursor-reporter.ts. */
+  noteCursor(cursor: unknown): void {
+    if (typeof cursor === 'string') this.#cursor = cursor;
   }
 
   /** Notes errors that end the operation on the gateway. Returns the pause before a retry, or null if the errors are final. */
@@ -65,6 +99,16 @@ export class SocketOperation {
 
     this.#refusals += 1;
     return getRetryAfterMs(refusal) + chooseBackoffMs(this.#refusals, maxBackoffMs);
+  }
+
+  #addResumption(): JsonObject {
+    if (this.#kind === 'query' || this.#kind === 'mutation') return this.request;
+    const request = addExtensions(this.request, { reportCursor: true });
+    return this.#cursor === null ? request : addExtensions(request, { resumeAfter: this.#cursor });
+  }
+
+  #conclude(result: Result): Result {
+    return this.#mutation !== null && this.canWrite ? this.#mutation.conclude(result) : result;
   }
 }
 

@@ -1,23 +1,24 @@
 import { isObject, type JsonObject } from '../json.js';
+import { createIdempotencyKey } from '../operation.js';
 import { assertNoOtherOptions } from '../options.js';
 import { chooseBackoffMs, defaultTimeoutMs, sleep } from '../time.js';
-import { type Credentials, type GetToken, Tokens } from '../tokens.js';
+import type { TokenOptions } from '../tokens.js';
 import { Connection } from './connection.js';
 import { MessageRewriter } from './messages.js';
+import { Session } from './session.js';
 import { maxBackoffMs } from './socket-operation.js';
 
-/** The argument of `createSocketOptions`. */
-export interface SocketSettings {
+/** The argument of `createSocketOptions`. If `getToken` throws, the event `closed` has the reason, and the client tries again. */
+export interface SocketSettings extends TokenOptions {
   /** The gateway's `/graphql`, with `http`, `https`, `ws` or `wss`. On a page, the URL can be relative. */
   readonly url: string | URL;
-  /** Supplies the token of each connection. If it throws, the event `closed` has the reason, and the client tries again. */
-  readonly getToken?: GetToken | undefined;
 }
 
 /** Options for `createClient` of graphql-ws. Add others beside them, and add listeners with `client.on`. */
 export interface SocketOptions {
   readonly url: () => Promise<string>;
   readonly connectionParams: () => Promise<Record<string, string>>;
+  readonly generateID?: (request: unknown) => string;
   readonly keepAlive: number;
   readonly connectionAckWaitTimeout: number;
   readonly retryAttempts: number;
@@ -42,45 +43,51 @@ const refusedTokenCloseCode = 4403;
 
 /**
  * Creates the options for one graphql-ws client. The client reconnects without end, renews a refused token, resumes a
- * subscription to changes after its last `cursor`, and applies no mutation twice. Its operations fail if a renewed token is refused too.
+ * subscription to changes without a gap, and applies no mutation twice. Its operations fail if their user changes, or if a renewed
+ * token is refused too.
  */
-export function createSocketOptions({ url, getToken, ...others }: SocketSettings): SocketOptions {
-  const advice = 'write createClient({ ...createSocketOptions({ url, getToken }), otherOption })';
+export function createSocketOptions(settings: SocketSettings): SocketOptions {
+  return setUpSocket(settings).options;
+}
+
+/** Returns the options of one graphql-ws client, and the rewriter that knows its operations. */
+export function setUpSocket(settings: SocketSettings): { options: SocketOptions; rewriter: MessageRewriter } {
+  const { url, getToken, userClaims, ...others } = settings;
+  const advice =
+    'write createSocket((options) => createClient({ ...options, otherOption }), { url, getToken, userClaims, deadlineMs })';
   assertNoOtherOptions('createSocketOptions', others, advice);
   const socketUrl = parseSocketUrl(url);
-  const tokens = new Tokens(getToken, defaultTimeoutMs);
+  const session = new Session({ getToken, userClaims });
   const connection = new Connection();
-  const rewriter = new MessageRewriter(connection);
-  // Null if `getToken` has failed.
-  let credentials: Credentials | null = null;
-  let tokenError: unknown;
-  let refusedCredentials: Credentials | null = null;
-  // True from a renewal until the gateway accepts the connection.
-  let isTryingFreshToken = false;
+  const rewriter = new MessageRewriter(connection, session);
+  let tokenFailure: string | null = null;
 
-  return {
+  const options: SocketOptions = {
     // The token is fetched before the socket opens, because the gateway waits only 3 s for the first message.
     async url() {
-      isTryingFreshToken = false;
       try {
-        credentials = await (refusedCredentials === null ? tokens.get() : tokens.renew(refusedCredentials));
-        isTryingFreshToken = refusedCredentials !== null;
-        refusedCredentials = null;
+        await session.prepareConnection();
+        tokenFailure = null;
       } catch (error) {
-        credentials = null;
-        tokenError = error;
+        tokenFailure = `No token: ${String(error)}`;
       }
       return socketUrl;
     },
     async connectionParams(): Promise<Record<string, string>> {
-      if (credentials === null) {
+      if (tokenFailure !== null) {
         // An exception would end all operations, and empty parameters would run them as a visitor.
-        connection.terminate(`No token: ${String(tokenError)}`);
+        connection.terminate(tokenFailure);
         // This invalid token is sent only if the application has replaced `on`, so that the socket is still open.
         return { Authorization: 'Bearer' };
       }
-      const { authorization } = credentials;
+      const { authorization } = session.credentials;
       return authorization === null ? {} : { Authorization: authorization };
+    },
+    // No other hook runs when an operation begins without a connection.
+    generateID(request) {
+      const id = createIdempotencyKey();
+      if (isObject(request)) rewriter.register(id, request);
+      return id;
     },
     keepAlive: pingIntervalMs,
     connectionAckWaitTimeout: defaultTimeoutMs,
@@ -88,9 +95,10 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
     // By default a refused connection is final, as during a restart of the gateway.
     shouldRetry(event) {
       if (!isObject(event) || event['code'] !== refusedTokenCloseCode) return true;
-      refusedCredentials ??= credentials;
+      if (tokenFailure !== null) return true;
+      session.noteRefused();
       // graphql-ws passes the error to each open operation.
-      if (isTryingFreshToken)
+      if (session.credentials.origin === 'renewal')
         throw new Error(`The gateway has refused a fresh token too: ${String(event['reason'])}`, {
           cause: event,
         });
@@ -103,10 +111,11 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
       key === '' && isObject(value) ? rewriter.rewriteIncoming(value) : value,
     on: {
       opened: (socket) => connection.noteOpened(socket),
-      connected() {
-        isTryingFreshToken = false;
+      connected: () => session.noteAccepted(),
+      closed() {
+        connection.noteClosed();
+        session.noteClosed();
       },
-      closed: () => connection.noteClosed(),
       ping(isReceived) {
         if (!isReceived)
           connection.setTimer('pong', { delayMs: pongTimeoutMs, run: () => connection.terminate('No pong') });
@@ -116,6 +125,7 @@ export function createSocketOptions({ url, getToken, ...others }: SocketSettings
       },
     },
   };
+  return { options, rewriter };
 }
 
 function parseSocketUrl(url: unknown): string {

@@ -3,6 +3,7 @@ import { decodeList, encodeList } from '../../../src/records/query/cursor.js';
 import { checkChangesByRow } from '../../../tools/testkit/check-changes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { follow, summaryOf, textsOf, waitForList, type LiveList } from '../../support/changes.js';
+import { receiveAfterReconnect } from '../../support/clients.js';
 import { useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 
 const fields = [
@@ -62,6 +63,14 @@ test('a subscription without a cursor has no earlier changes', async () => {
   const events = gateway().subscribe('subscription { noteChanged { id } }');
   await waitFor('an event', () => write(20).then(() => events.length > 0));
   expect(events[0]).toEqual({ id: '19' });
+});
+
+test('the client module misses no change if it reconnects before its first event', async () => {
+  const result = await receiveAfterReconnect('subscription { noteChanged { id } }', {
+    url: new URL('/graphql', gateway().url).href,
+    write: () => write(5),
+  });
+  expect(result).toEqual({ data: { noteChanged: { id: '4' } } });
 });
 
 test('a space without a sharding key is followed on its shard', async () => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
+import { receiveAfterReconnect } from '../../support/clients.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 
 /* Subscriptions to children whose rule asks for their parent, and computed fields that depend on the caller. */
@@ -126,4 +127,13 @@ test('an optional argument that is omitted changes nothing, and the second funct
   expect(await edit('text: "C"')).toEqual(['ann', { id: 1, text: 'C', note: 'N' }]);
   expect(await edit('note: null')).toEqual(['ann', { id: 1, text: 'C', note: null }]);
   expect(await ann.codesOf('mutation { edit(id: 1, text: null) }')).toEqual(['BAD_USER_INPUT']);
+});
+
+test('the client module misses no child if it reconnects before its first event', async () => {
+  const result = await receiveAfterReconnect('subscription { lineChanged { id } }', {
+    url: new URL('/graphql', ann.url).href,
+    token: ann.headers['authorization']?.replace('Bearer ', ''),
+    write: () => addBill(ann, 90),
+  });
+  expect(result).toEqual({ data: { lineChanged: { id: '901' } } });
 });

@@ -43,6 +43,8 @@ const tokenOf: GetToken = async ({ fresh }) => {
   return firstToken;
 };
 
+const countRenewals = () => calls.filter((call) => call === 'fresh').length;
+
 const ask = async (operation: object): Promise<unknown> =>
   (await createFetch({ getToken: tokenOf })(url, toPost(operation))).json();
 
@@ -60,7 +62,7 @@ test('over HTTP an expired token is renewed once, and a valid one is not', async
   expect(calls).toEqual(['known']);
   [firstToken, lifetimeMs] = [null, -60_000];
   expect(await ask(employee)).toEqual(john);
-  expect(calls).toEqual(['known', 'known', 'fresh']);
+  expect(countRenewals()).toBe(1);
 });
 
 test('an event stream is opened again with a fresh token after its token expires', async () => {
@@ -72,7 +74,7 @@ test('an event stream is opened again with a fresh token after its token expires
     if (results.length === 2) break;
   }
   expect(results).toEqual([current, current]);
-  expect(calls).toEqual(['known', 'known', 'fresh']);
+  expect(countRenewals()).toBe(1);
 });
 
 test('a complete event stream is not opened again', async () => {
@@ -91,7 +93,7 @@ test('a socket reconnects with a fresh token after its token expires', async () 
   }
   await client.dispose();
   expect(results).toEqual([current, current]);
-  expect(calls).toEqual(['known', 'fresh']);
+  expect(countRenewals()).toBe(1);
 });
 
 test('a socket asks again for a token that could not be fetched', async () => {

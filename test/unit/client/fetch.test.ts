@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createFetch, type FetchOptions, type GetToken } from '../../../src/client/client.js';
 import { findOperationKind } from '../../../src/client/operation.js';
+import { sleep } from '../../../src/client/time.js';
+import { createUnsignedToken } from './unsigned-token.js';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] }));
 afterEach(() => void vi.useRealTimers());
@@ -236,6 +238,7 @@ test('a persisted mutation keeps its key when the next gateway asks for the text
 test.each<[object, string]>([
   [{ token: 'a' }, 'no option "token"'],
   [{ getToken: 'a' }, 'must be a function'],
+  [{ userClaims: 'tenant' }, 'must be a list'],
   [{ retryForMs: 600_000 }, 'from 0 to 50000'],
   [{ timeoutMs: '5' }, 'timeoutMs must be a number'],
 ])('the options %j are refused', (options, message) => {
@@ -252,4 +255,64 @@ test.each([
   ['', null, 'unknown'],
 ])('the kind of %j with the name %s is %s', (query, operationName, kind) => {
   expect(findOperationKind({ query, operationName })).toBe(kind);
+});
+
+const annClaims = { iss: 'a', sub: 'ann', org: { id: 1 } };
+const annToken = createUnsignedToken(annClaims);
+
+test('a request neither waits for the renewal of another caller, nor gets its token', async () => {
+  let token: string | null = annToken;
+  const getToken: GetToken = ({ fresh }) => (fresh ? sleep(1_000).then(() => annToken) : token);
+  const { fetch, sent } = connect([refuseToken, succeed], { getToken });
+  const responses = [fetch(url, post(mutation))];
+  await vi.advanceTimersByTimeAsync(100);
+  for (token of ['bob', null]) responses.push(fetch(url, post(mutation)));
+  await settle(Promise.all(responses));
+  expect(sent.slice(1, 3).map((each) => each.headers.get('authorization'))).toEqual(['Bearer bob', null]);
+});
+
+test('two clients share the renewal of a token', async () => {
+  const renew = vi.fn<() => Promise<string>>(() => sleep(100).then(() => annToken));
+  const clients = [1, 2].map(() =>
+    connect([refuseToken, succeed], { getToken: ({ fresh }) => (fresh ? renew() : annToken) }),
+  );
+  await settle(Promise.all(clients.map(({ fetch }) => fetch(url, post(mutation)))));
+  expect(renew).toHaveBeenCalledOnce();
+});
+
+test.each([{ sub: 'bob' }, { iss: 'b' }, { org: { id: 2 } }])(
+  'a request is not repeated as the user %j',
+  async (claims) => {
+    const getToken: GetToken = ({ fresh }) =>
+      fresh ? createUnsignedToken({ ...annClaims, ...claims }) : annToken;
+    const options = { getToken, ...('org' in claims && { userClaims: ['org.id'] }) };
+    const message = expect.stringContaining('The user has changed');
+    expect(await connect([refuseToken, succeed], options).ask()).toMatchObject({ errors: [{ message }] });
+    expect(await connect([disconnect, refuseToken, succeed], options).ask()).toMatchObject(unknown);
+    const route = connect([refuseToken, succeed], options).fetch(new URL('/routes/a', url));
+    expect(await route).toHaveProperty('status', 401);
+  },
+);
+
+test('a response stays readable although its clone would stall, as with node-fetch', async () => {
+  const clone = () => new Response(new ReadableStream());
+  const reply: Reply = () => Object.assign(Response.json(added), { clone });
+  expect(await connect([reply]).ask()).toEqual(added);
+});
+
+test.each(['/graphql', '/routes/a'])('a mock gets the relative URL %s as it is', async (path) => {
+  const fetch = createFetch({ fetch: async (input) => Response.json({ data: { input } }) });
+  const response = await fetch(path, post(mutation));
+  expect(await response.json()).toEqual({ data: { input: path } });
+});
+
+test('a relative URL that the underlying fetch refuses is not retried', async () => {
+  await expect(connect([succeed]).fetch('/graphql', post(mutation))).rejects.toThrow('Failed to parse URL');
+});
+
+test('a streamed body is sent again with a fresh token', async () => {
+  const { fetch, sent } = connect([refuseToken, succeed], { getToken: () => 'token' });
+  const { body } = Response.json({ extensions: { a: 1 } });
+  await fetch(new URL('/import/a', url), { method: 'POST', body, duplex: 'half' });
+  expect(sent.map(({ extensions }) => extensions)).toEqual([{ a: 1 }, { a: 1 }]);
 });

@@ -1,6 +1,8 @@
 import { createClient } from 'graphql-ws';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { createSocketOptions } from '../../../src/client/client.js';
+import { createSocket, createSocketOptions, type SocketOptions } from '../../../src/client/client.js';
+import { sleep } from '../../../src/client/time.js';
+import { createUnsignedToken } from './unsigned-token.js';
 
 interface Message {
   readonly type: string;
@@ -126,4 +128,63 @@ test('an operation outlives its tokens, and fails only if a fresh token is refus
     await vi.advanceTimersByTimeAsync(1_000);
   }
   expect(received).toMatchObject([{ message: 'The gateway has refused a fresh token too: Expired' }]);
+});
+
+const url = 'http://127.0.0.1/graphql';
+const add = { query: 'mutation { add }' };
+const connect = (options: SocketOptions) => createClient({ ...options, webSocketImpl: FakeSocket });
+const countMutations = () => sent.filter(({ payload }) => payload?.query === add.query).length;
+
+test.each([
+  { afterMs: 0, count: 0, code: 'UNAUTHENTICATED' },
+  { afterMs: 10, count: 1, code: 'OUTCOME_UNKNOWN' },
+])(
+  'a mutation that was sent $count times ends with $code when the user changes',
+  async ({ afterMs, count, code }) => {
+    let sub = 'ann';
+    const client = connect(createSocketOptions({ url, getToken: () => createUnsignedToken({ sub }) }));
+    const results = client.iterate(add);
+    await vi.advanceTimersByTimeAsync(afterMs);
+    sub = 'bob';
+    client.terminate();
+    await vi.advanceTimersByTimeAsync(200);
+    reply('next', { data: { __typename: 'Query' } });
+    expect((await results.next()).value).toMatchObject({ errors: [{ extensions: { code } }] });
+    expect(countMutations()).toBe(count);
+  },
+);
+
+test('an operation does not use the connection of the previous user', async () => {
+  let sub = 'ann';
+  const client = connect(createSocketOptions({ url, getToken: () => createUnsignedToken({ sub }) }));
+  client.iterate({ query: 'subscription { a }' });
+  await vi.advanceTimersByTimeAsync(10);
+  sub = 'bob';
+  client.iterate(add);
+  await vi.advanceTimersByTimeAsync(200);
+  expect(sockets).toHaveLength(2);
+  expect(sent.slice(1).map(({ payload }) => payload?.query)).toEqual(['{ __typename }', add.query]);
+});
+
+test.each([
+  { deadlineMs: 500, count: 0, code: 'DEADLINE_EXCEEDED' },
+  { deadlineMs: 3_000, count: 1, code: 'OUTCOME_UNKNOWN' },
+])(
+  'a mutation that was sent $count times ends with $code at its deadline',
+  async ({ deadlineMs, count, code }) => {
+    const getToken = () => sleep(1_000).then(() => 'token');
+    const results = createSocket(connect, { url, getToken, deadlineMs }).iterate(add);
+    await vi.advanceTimersByTimeAsync(deadlineMs);
+    expect((await results.next()).value).toMatchObject({ errors: [{ extensions: { code } }] });
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(countMutations()).toBe(count);
+  },
+);
+
+test('a mutation has one result if the connection breaks before its completion', async () => {
+  const { received } = await start(add.query);
+  reply('next', { data: { add: 1 } });
+  await reconnect();
+  reply('next', { data: { add: 1 } });
+  expect(received).toHaveLength(1);
 });
