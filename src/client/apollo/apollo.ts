@@ -14,6 +14,7 @@ import { throwError } from 'rxjs';
 import { createFetch, type FetchOptions } from '../http/fetch.js';
 import { assertNoOtherOptions } from '../options.js';
 import { createLiveLink } from './live-link.js';
+import { createOverwriteLink, type OverwriteCheck } from './overwrites.js';
 import { dataIdFromObject, documentTransform } from './previous-rows.js';
 
 export { listPolicy } from './list-policy.js';
@@ -48,7 +49,17 @@ export interface ApolloOptions {
 
 /** Creates the options for one `ApolloClient`. Queries and mutations use `createFetch`, so do not add a `RetryLink`. */
 export function createApolloOptions(settings: ApolloSettings): ApolloOptions {
-  const { url, socket, typePolicies = {}, getToken, timeoutMs, retryForMs, fetch, ...others } = settings;
+  const {
+    url,
+    socket,
+    typePolicies = {},
+    getToken,
+    userClaims,
+    timeoutMs,
+    retryForMs,
+    fetch,
+    ...others
+  } = settings;
   assertNoOtherOptions(
     'createApolloOptions',
     others,
@@ -58,9 +69,14 @@ export function createApolloOptions(settings: ApolloSettings): ApolloOptions {
   if (socket !== undefined && typeof socket.subscribe !== 'function')
     throw new TypeError(`socket must be a graphql-ws client: ${socketAdvice}`);
 
-  const httpLink = new HttpLink({ uri: url, fetch: createFetch({ getToken, timeoutMs, retryForMs, fetch }) });
+  const gatewayFetch = createFetch({ getToken, userClaims, timeoutMs, retryForMs, fetch });
+  const httpLink = new HttpLink({ uri: url, fetch: gatewayFetch });
+  const checks = new Set<OverwriteCheck>();
   return {
-    link: ApolloLink.split(needsSocket, createSocketLink(socket), httpLink),
+    link: ApolloLink.from([
+      ApolloLink.split(isLive, createLiveLink(checks), createOverwriteLink(checks)),
+      ApolloLink.split(needsSocket, createSocketLink(socket), httpLink),
+    ]),
     cache: new InMemoryCache({ typePolicies, dataIdFromObject }),
     documentTransform,
     // A live query must reach the gateway although the cache has an answer, and go on after an error.
@@ -71,8 +87,7 @@ export function createApolloOptions(settings: ApolloSettings): ApolloOptions {
 const socketAdvice = 'pass socket: createClient(createSocketOptions({ url })) to createApolloOptions';
 
 function createSocketLink(socket: ApolloSettings['socket']): ApolloLink {
-  if (socket !== undefined)
-    return ApolloLink.split(isLive, createLiveLink()).concat(new GraphQLWsLink(socket));
+  if (socket !== undefined) return new GraphQLWsLink(socket);
   const message = `Subscriptions and live queries need a WebSocket: ${socketAdvice}`;
   return new ApolloLink(() => throwError(() => new TypeError(message)));
 }

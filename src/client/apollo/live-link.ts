@@ -1,16 +1,19 @@
 import { ApolloLink, type ObservableQuery } from '@apollo/client';
 import { canonicalStringify, print } from '@apollo/client/utilities';
 import { type DocumentNode, visit } from 'graphql';
-import { Observable, type Subscription } from 'rxjs';
+import { concatMap, Observable, of, type Subscription } from 'rxjs';
+import { isUserChange } from '../users.js';
+import { OverwriteCheck } from './overwrites.js';
 
 // The gateway ends a live query this long after its last component, at the latest.
 const unusedCheckMs = 1_000;
 
 /**
  * Apollo resolves `refetch()` and its other promises only when a link completes. This link completes with the first result of a
- * live query, and writes the later results to the cache for as long as the query is watched.
+ * live query, and writes the later results to the cache for as long as the query is watched. Meanwhile the query has
+ * an entry in `checks`.
  */
-export function createLiveLink(): ApolloLink {
+export function createLiveLink(checks: Set<OverwriteCheck>): ApolloLink {
   const open = new Map<string, Subscription>();
   return new ApolloLink((operation, forward) => {
     const { client, query, variables } = operation;
@@ -23,8 +26,10 @@ export function createLiveLink(): ApolloLink {
     return new Observable((observer) => {
       let previous: ApolloLink.Result | null = null;
       const timer = setInterval(() => previous !== null && closeIfUnused(), unusedCheckMs);
-      const subscription = forward(operation).subscribe({
+      const check = new OverwriteCheck(operation, () => findWatchers().forEach(refetch));
+      const subscription = followCurrentUser(operation, forward).subscribe({
         next(result) {
+          check.stop();
           const hadErrors = previous?.errors !== undefined;
           if (previous === null) begin(result);
           else for (const watcher of findWatchers()) update(watcher, result, { hadErrors });
@@ -35,6 +40,8 @@ export function createLiveLink(): ApolloLink {
       });
       subscription.add(() => {
         clearInterval(timer);
+        check.stop();
+        checks.delete(check);
         if (open.get(key) === subscription) open.delete(key);
       });
 
@@ -42,6 +49,7 @@ export function createLiveLink(): ApolloLink {
         previous = result;
         open.get(key)?.unsubscribe();
         open.set(key, subscription);
+        checks.add(check);
         observer.next(result);
         observer.complete();
         closeIfUnused();
@@ -52,6 +60,16 @@ export function createLiveLink(): ApolloLink {
       return () => previous === null && subscription.unsubscribe();
     });
   });
+}
+
+/** The socket ends a live query when its user changes. A page shows the data of the current user, so a new query begins. */
+function followCurrentUser(
+  operation: ApolloLink.Operation,
+  forward: ApolloLink.ForwardFunction,
+): Observable<ApolloLink.Result> {
+  const passOrRestart = (result: ApolloLink.Result) =>
+    isUserChange(result) ? followCurrentUser(operation, forward) : of(result);
+  return forward(operation).pipe(concatMap(passOrRestart));
 }
 
 function update(watcher: ObservableQuery, result: ApolloLink.Result, { hadErrors }: { hadErrors: boolean }) {

@@ -114,3 +114,17 @@ test('a watcher gets the error that ends its live query', async () => {
   await gateway.server.api.replace({ spaces }, async () => {});
   await poll(() => watcher.getCurrentResult().error?.message).toContain('Cannot query field "name"');
 });
+
+test.each(['query', 'mutation'])(
+  'the late response of a %s does not leave an old value on a live page',
+  async (kind) => {
+    const data = { row: { __typename: 'Employee', id: '1', name: 'Old' } };
+    client = createApolloClient(`${gateway.url}/graphql`, socket, async () => Response.json({ data }));
+    const { names } = watch(liveList, { first: 2 });
+    await poll(names).toBe('AB');
+    const query = gql(`${kind} { row { id name } }`);
+    await (kind === 'query' ? client.query({ query }) : client.mutate({ mutation: query }));
+    await poll(() => client.extract()).toMatchObject({ 'Employee:1': { name: 'A' } });
+    await poll(names).toBe('AB');
+  },
+);
