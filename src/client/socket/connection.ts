@@ -34,7 +34,7 @@ export class Connection {
 
   noteClosed(): void {
     // After `terminate()`, a late event would move the cursor of its subscription without reaching the application.
-    if (this.#socket !== null) this.#socket.onmessage = null;
+    if (this.#socket !== null) Object.assign(this.#socket, { onmessage: null });
     this.#socket = null;
     for (const name of this.#timers.keys()) this.clearTimer(name);
   }

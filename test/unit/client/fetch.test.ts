@@ -295,8 +295,8 @@ test.each([{ sub: 'bob' }, { iss: 'b' }, { org: { id: 2 } }])(
 );
 
 test('a response stays readable although its clone would stall, as with node-fetch', async () => {
-  const clone = () => new Response(new ReadableStream());
-  const reply: Reply = () => Object.assign(Response.json(added), { clone });
+  const reply: Reply = () =>
+    Object.assign(Response.json(added), { clone: () => new Response(new ReadableStream()) });
   expect(await connect([reply]).ask()).toEqual(added);
 });
 

@@ -133,6 +133,7 @@ test('an operation outlives its tokens, and fails only if a fresh token is refus
 const url = 'http://127.0.0.1/graphql';
 const add = { query: 'mutation { add }' };
 const connect = (options: SocketOptions) => createClient({ ...options, webSocketImpl: FakeSocket });
+const getTokenSlowly = () => sleep(1_000).then(() => 'token');
 const countMutations = () => sent.filter(({ payload }) => payload?.query === add.query).length;
 
 test.each([
@@ -172,8 +173,7 @@ test.each([
 ])(
   'a mutation that was sent $count times ends with $code at its deadline',
   async ({ deadlineMs, count, code }) => {
-    const getToken = () => sleep(1_000).then(() => 'token');
-    const results = createSocket(connect, { url, getToken, deadlineMs }).iterate(add);
+    const results = createSocket(connect, { url, getToken: getTokenSlowly, deadlineMs }).iterate(add);
     await vi.advanceTimersByTimeAsync(deadlineMs);
     expect((await results.next()).value).toMatchObject({ errors: [{ extensions: { code } }] });
     await vi.advanceTimersByTimeAsync(5_000);
