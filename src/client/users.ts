@@ -1,5 +1,5 @@
 import { isObject, tryParseJson } from './json.js';
-import { isResult, type Result } from './results.js';
+import type { Result } from './results.js';
 
 /** A token, and the user that it names. */
 export interface Caller {
@@ -19,10 +19,6 @@ export const userChanged: Result = {
     },
   ],
 };
-
-export function isUserChange(result: unknown): boolean {
-  return isResult(result) && result.errors?.[0]?.extensions?.['userChanged'] === true;
-}
 
 /** True after a sign-in, a sign-out or a switch of users. A token that is not a JWT can belong to any user. */
 export function hasUserChanged(before: Caller, after: Caller): boolean {

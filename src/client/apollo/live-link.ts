@@ -1,8 +1,7 @@
 import { ApolloLink, type ObservableQuery } from '@apollo/client';
 import { canonicalStringify, print } from '@apollo/client/utilities';
 import { type DocumentNode, visit } from 'graphql';
-import { concatMap, Observable, of, type Subscription } from 'rxjs';
-import { isUserChange } from '../users.js';
+import { Observable, type Subscription } from 'rxjs';
 import { OverwriteCheck } from './overwrites.js';
 
 // The gateway ends a live query this long after its last component, at the latest.
@@ -27,7 +26,7 @@ export function createLiveLink(checks: Set<OverwriteCheck>): ApolloLink {
       let previous: ApolloLink.Result | null = null;
       const timer = setInterval(() => previous !== null && closeIfUnused(), unusedCheckMs);
       const check = new OverwriteCheck(operation, () => findWatchers().forEach(refetch));
-      const subscription = followCurrentUser(operation, forward).subscribe({
+      const subscription = forward(operation).subscribe({
         next(result) {
           check.stop();
           const hadErrors = previous?.errors !== undefined;
@@ -60,16 +59,6 @@ export function createLiveLink(checks: Set<OverwriteCheck>): ApolloLink {
       return () => previous === null && subscription.unsubscribe();
     });
   });
-}
-
-/** The socket ends a live query when its user changes. A page shows the data of the current user, so a new query begins. */
-function followCurrentUser(
-  operation: ApolloLink.Operation,
-  forward: ApolloLink.ForwardFunction,
-): Observable<ApolloLink.Result> {
-  const passOrRestart = (result: ApolloLink.Result) =>
-    isUserChange(result) ? followCurrentUser(operation, forward) : of(result);
-  return forward(operation).pipe(concatMap(passOrRestart));
 }
 
 function update(watcher: ObservableQuery, result: ApolloLink.Result, { hadErrors }: { hadErrors: boolean }) {

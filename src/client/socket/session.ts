@@ -15,7 +15,7 @@ export interface Owner {
 /** Whether an operation may use the current connection. */
 export type Admission = 'send' | 'wait' | 'reconnect' | 'refuse';
 
-/** The tokens of one graphql-ws client. A connection has one user, and carries only the operations of that user. */
+/** The tokens of one graphql-ws client. A connection has one user, and carries only the queries and mutations of that user. */
 export class Session {
   readonly #tokens: Tokens;
   readonly #hasTokens: boolean;
@@ -82,12 +82,17 @@ export class Session {
     return owner;
   }
 
-  decideAdmission({ caller, connectionCount }: Owner, { canWrite }: { canWrite: boolean }): Admission {
+  decideAdmission(
+    { caller, connectionCount }: Owner,
+    { canWrite, isStream }: { canWrite: boolean; isStream: boolean },
+  ): Admission {
     if (caller === null) return 'wait';
     if (!hasUserChanged(caller, this.#credentials)) return 'send';
     const isConnectionOlder = connectionCount === this.#connectionCount;
     if (isConnectionOlder) return 'reconnect';
 
+    // Pages rely on `terminate()` to show the data of the next user.
+    if (isStream) return 'send';
     const continuesAfterSignIn = caller.authorization === null && (!canWrite || this.#refusesVisitors);
     return continuesAfterSignIn ? 'send' : 'refuse';
   }

@@ -31,6 +31,7 @@ export class SocketOperation {
   /** The last result of an operation that the client has given up. */
   #failure: Result | null = null;
   #hasResult = false;
+  #hasSucceeded = false;
   #isFinished = false;
   #cursor: string | null = null;
   #refusals = 0;
@@ -46,6 +47,13 @@ export class SocketOperation {
 
   get canWrite(): boolean {
     return this.#mutation !== null && !this.#hasResult && this.#cursor === null;
+  }
+
+  /** True for a subscription or a live query. */
+  get isStream(): boolean {
+    if (this.#kind !== 'unknown') return !this.#hasOneResult;
+    // A hash can also stand for a mutation. After a success, its key keeps that mutation from running again.
+    return this.#hasSucceeded || this.#cursor !== null;
   }
 
   /** True if the application has the last result. The connection can still be lost before the message `complete`. */
@@ -81,6 +89,7 @@ export class SocketOperation {
     // A gateway before 0.8 reports no cursors. If the event has none either, an earlier cursor would repeat the event.
     if (isObject(result.data)) this.#cursor = findCursor(result);
     this.#hasResult = true;
+    this.#hasSucceeded ||= concluded.errors === undefined;
     this.#isFinished = this.#hasOneResult || this.#failure !== null;
     return concluded;
   }

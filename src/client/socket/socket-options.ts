@@ -43,7 +43,8 @@ const refusedTokenCloseCode = 4403;
 
 /**
  * Creates the options for one graphql-ws client. The client reconnects without end, renews a refused token, resumes a
- * subscription to changes without a gap, and applies no mutation twice. Its operations fail if their user changes, or if a renewed
+ * subscription to changes without a gap, and applies no mutation twice. Queries and mutations fail if their user changes.
+ * All operations fail if a renewed
  * token is refused too.
  */
 export function createSocketOptions(settings: SocketSettings): SocketOptions {

@@ -164,7 +164,7 @@ test('an operation does not use the connection of the previous user', async () =
   client.iterate(add);
   await vi.advanceTimersByTimeAsync(200);
   expect(sockets).toHaveLength(2);
-  expect(sent.slice(1).map(({ payload }) => payload?.query)).toEqual(['{ __typename }', add.query]);
+  expect(sent.slice(1).map(({ payload }) => payload?.query)).toEqual(['subscription { a }', add.query]);
 });
 
 test.each([

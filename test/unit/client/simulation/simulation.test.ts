@@ -119,14 +119,18 @@ function checkStory({ gateway, provider, operations }: Story): void {
   expect(provider.doubleRenewals, 'two renewals at once').toEqual([]);
   for (const [tag, operation] of operations.entries()) {
     const { kind, user, results, endings } = operation;
+    if (kind === 'subscription') {
+      checkEvents(operation, gateway);
+      continue;
+    }
+
     const executions = gateway.executions.filter((each) => each.tag === tag);
     const continuesAfterSignIn = user === null && kind !== 'mutation';
     const owner = continuesAfterSignIn ? executions.at(-1)?.user : user;
     const foreign = executions.filter((each) => each.user !== user && each.user !== owner);
     expect(foreign, `a ${kind} ran as another user`).toEqual([]);
 
-    if (kind === 'subscription') checkEvents(operation, gateway);
-    else expect([results.length, endings], `a ${kind} did not end once`).toEqual([1, 1]);
+    expect([results.length, endings], `a ${kind} did not end once`).toEqual([1, 1]);
     if (kind === 'mutation')
       expect(listPossibleCounts(results[0] ?? {}), 'a wrong outcome').toContain(executions.length);
   }
@@ -144,11 +148,8 @@ function checkEvents({ request, results, endings }: Operation, { log, starts }: 
     (position) => position > start && log[position] === subscribedValue,
   );
   const expected = positions.map((position) => ({ data: { change: { position } } }));
-  const events = results.filter(({ errors }) => errors === undefined);
-  expect(results.length - events.length, 'a subscription ended without one error').toBe(endings);
-  expect(events, 'missed or repeated events').toEqual(
-    endings === 0 ? expected : expected.slice(0, events.length),
-  );
+  expect(endings, 'a subscription has ended').toBe(0);
+  expect(results, 'missed or repeated events').toEqual(expected);
 }
 
 test.each(listSeeds(10))('a server shares one fetch among its users (seed %i)', async (storySeed) => {
