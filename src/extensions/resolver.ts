@@ -69,7 +69,10 @@ export function createOperationResolver(
       return executeWithStoredResult(call, mutation, { turns, path, requestContext });
     const value = await executeWithResultFunction(call, mutation, turns);
     // In the schema, the result of every mutation is nullable.
-    return parseOperationResult({ kind: 'nullable', of: returns }, value, resultOptions);
+    return parseOperationResult({ kind: 'nullable', of: returns }, value, {
+      ...resultOptions,
+      isCommitted: true,
+    });
   };
 }
 

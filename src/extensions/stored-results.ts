@@ -65,5 +65,5 @@ export function parseStoredResult(
     const row = fromPlainRow(space, withPresentProperties(space, asObject(values)));
     return store.maskAgain(space, row, hiddenFields);
   }
-  return parseOperationResult(shape, JSON.parse(json), { path, plainRows: { fromPlain } });
+  return parseOperationResult(shape, JSON.parse(json), { path, plainRows: { fromPlain }, isCommitted: true });
 }

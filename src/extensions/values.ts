@@ -135,6 +135,8 @@ function parseArgument(shape: TypeShape, value: unknown, path: string): unknown 
 interface ResultOptions {
   /** Names the value at the start of error messages. */
   readonly path: string;
+  /** True if the writes are applied, so that the client must get as much of the result as possible. */
+  readonly isCommitted?: boolean;
   readonly plainRows: {
     /** Converts a plain object to a row. Returns null if the object is no row of the space. */
     fromPlain(space: Space, plain: Input): MaskedRow | null;
@@ -152,10 +154,10 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
   if ('fields' in shape) return parseResultFields(shape.fields, asObject(value), options);
 
   if (shape.kind === 'list') {
-    if (!Array.isArray(value) || value.length > shape.max)
-      throw new TypeError(`${path} must be a list of up to ${shape.max} items`);
+    if (!Array.isArray(value)) throw new TypeError(`${path} must be a list`);
+    if (value.length > shape.max) reportLongList(shape, value.length, options);
     return value.map((item, index) =>
-      parseOperationResult(shape.of, item, { path: `${path}[${index}]`, plainRows }),
+      parseOperationResult(shape.of, item, { ...options, path: `${path}[${index}]` }),
     );
   }
 
@@ -173,9 +175,24 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
   return value;
 }
 
-function parseResultFields(shapes: ShapesByName, object: Input, { path, plainRows }: ResultOptions): Input {
+type ListShape = Extract<TypeShape, { kind: 'list' }>;
+
+const warnedLists = new WeakSet<ListShape>();
+
+/** Warns once of a list beyond its `max`. Refuses it only before a commit: a client would repeat a mutation that seems to have failed. */
+function reportLongList(shape: ListShape, length: number, { path, isCommitted }: ResultOptions): void {
+  const { max } = shape;
+  const fix = 'return fewer items, or raise max';
+  if (!warnedLists.has(shape))
+    process.emitWarning(`${path} has ${length} items, but its t.list has max: ${max}; ${fix}`);
+  warnedLists.add(shape);
+  if (isCommitted) return;
+  throw new TypeError(`${path} must be a list of up to ${max} items`);
+}
+
+function parseResultFields(shapes: ShapesByName, object: Input, options: ResultOptions): Input {
   const entries = parseEach(Object.entries(shapes), ([name, shape]) => {
-    const value = parseOperationResult(shape, object[name], { path: `${path}.${name}`, plainRows });
+    const value = parseOperationResult(shape, object[name], { ...options, path: `${options.path}.${name}` });
     return [name, value];
   });
   return Object.fromEntries(entries);

@@ -15,6 +15,13 @@ const commits = {
 
 type OlderVersion = keyof typeof commits;
 
+const isOlderVersion = (name: string): name is OlderVersion => name in commits;
+
+/** The releases that have the command `init`. */
+export const releasesWithInit = Object.keys(commits)
+  .filter(isOlderVersion)
+  .filter((version) => /^[\d.]+$/.test(version) && version !== '0.3.0');
+
 /** False in a shallow clone, and in a folder that is no clone. */
 export function hasGitHistory(): boolean {
   const { status } = spawnSync('git', ['rev-list', '--no-walk', ...Object.values(commits)], {
