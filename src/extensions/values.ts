@@ -12,6 +12,7 @@ import type { MaskedRow } from '../records/store/masks.js';
 import { fieldScalars, getFieldType, isIntegerType } from '../records/values/field-types.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
+import { createReadLimitError } from './database/read-budget.js';
 import type { ShapesByName, TypeShape } from './declaration.js';
 
 /*
@@ -146,6 +147,7 @@ interface ResultOptions {
 /**
  * Checks the result of an operation against its declared type, and converts the plain rows in it for GraphQL.
  * @throws TypeError for a mismatch. The message goes to the log, so it never includes the value.
+ * @throws LIMIT_EXCEEDED for a list beyond its `max`
  */
 export function parseOperationResult(shape: TypeShape, value: unknown, options: ResultOptions): unknown {
   const { path, plainRows } = options;
@@ -187,7 +189,11 @@ function reportLongList(shape: ListShape, length: number, { path, isCommitted }:
     process.emitWarning(`${path} has ${length} items, but its t.list has max: ${max}; ${fix}`);
   warnedLists.add(shape);
   if (isCommitted) return;
-  throw new TypeError(`${path} must be a list of up to ${max} items`);
+  throw createReadLimitError(
+    `A list in the result exceeds its max of ${max} items: ${fix}`,
+    'listItems',
+    max,
+  );
 }
 
 function parseResultFields(shapes: ShapesByName, object: Input, options: ResultOptions): Input {

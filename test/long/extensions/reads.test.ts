@@ -40,10 +40,14 @@ const spaces = {
 type Code = Script<keyof typeof spaces>;
 
 const queries = `
-import { query } from 'employee-gateway';
+import { field, query } from 'employee-gateway';
 const reading = { args: declaration.args, returns: declaration.returns, permission: [] };
 export const read = query(reading, run);
 export const priced = query({ ...reading, cost: 600 }, run);
+const returns = t.list(t.row('employees'));
+export const listed = query({ ...reading, returns }, run);
+export const changed = mutation({ ...declaration, returns }, run);
+export const staff = field('teams', { ...reading, returns }, (teams, args, db) => teams.map(() => run(args, db)));
 `;
 
 const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces, isolation: 'serializable' }) });
@@ -150,6 +154,19 @@ describe('without a declared cost', () => {
 test('find returns 1,000 rows at most', async () => {
   expect(await read((db) => db.employees.find())).toBe('foundRows');
   expect(await read((db) => db.employees.find({ first: 1_001 }))).toBe('first must be from 1 to 1000');
+});
+
+const findTooMany: Code = (db) => db.employees.find({ first: 203 });
+const addAndFindTooMany: Code = (db) => db.teams.add({ title: 'Long' }).then(() => findTooMany(db));
+
+test.each([
+  ['a query', `{ ${toField(findTooMany, 'listed')} { id } }`],
+  ['a computed field', `{ team(id: 1) { ${toField(findTooMany, 'staff')} { id } } }`],
+  ['a mutation', `mutation { ${toField(addAndFindTooMany, 'changed')} { id } }`],
+])('a list beyond its max is no internal error in %s', async (_name, query) => {
+  const { errors } = await ann.post(query);
+  expect(errors?.[0]?.extensions).toEqual({ code: 'LIMIT_EXCEEDED', limit: 'listItems', max: 200 });
+  expect(await read((db) => db.teams.count({ title: { eq: 'Long' } }))).toBe(0);
 });
 
 test('a transaction does not scan for 1,000 rows if another index finds the few matches', async () => {
