@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { route } from '../../../src/extensions/api.js';
 import { warnOfDoubledFields } from '../../../src/extensions/database/plain-rows.js';
 import { parseRoute } from '../../../src/extensions/routes/route.js';
@@ -62,9 +62,13 @@ test.each([
   ['row', 'faxNumber'],
   ['row', 'salary'],
   ['group', 'income'],
-])('a %s throws when its lost field %s is read', async (source, name) => {
-  expect((await read(`${source}/${name}`)).status).toBe(500);
-  expect(gateway.logged()).toContain(`${name} is no longer a field of workers`);
+])('a %s has undefined in its lost field %s, and warns once', async (source, name) => {
+  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  const responses = [await read(`${source}/${name}`), await read(`${source}/${name}`)];
+  for (const response of responses)
+    expect(await response.json()).toEqual({ row: { id: 1, pay: 5, wage: 5 } });
+  const warning = new RegExp(`lost-fields.test.ts:\\d+: ${name} is no longer a field of workers`);
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(warning)]]);
 });
 
 test('a row with lost fields can be awaited, copied, written and extended', async () => {

@@ -27,12 +27,14 @@ test('check and plan warn about types from before a rename, until the command ha
   expect((await command('check')).output).not.toContain(warning);
 });
 
-test('a release warns of a field with two names, and code that reads a lost name throws', async () => {
+test('a release warns of a field with two names, and code that reads a lost name gets a warning', async () => {
   const folder = join(cluster().directory, 'operations');
   await mkdir(folder, { recursive: true });
   const source = `import { query, t } from 'employee-gateway';
+    const warnings = [];
+    process.on('warning', ({ message }) => warnings.push(message));
     export const read = query({ args: { name: t.string }, returns: t.string }, ({ name }, db) =>
-      db.workers.get(1).then((row) => String(row[name])).catch((error) => error.message));`;
+      db.workers.get(1).then((row) => String(row[name] ?? warnings)));`;
   await writeFile(join(folder, 'read.js'), source);
   await release({
     workers: {

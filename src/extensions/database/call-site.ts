@@ -1,0 +1,20 @@
+import { relative } from 'node:path';
+
+/** Captures the file and the line in a frame such as `at run (/app/operations/a.ts:3:5)`, or in a frame without a name. */
+const framePattern = /^\s+at (?:async )?(?:[^(/\n]* \()?(.+):(\d+):\d+\)?$/m;
+
+/** The line of a project's code that has called the gateway. */
+export class CallSite {
+  readonly #trace: { stack?: string } = {};
+
+  /** `callee` is the running function that the project has called. */
+  constructor(callee: (...args: never[]) => unknown) {
+    Error.captureStackTrace(this.#trace, callee);
+  }
+
+  /** Returns the file and line, such as `operations/salaries.ts:3`. */
+  format(): string {
+    const [, file, line] = framePattern.exec(this.#trace.stack ?? '') ?? [];
+    return file === undefined ? 'Custom code' : `${relative(process.cwd(), file)}:${line}`;
+  }
+}
