@@ -1,7 +1,7 @@
 import type { GraphQLFieldResolver } from 'graphql';
 import { parseBoth } from '../base/errors.js';
 import { beginMutation, type MutationCall } from '../records/api/mutations/mutation.js';
-import { FirstAttemptFailedError, ResultErasedError } from '../records/model/errors.js';
+import { FirstAttemptFailedError, ResultOutdatedError } from '../records/model/errors.js';
 import { listSpaceNames } from '../records/model/former-names.js';
 import { getRowClass } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
@@ -116,7 +116,7 @@ function executeWithStoredResult(
         mutation,
       );
       // The first call was made when the mutation still had two functions.
-      if (commit.result === undefined) throw new ResultErasedError();
+      if (commit.result === undefined) throw new ResultOutdatedError();
       if (commit.result === own?.json) return own.checked;
       return parseStoredResult(returns, commit.result, { store: requestContext.store, path });
     },
@@ -135,7 +135,7 @@ async function executeWithResultFunction(
   const apply = (attempt: Attempt<unknown>) => applyAttempt(attempt, mutation);
   const { rows, bookmark, result } = await commitCall({ ...call, idempotencyKey, run }, turns, apply);
   // The first call was made when the mutation had one function, and has stored no rows.
-  if (result !== undefined) throw new ResultErasedError();
+  if (result !== undefined) throw new ResultOutdatedError();
 
   const rowsBySpace: Record<string, readonly Input[]> = {};
   for (const space of operation.writes) {

@@ -1,4 +1,5 @@
 import { asObject } from '../base/json.js';
+import { ResultOutdatedError } from '../records/model/errors.js';
 import { toPresentName } from '../records/model/former-names.js';
 import { Row } from '../records/model/row.js';
 import type { Space } from '../records/model/space.js';
@@ -51,7 +52,7 @@ function encodeRow(space: Space, row: Row, store: Store): Input {
 
 /**
  * Decodes a stored result. Its rows hide what they hid at first, and what the rules of `store` hide now.
- * @throws TypeError if the mutation declares another type by now
+ * @throws ResultOutdatedError if the mutation declares another type by now
  */
 export function parseStoredResult(
   shape: TypeShape,
@@ -65,5 +66,14 @@ export function parseStoredResult(
     const row = fromPlainRow(space, withPresentProperties(space, asObject(values)));
     return store.maskAgain(space, row, hiddenFields);
   }
-  return parseOperationResult(shape, JSON.parse(json), { path, plainRows: { fromPlain }, isCommitted: true });
+  // GraphQL raises an error in place of a value only if the client selects that field. A retry selects no field that is newer than it.
+  const options = { path, plainRows: { fromPlain }, isCommitted: true, replaceInvalidField: explainMismatch };
+  try {
+    return parseOperationResult(shape, JSON.parse(json), options);
+  } catch (error) {
+    throw explainMismatch(error);
+  }
 }
+
+const explainMismatch = (error: unknown): unknown =>
+  error instanceof TypeError ? new ResultOutdatedError() : error;

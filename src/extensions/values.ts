@@ -138,6 +138,8 @@ interface ResultOptions {
   readonly path: string;
   /** True if the writes are applied, so that the client must get as much of the result as possible. */
   readonly isCommitted?: boolean;
+  /** Returns what takes the place of an invalid field of an object. By default, such a field fails the whole result. */
+  readonly replaceInvalidField?: (error: unknown) => unknown;
   readonly plainRows: {
     /** Converts a plain object to a row. Returns null if the object is no row of the space. */
     fromPlain(space: Space, plain: Input): MaskedRow | null;
@@ -198,8 +200,15 @@ function reportLongList(shape: ListShape, length: number, { path, isCommitted }:
 
 function parseResultFields(shapes: ShapesByName, object: Input, options: ResultOptions): Input {
   const entries = parseEach(Object.entries(shapes), ([name, shape]) => {
-    const value = parseOperationResult(shape, object[name], { ...options, path: `${options.path}.${name}` });
-    return [name, value];
+    try {
+      return [
+        name,
+        parseOperationResult(shape, object[name], { ...options, path: `${options.path}.${name}` }),
+      ];
+    } catch (error) {
+      if (options.replaceInvalidField === undefined) throw error;
+      return [name, options.replaceInvalidField(error)];
+    }
   });
   return Object.fromEntries(entries);
 }

@@ -100,7 +100,7 @@ export const errorCodeGroups = {
     },
     RESULT_ERASED: {
       cause:
-        'The request is a retry, and its row was [erased](erasure.md) after the first attempt. Or the response of its route was [too large to store](routes.md#retries).',
+        'Before this retry, its row was [erased](erasure.md), or its result type has changed. Or the response of its route was [too large to store](routes.md#retries).',
       remedy: 'Nothing: the first attempt succeeded. For a route, check `applied` and `status` first.',
       retryable: false,
       applied: 'yes',

@@ -100,6 +100,23 @@ export class ResultErasedError extends StoreError {
   }
 }
 
+/** An earlier attempt with this idempotency key was applied, but its stored result does not fit the present code of the mutation. */
+export class ResultOutdatedError extends StoreError {
+  constructor() {
+    const message =
+      'The first request with this idempotency key has succeeded, but the mutation now declares another result';
+    super('RESULT_ERASED', message, { applied: true });
+  }
+}
+
+/** The result of a custom mutation is too large to be stored for retries. Nothing was applied. */
+export class ResultTooLargeError extends StoreError {
+  constructor(max: number) {
+    const message = `The result of a mutation is stored for retries, and may have ${formatByteLimit(max)} at most; nothing was applied. Return less, such as ids, and read the rest with a query`;
+    super('LIMIT_EXCEEDED', message, { limit: 'mutationBytes', max });
+  }
+}
+
 /** A node has rejected a transaction for one of its mutations, whose error is the `cause`. */
 export class RejectedMutationError extends Error {
   readonly responseKey: string;
@@ -328,6 +345,9 @@ export class FilterTooExpensiveError extends GraphQLError {
 
 const bytesPerMiB = 2 ** 20;
 
+const formatByteLimit = (max: number): string =>
+  max % bytesPerMiB === 0 ? `${max / bytesPerMiB} MiB` : `${max} bytes`;
+
 const byteLimitMessages = {
   rowBytes: (max: string) => `A row may have ${max} at most`,
   mutationBytes: (max: string) =>
@@ -340,8 +360,9 @@ const byteLimitMessages = {
 /** Rows are larger than a limit in bytes allows: docs/limits.md. Nothing was applied. */
 export class BytesExceededError extends GraphQLError {
   constructor(limit: keyof typeof byteLimitMessages, max: number) {
-    const text = max % bytesPerMiB === 0 ? `${max / bytesPerMiB} MiB` : `${max} bytes`;
-    super(byteLimitMessages[limit](text), { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
+    super(byteLimitMessages[limit](formatByteLimit(max)), {
+      extensions: { code: 'LIMIT_EXCEEDED', limit, max },
+    });
   }
 }
 

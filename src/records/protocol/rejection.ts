@@ -12,6 +12,7 @@ import {
   recordErrorKinds,
   RejectedMutationError,
   ResultErasedError,
+  ResultTooLargeError,
   RuleTooExpensiveError,
   TooManyDependentsError,
 } from '../model/errors.js';
@@ -146,6 +147,12 @@ function translateFieldName(name: string, spaces: readonly Space[]): string {
   return renamedField?.name ?? name;
 }
 
+/** What MessagePack adds to a long string. */
+const stringHeaderBytes = 5;
+
+const countResultBytes = ({ result }: Write): number =>
+  result === undefined ? 0 : stringHeaderBytes + Buffer.byteLength(result);
+
 function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   const { code, max, place } = rejection;
   const rowPath = formatInputPath(write, place ?? 0, null);
@@ -165,6 +172,7 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   if (code === 'LIMIT_EXCEEDED') return new NodeLimitError(rejection);
   if (code === 'NOT_AVAILABLE') return new NotAvailableError(rejection);
 
+  if (code === replyTooLargeCode && countResultBytes(write) > max) return new ResultTooLargeError(max);
   const createLimitError = limitErrorFactories[code];
   if (createLimitError !== undefined) return createLimitError(max);
 

@@ -21,6 +21,7 @@ local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
 local repeated_reads = require('records.write.repeated_reads')
 local reserved_ids = require('records.write.reserved_ids')
+local senders = require('records.write.senders')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.write.steps')
 local task_storage = require('records.tasks.storage')
@@ -125,7 +126,8 @@ local function stored_reply(write)
     elseif not leadership.confirm_reads() then
         return unconfirmed('The stored outcome is not confirmed yet')
     end
-    if stored.fingerprint ~= write.fingerprint or presets.differ(stored.reply.presets, write.presets) then
+    local is_retry = stored.fingerprint == write.fingerprint or senders.is_own_retry(write, stored)
+    if not is_retry or presets.differ(stored.reply.presets, write.presets) then
         return {status = 'rejected', code = 'IDEMPOTENCY_KEY_REUSED'}
     end
     return outcomes.reply_of(stored)
@@ -209,7 +211,7 @@ local function wait_for_turn()
     long_writes.wait()
 end
 
--- `write` is {id, step, fingerprint, apply, expires_at, is_vinyl, is_dry_run, space, author}, and with sharding {targets, bucket}.
+-- `write` is {id, request, step, fingerprint, apply, expires_at, is_vinyl, is_dry_run, space, author}, and with sharding {targets, bucket}.
 local function run(write)
     local attempt_once = attempt
     if write.is_dry_run then
@@ -312,7 +314,7 @@ local function serve(request, options, hash, author, extras)
     })
     local write
     write = {
-        id = key, step = step, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
+        id = key, request = request, step = step, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
         space = step.space and step.space.name, author = author, presets = extras.presets,
         is_dry_run = request.dry_run ~= nil,
         can_be_forwarded = request.dry_run ~= nil or tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
@@ -335,6 +337,7 @@ local function serve(request, options, hash, author, extras)
             -- The rows of an import would push the outcomes of other clients out of memory.
             outcome.rows = request.omits_rows and outcome.rows and {} or outcome.rows
             outcome.presets = extras.presets
+            outcome.sender = senders.mark(write)
             if outcome.status == 'ok' then
                 outcome.response = request.response
             end
@@ -347,6 +350,7 @@ local function serve(request, options, hash, author, extras)
     }
     local run_write = request.is_trial and run_trial or run
     local reply = write.targets and placement.run(request, write, run_write, stored_reply) or run_write(write)
+    reply.sender = nil
     if reply.status == 'ok' then
         reply.columns = step.columns
         reply.quoted_rows = nil
