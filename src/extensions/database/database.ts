@@ -1,4 +1,5 @@
 import { randomInt, randomUUID } from 'node:crypto';
+import { BadInputError } from '../../base/errors.js';
 import { LazyPromise } from '../../base/lazy-promise.js';
 import { waitForMicrotasks } from '../../base/microtasks.js';
 import { WorkLimitError } from '../../records/model/errors.js';
@@ -16,12 +17,13 @@ import {
 } from '../../records/query/write.js';
 import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
 import type { DatabaseUser, ProjectFunction } from '../declaration.js';
+import { CallSite } from './call-site.js';
 import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments, type Method } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
 import { ReadBudget } from './read-budget.js';
 import { createReadMethods, type DatabaseContext } from './reads.js';
-import { markAsReported } from './refused-writes.js';
+import { markAsReported, warnOfRefusedWrite, type WriteCall } from './refused-writes.js';
 import { createWriteMethods, type ParentStep } from './writes.js';
 
 /** What a function has asked for, to be applied in one transaction. */
@@ -43,11 +45,13 @@ export class UnitOfWork {
   readonly #readsOwnWrites: boolean;
   readonly #inputPaths: InputPaths;
   readonly #transaction: StoreTransaction;
-  /** The values that the operation has passed to `db` for each step, at the index of that step. */
-  readonly #passedRows: PassedRow[] = [];
+  /** The call of `db` that has made each step, at the index of that step. */
+  readonly #writeCalls: WriteCall[] = [];
   readonly #enqueuedTasks: EnqueuedTasks;
   readonly #budget: ReadBudget;
   #callsInFlight = 0;
+  /** The line that has called the latest write method. */
+  #writeSite: CallSite | undefined;
 
   constructor(operation: DatabaseUser, args: Input, context: WorkContext) {
     const { commit } = context;
@@ -69,6 +73,7 @@ export class UnitOfWork {
       isSerializable,
       readsOwnWrites: this.#readsOwnWrites,
       inputAt: this.#findInputPath,
+      onRefusal: (stepIndex, error) => this.#locateRefusal(error, this.#writeCalls[stepIndex]),
       onStaleRead: (space) => warnOfStaleRead(operation, space),
     });
     this.#transaction = transaction;
@@ -83,7 +88,7 @@ export class UnitOfWork {
     const { name, writes: writableSpaces } = this.#operation;
     if (field === null) return name;
 
-    const row = this.#passedRows[stepIndex];
+    const row = this.#writeCalls[stepIndex]?.row;
     if (row !== undefined) return this.#inputPaths.findPath(row, field);
 
     // This call has no such step. It is a retry, which gets the stored error of a first attempt that had more steps.
@@ -92,6 +97,17 @@ export class UnitOfWork {
     if (firstSpace === undefined) return name;
     return this.#inputPaths.findPath({ space: firstSpace, values: {} }, field);
   };
+
+  /** Says which of several writes was refused. A retry can lack the `call` for which the first attempt was refused. */
+  #locateRefusal(error: Error, call: WriteCall | undefined): void {
+    if (call === undefined) return;
+    const isOnlyWrite = call.position === 1 && this.#writeCalls.length <= 1;
+    if (isOnlyWrite) return;
+
+    warnOfRefusedWrite(this.#operation, call, error);
+    if (this.#transaction.mayRevealPositions())
+      error.message += ` (write ${call.position} of the transaction)`;
+  }
 
   /** Resolves to what `code` returns for `db`. Rejects with the error of a refused write, even a caught one, or else with that of `code`. */
   async run<T>(code: (db: object) => T | Promise<T>): Promise<T> {
@@ -175,6 +191,7 @@ export class UnitOfWork {
 
   /** Calls a method of writes.ts, and returns what the project's code gets. An id is only drawn if the code waits for it. */
   #write(method: Method, ...args: never[]): Promise<unknown> | undefined {
+    this.#writeSite = new CallSite(this.#write);
     if (!this.#readsOwnWrites) {
       method(...args);
       return undefined;
@@ -204,9 +221,20 @@ export class UnitOfWork {
     return hasSerialIds(space) ? Number(id) : formatId(id);
   }
 
+  #parseStep(call: WriteCall, parse: () => WriteStep): WriteStep {
+    try {
+      return this.#inputPaths.rewriteErrorPaths(call.row, parse);
+    } catch (error) {
+      // Any other error is logged with its stack.
+      if (error instanceof BadInputError) this.#locateRefusal(error, call);
+      throw error;
+    }
+  }
+
   /** Parses and queues a step, and returns its index. `parent` is the earlier step whose row this row refers to, if any. */
   #addStep(row: PassedRow, parseStep: () => WriteStep, parent: ParentStep | undefined): number {
-    const step = this.#inputPaths.rewriteErrorPaths(row, parseStep);
+    const call = { row, position: this.#writeCalls.length + 1, site: this.#writeSite };
+    const step = this.#parseStep(call, parseStep);
     const { name, writes: writableSpaces } = this.#operation;
     const isWritable = writableSpaces.some((space) => space.name === step.space.name);
     if (!isWritable) {
@@ -224,7 +252,7 @@ export class UnitOfWork {
 
     const linkedStep = parent ? linkToParent(step, parent, steps) : step;
     this.#transaction.addStep(linkedStep);
-    this.#passedRows.push(row);
+    this.#writeCalls.push(call);
     return steps.length - 1;
   }
 }

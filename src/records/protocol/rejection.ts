@@ -176,6 +176,14 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   const createLimitError = limitErrorFactories[code];
   if (createLimitError !== undefined) return createLimitError(max);
 
+  const error = createStepError(rejection, write);
+  if (place != null) write.onRefusal?.(place, error);
+  return error;
+}
+
+function createStepError(rejection: Rejection, write: RejectedWrite): Error {
+  const { code, place } = rejection;
+  const rowPath = formatInputPath(write, place ?? 0, null);
   const inputErrors = collectInputErrors(rejection, write);
   if (code === 'INVALID_WRITE')
     return new BadInputError(rowPath, describeInvalidWrite(rejection, write), inputErrors);

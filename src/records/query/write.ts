@@ -107,6 +107,8 @@ export interface WriteTransaction {
 
 export interface DryRun {
   readonly steps: readonly WriteStep[];
+  /** True if no earlier step is left out, so that a refusal of a step is final. */
+  readonly hasAllSteps?: boolean;
   readonly reads: readonly PlacedRead[];
   readonly transaction: WriteTransaction;
   readonly newIds: readonly Space[];
@@ -166,6 +168,8 @@ export interface Write {
   readonly isRepeatableByAnyone?: boolean;
   /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputPathResolver;
+  /** Gets the error for a step that the leader has refused, before that error is thrown. */
+  readonly onRefusal?: (stepIndex: number, error: Error) => void;
   /** The caller's access rules as filters. The `Store` sets them if a written or referenced space has rules. */
   readonly access?: {
     /** The rows that the caller can see, by the name of their space. */

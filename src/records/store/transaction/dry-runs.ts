@@ -109,7 +109,7 @@ export class DryRuns {
     const indexes = [...new Set(choices.flat())].toSorted((a, b) => a - b);
     if (indexes.some((index) => this.#findExistingSpace(this.#pending.at(index)) !== undefined)) return null;
 
-    const reply = await this.#send(indexes, reads);
+    const reply = await this.#send(indexes, { reads });
     if (reply instanceof ReadNotRepeatableError) throw reply;
     return reply instanceof Error ? null : reply;
   }
@@ -120,7 +120,7 @@ export class DryRuns {
 
     const allIndexes = Array.from({ length: stepCount }, (_, index) => index);
     const indexes = allIndexes.filter((index) => !omitted.has(index));
-    const reply = await this.#send(indexes, reads);
+    const reply = await this.#send(indexes, { reads, hasAllSteps: omitted.size === 0 });
     if (!(reply instanceof Error)) return reply;
     if (reply instanceof ReadNotRepeatableError) throw reply;
 
@@ -159,7 +159,10 @@ export class DryRuns {
     }
   }
 
-  async #send(indexes: readonly number[], reads: readonly PlacedRead[]): Promise<DryRunReply | Error> {
+  async #send(
+    indexes: readonly number[],
+    parts: Pick<DryRun, 'reads' | 'hasAllSteps'>,
+  ): Promise<DryRunReply | Error> {
     const steps: WriteStep[] = [];
     const idIssuers = new Map<number, string>();
     for (const [place, index] of indexes.entries()) {
@@ -174,7 +177,7 @@ export class DryRuns {
     }
 
     const transaction = { nowMs: this.#nowMs, idIssuers };
-    const reply = await this.#scope.sendDryRun({ steps, reads, transaction, newIds: [] });
+    const reply = await this.#scope.sendDryRun({ ...parts, steps, transaction, newIds: [] });
     if (!(reply instanceof Error) && steps.length > 0) this.#nowMs = reply.now;
     return reply;
   }

@@ -1,6 +1,6 @@
 import { ReadNotRepeatableError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
-import type { Permissions } from '../../model/permissions.js';
+import { listPermissionsToReveal, toReadPermission, type Permissions } from '../../model/permissions.js';
 import { readRowId, type Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import { buildDerivedKeys } from '../../protocol/reads.js';
@@ -53,6 +53,7 @@ export interface TransactionOptions {
   readonly readsOwnWrites: boolean;
   readonly start: GrowingWrite['start'];
   readonly inputAt: InputPathResolver;
+  readonly onRefusal: NonNullable<Write['onRefusal']>;
   /** Called if code that does not see its own writes reads rows that it has written. */
   readonly onStaleRead: (space: Space) => void;
 }
@@ -121,12 +122,22 @@ export class StoreTransaction {
     return id;
   }
 
+  /** True if the caller may learn the position of a step. The code can have chosen or sorted its rows by values that are hidden. */
+  mayRevealPositions(): boolean {
+    const spaces = [...new Set(this.steps.map(({ space }) => space))];
+    const needed = spaces.flatMap(({ name, fields }) => [
+      toReadPermission(name),
+      ...listPermissionsToReveal(fields),
+    ]);
+    return needed.every((permission) => this.#scope.permissions.has(permission));
+  }
+
   /** Returns the parts of the write that commits this transaction. */
-  toWrite(): Pick<Write, 'spaces' | 'steps' | 'reads' | 'inputAt' | 'transaction'> {
-    const { spaces, log, inputAt, readsOwnWrites } = this.#options;
+  toWrite(): Pick<Write, 'spaces' | 'steps' | 'reads' | 'inputAt' | 'onRefusal' | 'transaction'> {
+    const { spaces, log, inputAt, onRefusal, readsOwnWrites } = this.#options;
     // The lists are copies, because a failed function can still run.
     const reads = log.reads.toSorted((a, b) => a.stepCount - b.stepCount);
-    const write = { spaces, inputAt, reads, steps: [...this.steps] };
+    const write = { spaces, inputAt, onRefusal, reads, steps: [...this.steps] };
     if (!readsOwnWrites) return write;
     const { nowMs, idIssuers } = this.#dryRuns.fixedValues;
     const transaction = { nowMs, idIssuers: new Map(idIssuers), readRows: this.#readRows.list() };
@@ -296,14 +307,15 @@ export class StoreTransaction {
     return { spaces, start, steps: this.steps, reads: log.reads };
   }
 
-  #sendDryRun({ newIds, reads, ...parts }: DryRun) {
+  #sendDryRun({ newIds, reads, hasAllSteps, ...parts }: DryRun) {
     const { services, access, permissions, operation } = this.#scope;
-    const { spaces, inputAt } = this.#options;
+    const { spaces, inputAt, onRefusal } = this.#options;
     const write: Write = {
       ...parts,
       origin: { kind: 'operation', name: '', args: {}, hasFailed: false },
       spaces,
       inputAt,
+      ...(hasAllSteps && { onRefusal }),
       reads,
       dryRun: { newIds, bucket: services.shardedWrites?.chooseBucket(this.#placement) },
     };

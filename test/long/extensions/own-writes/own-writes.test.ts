@@ -180,6 +180,29 @@ describe('custom code', alsoOnTarantool2, () => {
     expect(await countNotes('refused')).toBe(0);
   });
 
+  test.each<[string, string, Script<'notes'>]>([
+    ['the gateway', 'serializable', (db) => db.notes.add({ text: '' })],
+    ['the commit', 'serializable', (db) => db.notes.remove(1e9)],
+    ['the commit of two functions', 'twoFunctions', (db) => db.notes.remove(1e9)],
+    ['a later read', 'serializable', (db) => db.notes.remove(1e9).then(() => db.notes.get(1e9))],
+  ])('is told the position and line of a write that %s refuses', async (_name, mutation, refused) => {
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const script: Script<'notes'> = async (db) => {
+      for (let position = 1; position <= 50; position += 1)
+        await (position === 37 ? refused(db) : db.notes.add({ text: 'one of 50' }));
+    };
+    expect(await run(script, { mutation })).toMatch(/^[^(]+ \(write 37 of the transaction\)$/);
+    await run(script, { mutation });
+    expect(warn.mock.calls).toEqual([
+      [expect.stringMatching(/own-writes\.test\.ts:\d+: write 37 of \w+, to notes, was refused/)],
+    ]);
+  });
+
+  test('does not tell the position of a write to a caller from whom values are hidden', async () => {
+    const result = await run((db) => db.clubs.add({}).then(() => db.clubs.remove(1e9)));
+    expect(result).toBe('CLUB_NOT_FOUND: The Club does not exist');
+  });
+
   const fillClub = (postCount: number, leaves?: 'leaves') =>
     run(async (db) => {
       const id = await db.clubs.add({});
