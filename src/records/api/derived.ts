@@ -5,10 +5,12 @@ import { readOutputValue, readRowId, Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { chooseProjection } from '../query/projection.js';
 import { createRowRead } from '../query/read.js';
+import type { MaskedRow } from '../store/masks.js';
 import { getFieldType } from '../values/field-types.js';
 import { isCustomRow, readDerivedOfCustomRow } from './custom-rows.js';
 import { buildSchemaMembers, callCost, type SchemaMember, type SpaceFeature } from './feature.js';
 import { getRootReadMode } from './read-options.js';
+import { computeFromValues } from './removed-rows.js';
 import { printDescription, printLines, printNameAndType } from './sdl.js';
 
 /** Adds the derived fields of a space to its row type. Filters, orders and groups take them like stored fields. */
@@ -42,13 +44,18 @@ function buildMember(space: Space, field: SpaceField): SchemaMember {
     requires: listPermissionsToSelect(field),
     usesFields: [field],
     cost: { work: estimateCost(field) },
-    resolve(row: Row, _args: unknown, context: RecordContext, info) {
+    resolve(row: MaskedRow, _args: unknown, context: RecordContext, info) {
       if (Row.hasDerived(row, field)) return readOutputValue(row, field);
       const mode = getRootReadMode(context, info);
-      if (isCustomRow(row)) return readDerivedOfCustomRow(row, { space, field, mode, store: context.store });
+      const fieldRead = { space, field, mode, spaces: context.spaces, store: context.store };
+      if (isCustomRow(row)) return readDerivedOfCustomRow(row, fieldRead);
       // The row comes from a write or a subscription.
       const read = createRowRead(space, readRowId(space, row), mode, projection);
-      return context.store.read(read).then((current) => current && readOutputValue(current, field));
+      return context.store
+        .read(read)
+        .then((current) =>
+          current === null ? computeFromValues(row, fieldRead) : readOutputValue(current, field),
+        );
     },
   };
 }

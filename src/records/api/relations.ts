@@ -10,10 +10,13 @@ import {
   createIdFilter,
   everyRow,
   intersectFilters,
+  noRow,
   toRelationFilter,
 } from '../query/filter.js';
 import { createFirstRowsRead } from '../query/read.js';
+import type { MaskedRow } from '../store/masks.js';
 import { resolveConnection } from './connection.js';
+import { isCustomRow, isReturnedAsStored } from './custom-rows.js';
 import {
   buildFieldDeprecation,
   buildSpaceDeprecation,
@@ -117,17 +120,23 @@ function buildListMember(space: Space, relation: RelationKey, spaces: readonly S
     usesFields: [idField],
     needsOnlyId: true,
     cost: buildListCost(referringSpace, spaces),
-    resolve(row: Row, args: PageArgs, context: RecordContext, info) {
+    resolve(row: MaskedRow, args: PageArgs, context: RecordContext, info) {
       const refersTo = { field: relation.field, id: Row.idPart(row, idField) };
       const { list, selection } = parseListField(args, info);
-      const request = relation.isRecursive
-        ? createPageRequest(narrowToTree(list, relation, refersTo.id), { store: context.store })
-        : createPageRequest(list, { store: context.store, refersTo });
-      return resolveConnection(request, {
-        store: context.store,
-        mode: getRootReadMode(context, info),
-        selection,
-      });
+      const { store } = context;
+      const mode = getRootReadMode(context, info);
+      const options = { store, mode, selection };
+      if (!relation.isRecursive)
+        return resolveConnection(createPageRequest(list, { store, refersTo }), options);
+
+      const readList = (narrowed: ListArguments) =>
+        resolveConnection(createPageRequest(narrowed, { store }), options);
+      const relatives = narrowToTree(list, relation, refersTo.id);
+      const canWithholdParent = !relation.isList && isCustomRow(row);
+      if (!canWithholdParent) return readList(relatives);
+      return isReturnedAsStored(row, { space, field: relation.field, spaces, store, mode }).then(
+        (hasStoredParent) => readList(hasStoredParent ? relatives : { ...list, filter: noRow }),
+      );
     },
   };
 }

@@ -43,6 +43,14 @@ export function addExact(a: ExactDecimal, b: ExactDecimal): ExactDecimal {
   return { amount: rescaleAmount(a, exponent) + rescaleAmount(b, exponent), exponent };
 }
 
+export const subtractExact = (a: ExactDecimal, b: ExactDecimal): ExactDecimal =>
+  addExact(a, { amount: -b.amount, exponent: b.exponent });
+
+export const multiplyExact = (a: ExactDecimal, b: ExactDecimal): ExactDecimal => ({
+  amount: a.amount * b.amount,
+  exponent: a.exponent + b.exponent,
+});
+
 /** Formats a number without an exponent, such as `-0.50`. */
 export function formatExact({ amount, exponent }: ExactDecimal): string {
   if (exponent >= 0) return String(amount * 10n ** BigInt(exponent));

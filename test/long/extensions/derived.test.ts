@@ -35,6 +35,28 @@ const spaces = {
       below: { count: 'descendants' },
     },
   },
+  fees: {
+    fields: [
+      id,
+      { name: 'worker_id', type: 'unsigned', is_nullable: true, references: 'workers' },
+      { name: 'amount', type: 'decimal', is_nullable: true },
+      { name: 'units', type: 'integer' },
+      { name: 'rate', type: 'double', default: 0.1 },
+      { name: 'extra', type: 'map', is_nullable: true },
+    ],
+    derived: {
+      yearly: { multiply: ['amount', 12] },
+      net: { subtract: ['yearly', 'units', '0.125'] },
+      square: { multiply: ['units', 'units'] },
+      rough: { add: ['rate', 'amount'] },
+      floor: { from: 'extra.room.floor', type: 'integer' },
+      tip: { from: 'extra.tip', type: 'decimal' },
+      paid_at: { from: 'extra.at', type: 'datetime' },
+      team_title: { from: 'worker.team.title' },
+      pay: { from: 'worker.pay' },
+      below: { from: 'worker.below' },
+    },
+  },
   badges: {
     fields: [
       id,
@@ -231,6 +253,53 @@ test.each<[string, object, OwnScript]>([
 ])('a returned row %s, also in a retry', async (_name, expected, script) => {
   const options = { mutation: 'anyWorker', selection: '{ teamTitle yearly }', key: crypto.randomUUID() };
   expect([await run(script, options), await run(script, options)]).toEqual([expected, expected]);
+});
+
+test.each([
+  [2, [{ login: 'ann' }, { login: 'bob' }]],
+  [null, []],
+  [4, []],
+])('the ancestors of a row returned with the parent %s reveal no withheld parent', async (bossId, nodes) => {
+  const options = { mutation: 'anyWorker', selection: '{ ancestors { totalCount nodes { login } } }' };
+  const result = await run(async (db) => ({ ...(await db.workers.get(3)), bossId }), options);
+  expect(result).toEqual({ ancestors: { totalCount: nodes.length, nodes } });
+});
+
+test.each([
+  {
+    amount: '1.50',
+    units: 3,
+    workerId: 2,
+    extra: { room: { floor: 4 }, tip: '0.50', at: '2026-01-31T12:00:00+01:00' },
+  },
+  {
+    amount: '-0.001',
+    units: 2 ** 31 - 1,
+    workerId: 1,
+    extra: { room: { floor: 2 ** 31 }, tip: 1.5, at: 'soon' },
+  },
+  { amount: '0.00', units: -1, extra: { room: { floor: '4' }, tip: 'none', at: {} } },
+  { units: 0 },
+])('a removal returns the derived values that the row had: %j', async (fee) => {
+  const feeId = Number(await run((db) => db.fees.add(fee)));
+  const selection = '{ yearly net square rough floor tip paidAt teamTitle pay below }';
+  const { data } = await bob.post(`{ fee(id: ${feeId}) ${selection} }`);
+  const removal = await bob.post(`mutation { removeFee(input: { id: ${feeId} }) { fee ${selection} } }`);
+  expect(removal).toEqual({ data: { removeFee: data } });
+});
+
+test.each([
+  [2, '60'],
+  [1, null],
+])('a row below %i that code has removed has the derived value %s', async (bossId, yearly) => {
+  const options = { mutation: 'anyWorker', selection: '{ yearly below }' };
+  const result = await run(async ({ workers }) => {
+    const workerId = await workers.add({ login: 'eve', pay: 5, bossId });
+    const worker = await workers.get(workerId);
+    await workers.remove(workerId);
+    return worker;
+  }, options);
+  expect(result).toEqual({ yearly, below: null });
 });
 
 describe('a task', () => {

@@ -1,0 +1,97 @@
+import { notInRows } from '../model/derived.js';
+import { InvalidStoredValueError } from '../model/errors.js';
+import { fitsDeclaredType, readOutputValue, Row } from '../model/row.js';
+import { findSpace, isDerived, type Derivation, type Space, type SpaceField } from '../model/space.js';
+import { chooseProjection } from '../query/projection.js';
+import type { ReadMode } from '../query/read-mode.js';
+import { createRowRead } from '../query/read.js';
+import type { MaskedRow } from '../store/masks.js';
+import type { Store } from '../store/store.js';
+import { addExact, formatExact, multiplyExact, parseExact, subtractExact } from '../values/exact-sum.js';
+import { getFieldType } from '../values/field-types.js';
+import { isAcceptedBy } from '../values/scalars.js';
+
+/*
+ * A node computes derived fields only for stored rows (read/derivations.lua). For a removed row, the gateway computes them from the
+ * last values of that row. A total over a list is null, because the list has ended with the row.
+ */
+
+/** A field to read, and the caller's access to rows. */
+export interface FieldRead {
+  readonly space: Space;
+  readonly field: SpaceField;
+  readonly spaces: readonly Space[];
+  readonly store: Store;
+  readonly mode: ReadMode;
+}
+
+/** Resolves to the value of a field, in which hidden values count as null. Rejects like `Store.read`, or with InvalidStoredValueError. */
+export async function computeFromValues(row: MaskedRow, read: FieldRead): Promise<unknown> {
+  const { field } = read;
+  const { derivation } = field;
+  if (derivation === undefined) return readOutputValue(await revealField(row, read), field);
+  if (derivation.kind === 'related') return lookUp(row, derivation, read);
+
+  if ('terms' in derivation) {
+    const reading = derivation.terms.map(async (term) =>
+      typeof term === 'string' ? term : computeFromValues(row, { ...read, field: term }),
+    );
+    return calculate(field, operators[derivation.kind], await Promise.all(reading));
+  }
+  const operand = await computeFromValues(row, { ...read, field: derivation.operand });
+  return derivation.kind === 'json' ? pickJsonPart(field, operand, derivation.keys) : operand;
+}
+
+const revealField = (
+  row: MaskedRow,
+  { space, field, store, mode }: FieldRead,
+): MaskedRow | Promise<MaskedRow> => store.reveal(space, row, { fields: [field], mode });
+
+async function lookUp(
+  row: MaskedRow,
+  { take, relation, operand }: Extract<Derivation, { kind: 'related' }>,
+  read: FieldRead,
+): Promise<unknown> {
+  if (take !== 'value' || relation.isList || operand === null) return null;
+  const revealed = await revealField(row, { ...read, field: relation.field });
+  const id = Row.idPart(revealed, relation.field);
+  if (id === null) return null;
+
+  const space = findSpace(relation.space, read.spaces);
+  const isComputedByNode = isDerived(operand) && operand.index !== notInRows;
+  const projection = isComputedByNode ? chooseProjection(space, [operand]) : undefined;
+  const target = await read.store.read(createRowRead(space, id, read.mode, projection));
+  if (target === null) return null;
+  return isComputedByNode
+    ? readOutputValue(target, operand)
+    : computeFromValues(target, { ...read, space, field: operand });
+}
+
+const operators = {
+  add: { exact: addExact, float: (a: number, b: number) => a + b },
+  subtract: { exact: subtractExact, float: (a: number, b: number) => a - b },
+  multiply: { exact: multiplyExact, float: (a: number, b: number) => a * b },
+};
+
+type Operator = (typeof operators)[keyof typeof operators];
+
+function calculate(field: SpaceField, operator: Operator, terms: readonly unknown[]): number | string | null {
+  if (terms.includes(null)) return null;
+  if (field.type === 'double') return terms.map(Number).reduce(operator.float);
+
+  const numbers = terms.map((term) => parseExact(String(term)));
+  if (!numbers.every((number) => number !== null)) throw new InvalidStoredValueError(field);
+  return formatExact(numbers.reduce(operator.exact));
+}
+
+/** Returns the value under the keys, or null if it does not have the type of the field. */
+function pickJsonPart(field: SpaceField, json: unknown, keys: readonly string[]): unknown {
+  let value = json;
+  for (const key of keys) {
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) return null;
+    value = Object.getOwnPropertyDescriptor(value, key)?.value;
+  }
+  const { scalar } = getFieldType(field);
+  const hasFieldType = fitsDeclaredType(value, field) && isAcceptedBy(scalar, value);
+  return hasFieldType ? scalar.parseValue(value) : null;
+}
