@@ -92,8 +92,7 @@ interface DerivedOption<Derived> {
   readonly derived: readonly Derived[];
 }
 
-/** The methods of `db` that read one space. */
-interface Reads<Name extends SpaceName> {
+interface GetWithDerived<Name extends SpaceName> {
   /** Resolves to the row with this id and the requested derived fields, or to null if no such row exists. */
   get<Derived extends DerivedName<Name> = never>(
     id: Id<Name>,
@@ -102,6 +101,20 @@ interface Reads<Name extends SpaceName> {
   // This overload must be the last, so that `ids.map(db.users.get)` has its type.
   /** Resolves to the row with this id, or to null if no such row exists. */
   get(id: Id<Name>): Promise<Row<Name> | null>;
+}
+
+/** No overload is generic here, so the compiler infers `id` in a fake such as `{ get: async (id) => … }`. */
+interface GetWithoutDerived<Name extends SpaceName> {
+  /** Resolves to the row with this id, or to null if no such row exists. This space has no derived fields. */
+  get(id: Id<Name>, options: DerivedOption<never>): Promise<Row<Name> | null>;
+  /** Resolves to the row with this id, or to null if no such row exists. */
+  get(id: Id<Name>): Promise<Row<Name> | null>;
+}
+
+/** The methods of `db` that read one space. */
+interface Reads<Name extends SpaceName> {
+  /** Resolves to the row with this id, or to null if no such row exists. */
+  get: ([DerivedName<Name>] extends [never] ? GetWithoutDerived<Name> : GetWithDerived<Name>)['get'];
   // The type parameter must be the same for all spaces, or `db[name].find()` would not compile for several names.
   /** Resolves to the matching rows. Without `first`, rejects if more than 1,000 rows match. */
   find<Derived extends string = never>(

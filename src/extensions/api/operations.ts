@@ -89,6 +89,14 @@ interface MutationOptions<Written extends SpaceName> {
   readonly isolation?: 'serializable' | 'none';
 }
 
+type WrittenRows<Written extends SpaceName> = { readonly [Name in Written]: Row<Name>[] };
+
+/**
+ * The compiler compares overloads with `any` for their type parameters. That must stand for all spaces, or `Parameters<typeof mutation>`
+ * would be `never`. For names of spaces, this type adds nothing to an intersection.
+ */
+type IfAny<Written, Then> = string extends Written ? Then : unknown;
+
 /**
  * Declares a mutation. `run` reads and writes in one transaction, sees its own writes, and returns the result.
  *
@@ -117,9 +125,13 @@ export function mutation<
   Args extends Types = {},
 >(
   declaration: Declaration<Args, Result> & MutationOptions<Written>,
-  run: (args: Values<Args>, db: Database<Written>, caller: Caller) => void | Promise<void>,
+  run: (
+    args: Values<Args>,
+    db: Database<Written> & IfAny<Written, Database<SpaceName>>,
+    caller: Caller,
+  ) => void | Promise<void>,
   result: (
-    written: { readonly [Name in Written]: Row<Name>[] },
+    written: WrittenRows<Written> & IfAny<Written, WrittenRows<SpaceName>>,
     call: {
       /** The arguments of the mutation. */
       readonly args: Values<Args>;

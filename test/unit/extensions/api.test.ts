@@ -75,6 +75,21 @@ mutation(hire, (_args, db) => db.users.add({ name: '' }), () => 1);
 mutation(hire, (_args, db) => (rename(db), db.users.add({ name: '' })));
 // @ts-expect-error
 mutation(hire, () => 'no id');
+const wrapped = (...args: Parameters<typeof mutation>) => mutation(...args);
+wrapped(hire, (_args, db) => db.users.remove(1), (written) => written.users.length);
+export const countWritten = <Name extends 'users' | 'teams'>(space: Name, run: (args: {}, db: Database<Name>) => void) =>
+  mutation({ returns: t.int, writes: [space] }, run, (written) => written[space].length);
+// @ts-expect-error
+mutation(hire, (_args, db) => db.teams.remove(1), () => 1);
+// @ts-expect-error
+mutation(hire, () => {}, (written) => written.teams.length);
+declare const member: Row<'members'>;
+export const fake: Database['users'] = { get: async (id) => ({ ...member, id }), find: async () => [member], count: async () => 1, groups: async () => [] };
+export const fakeWithDerived: Pick<Database['members'], 'get'> = { get: async (id: number) => ({ ...member, id }) };
+export const getAny = <Name extends 'users' | 'members'>(name: Name) => none[name].get(1).then((row) => row?.name);
+export const getFrom = <Name extends 'users' | 'members'>(table: Database[Name]) => table.get(1);
+export const getTwice = <Name extends 'members'>(name: Name) => none[name].get(1, { derived: ['twice'] }).then((row) => row?.twice);
+none.users.get(1, { derived: [] });
 task({ writes: ['users'], readOwnWrites: true }, (_args, db): Promise<number> => db.users.add({ name: '' }));
 task({ writes: ['users'], readOwnWrites: false }, (_args, db): void => db.users.add({ name: '' }));
 task(
