@@ -191,6 +191,7 @@ export class UnitOfWork {
 
   /** Calls a method of writes.ts, and returns what the project's code gets. An id is only drawn if the code waits for it. */
   #write(method: Method, ...args: never[]): Promise<unknown> | undefined {
+    // oxlint-disable-next-line typescript/unbound-method -- The method only marks a frame of the stack, and is not called.
     this.#writeSite = new CallSite(this.#write);
     if (!this.#readsOwnWrites) {
       method(...args);
