@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
 
-/** Captures the file and the line in a frame such as `at run (/app/operations/a.ts:3:5)`, or in a frame without a name. */
+/** Captures the file and the line in a frame such as `at run (FILE:3:5)`, or in a frame without a name. */
 const framePattern = /^\s+at (?:async )?(?:[^(/\n]* \()?(.+):(\d+):\d+\)?$/m;
 
 /** The line of a project's code that has called the gateway. */
