@@ -12,6 +12,7 @@ import type { MaskedRow } from '../records/store/masks.js';
 import { fieldScalars, getFieldType, isIntegerType } from '../records/values/field-types.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
+import { createReadLimitError } from './database/read-budget.js';
 import type { ShapesByName, TypeShape } from './declaration.js';
 
 /*
@@ -135,6 +136,10 @@ function parseArgument(shape: TypeShape, value: unknown, path: string): unknown 
 interface ResultOptions {
   /** Names the value at the start of error messages. */
   readonly path: string;
+  /** True if the writes are applied, so that the client must get as much of the result as possible. */
+  readonly isCommitted?: boolean;
+  /** Returns what takes the place of an invalid field of an object. By default, such a field fails the whole result. */
+  readonly replaceInvalidField?: (error: unknown) => unknown;
   readonly plainRows: {
     /** Converts a plain object to a row. Returns null if the object is no row of the space. */
     fromPlain(space: Space, plain: Input): MaskedRow | null;
@@ -144,6 +149,7 @@ interface ResultOptions {
 /**
  * Checks the result of an operation against its declared type, and converts the plain rows in it for GraphQL.
  * @throws TypeError for a mismatch. The message goes to the log, so it never includes the value.
+ * @throws LIMIT_EXCEEDED for a list beyond its `max`
  */
 export function parseOperationResult(shape: TypeShape, value: unknown, options: ResultOptions): unknown {
   const { path, plainRows } = options;
@@ -152,10 +158,10 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
   if ('fields' in shape) return parseResultFields(shape.fields, asObject(value), options);
 
   if (shape.kind === 'list') {
-    if (!Array.isArray(value) || value.length > shape.max)
-      throw new TypeError(`${path} must be a list of up to ${shape.max} items`);
+    if (!Array.isArray(value)) throw new TypeError(`${path} must be a list`);
+    if (value.length > shape.max) reportLongList(shape, value.length, options);
     return value.map((item, index) =>
-      parseOperationResult(shape.of, item, { path: `${path}[${index}]`, plainRows }),
+      parseOperationResult(shape.of, item, { ...options, path: `${path}[${index}]` }),
     );
   }
 
@@ -173,10 +179,36 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
   return value;
 }
 
-function parseResultFields(shapes: ShapesByName, object: Input, { path, plainRows }: ResultOptions): Input {
+type ListShape = Extract<TypeShape, { kind: 'list' }>;
+
+const warnedLists = new WeakSet<ListShape>();
+
+/** Warns once of a list beyond its `max`. Refuses it only before a commit: a client would repeat a mutation that seems to have failed. */
+function reportLongList(shape: ListShape, length: number, { path, isCommitted }: ResultOptions): void {
+  const { max } = shape;
+  const fix = 'return fewer items, or raise max';
+  if (!warnedLists.has(shape))
+    process.emitWarning(`${path} has ${length} items, but its t.list has max: ${max}; ${fix}`);
+  warnedLists.add(shape);
+  if (isCommitted) return;
+  throw createReadLimitError(
+    `A list in the result exceeds its max of ${max} items: ${fix}`,
+    'listItems',
+    max,
+  );
+}
+
+function parseResultFields(shapes: ShapesByName, object: Input, options: ResultOptions): Input {
   const entries = parseEach(Object.entries(shapes), ([name, shape]) => {
-    const value = parseOperationResult(shape, object[name], { path: `${path}.${name}`, plainRows });
-    return [name, value];
+    try {
+      return [
+        name,
+        parseOperationResult(shape, object[name], { ...options, path: `${options.path}.${name}` }),
+      ];
+    } catch (error) {
+      if (options.replaceInvalidField === undefined) throw error;
+      return [name, options.replaceInvalidField(error)];
+    }
   });
   return Object.fromEntries(entries);
 }
