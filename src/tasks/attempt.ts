@@ -1,4 +1,3 @@
-import type { QueuedWork } from '../extensions/database/database.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import type { ClaimedTask, Forwarding, TaskFailure } from '../records/protocol/task-calls.js';
 import { createReadLog } from '../records/query/read.js';
@@ -9,7 +8,7 @@ import type { RowFailure } from './each/settlement.js';
 import { traverse } from './each/traversal.js';
 import { decideRetryTime, decideRowRetryTime, describeFailure } from './failures.js';
 import { finishForwarded, noteForwarding, resolveForwarding } from './forwarded.js';
-import { type AttemptContext, type AttemptScope, callTask, commitTask } from './task-call.js';
+import { type AttemptContext, type AttemptScope, callTask, commitTask, type TaskWork } from './task-call.js';
 import { buildTaskInput, createOtherDeclarationError, parseStoredArguments } from './task-input.js';
 
 /** A third of the time for which a node gives a task to a gateway: records/tasks/leases.lua. */
@@ -57,7 +56,7 @@ export class Attempt {
     if (each !== undefined && each.row === undefined) return this.#traverse();
     if (forwarded != null && (await this.#finishIfApplied(forwarded))) return { outcome: 'succeeded' };
 
-    let write: QueuedWork | undefined;
+    let write: TaskWork | undefined;
     try {
       write = await this.#callFunction();
       await commitTask(this.#context, write, { bucket: this.#task.bucket, isForwarded: false });
@@ -87,7 +86,7 @@ export class Attempt {
   }
 
   /** Resolves to the writes of the function. Rejects with its error, or with the reason why the attempt was aborted. */
-  async #callFunction(): Promise<QueuedWork> {
+  async #callFunction(): Promise<TaskWork> {
     const { task, kind, spaces } = this.#context;
     const { id, attempt, change, each } = task;
     if (each?.row !== undefined) {
@@ -105,7 +104,7 @@ export class Attempt {
     });
   }
 
-  async #commitElsewhere(write: QueuedWork, bucket: number): Promise<AttemptResult> {
+  async #commitElsewhere(write: TaskWork, bucket: number): Promise<AttemptResult> {
     const { queue } = this.#context;
     const forwarded = { attempt: this.#task.attempt, bucket, is_applied: false };
     await noteForwarding(queue, this.#task, forwarded);

@@ -9,6 +9,7 @@ import type { Input } from '../records/query/inputs.js';
 import type { ReadLog } from '../records/query/read.js';
 import type { TaskCompletion } from '../records/query/tasks.js';
 import type { Store } from '../records/store/store.js';
+import { type FilterCheck, findCheckObstacle, warnOfUncheckedFilter } from './each/filter-checks.js';
 import { createTimeoutError } from './failures.js';
 import type { TaskQueue } from './queue.js';
 
@@ -27,6 +28,9 @@ export interface AttemptContext extends AttemptScope {
   /** Aborts when the attempt has lost its task, or the gateway stops. */
   readonly signal: AbortSignal;
 }
+
+/** What a task commits. Only a task with `each` has `filterChecks`. */
+export type TaskWork = QueuedWork & { readonly filterChecks?: readonly FilterCheck[] };
 
 interface TaskCall {
   readonly buildInput: (store: Store) => Input;
@@ -76,7 +80,7 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
 /** Commits writes together with the completion of the task, or with its progress. Rejects like `Store.write`. */
 export async function commitTask(
   { task, kind, openStore, clock, requestTimeoutMs }: AttemptContext,
-  work: QueuedWork,
+  { filterChecks = [], ...work }: TaskWork,
   completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
 ): Promise<void> {
   const { id, attempt, depth } = task;
@@ -87,5 +91,16 @@ export async function commitTask(
 
   const origin = { kind: 'operation', name, args: {}, hasFailed: false } as const;
   const write = { ...work, origin, completes: { id, attempt, depth, ...completion } };
-  await openStore(clock.now() + requestTimeoutMs).write(write, keyParts.join(' '), name);
+  const key = keyParts.join(' ');
+  const { reads = [] } = work;
+  const readsAndChecks = [...reads, ...filterChecks].toSorted((a, b) => a.stepCount - b.stepCount);
+  try {
+    await openStore(clock.now() + requestTimeoutMs).write({ ...write, reads: readsAndChecks }, key, name);
+  } catch (error) {
+    const obstacle = findCheckObstacle(error, filterChecks);
+    if (obstacle === null) throw error;
+    // The leader has stored its refusal under the first key.
+    await openStore(clock.now() + requestTimeoutMs).write(write, `${key} unchecked`, name);
+    warnOfUncheckedFilter(kind, obstacle);
+  }
 }

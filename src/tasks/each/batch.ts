@@ -1,38 +1,42 @@
-import type { QueuedWork } from '../../extensions/database/database.js';
+import { replaceBigInt } from '../../base/json.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
 import { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import { digestReadResult } from '../../records/protocol/repeated-reads.js';
+import type { RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createFirstRowsRead, type PlacedRead, type Read, type SeenRead } from '../../records/query/read.js';
 import { getNewRowValues, maxSequenceSteps, type WriteStep } from '../../records/query/write.js';
 import { findBucketForRead, findBucketForStep } from '../../records/store/sharded/row-buckets.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
+import type { TaskWork } from '../task-call.js';
+import { createFilterCheck, type FilterCheck } from './filter-checks.js';
 import { createReadOfRow } from './row-call.js';
 import type { KeyedRow, RowSource } from './row-source.js';
 import { WrittenRows } from './written-rows.js';
 
 /** What the function has asked for, for one row. */
 export interface RowWork extends KeyedRow {
-  readonly work: QueuedWork;
+  readonly work: TaskWork;
 }
 
 /** A quarter of what the rows of one write may have. */
 export const maxBatchBytes = 512 * 1024;
 
-const countParts = ({ steps, reads = [], enqueued }: QueuedWork): number =>
+const countParts = ({ steps, reads = [], enqueued }: TaskWork): number =>
   steps.length + reads.length + enqueued.length;
 
 const listValues = (step: WriteStep) =>
   step.kind === 'update' ? Object.values(step.changes) : (getNewRowValues(step) ?? []);
 
-/** Only strings can be large. */
-function estimateBytes({ steps, enqueued }: QueuedWork): number {
+/** Only strings and filters can be large. */
+function estimateBytes({ steps, enqueued, filterChecks = [] }: TaskWork): number {
   let bytes = 0;
   for (const step of steps) {
     for (const value of listValues(step)) bytes += typeof value === 'string' ? value.length : 0;
   }
   for (const { argsJson } of enqueued) bytes += argsJson.length;
+  for (const { read } of filterChecks) bytes += JSON.stringify(read.filter, replaceBigInt).length;
   return bytes;
 }
 
@@ -48,7 +52,7 @@ export class Batch {
     this.#written = new WrittenRows(spaces);
   }
 
-  hasRoomFor(work: QueuedWork): boolean {
+  hasRoomFor(work: TaskWork): boolean {
     // A transaction has one time, and code that has read its own writes has seen a time of its own.
     if (this.#hasFixedTime && work.transaction?.nowMs !== undefined) return false;
     return this.#parts + countParts(work) <= maxSequenceSteps && this.#bytes < maxBatchBytes;
@@ -71,23 +75,48 @@ export class Batch {
 interface BatchOrigin {
   readonly kind: TaskKind;
   readonly source: RowSource;
+  readonly spaces: readonly Space[];
+}
+
+/** Returns one filter by which a commit can find all rows. Null if there is no such filter. */
+function createFilterOfRows(rows: readonly RowWork[], space: Space): RowFilter | null {
+  // A read is verified in one bucket.
+  if (space.key.length > 1 || space.shardingKey !== null) return null;
+  const [field] = space.key;
+  return { [field.name]: { in: rows.map(({ row }) => Row.idPart(row, field)) } };
 }
 
 /** Returns one read that verifies all rows, in place of the first read of each (row-call.ts). Null if there is no such read. */
 function joinReadsOfRows(rows: readonly RowWork[], { kind, source }: BatchOrigin): SeenRead | null {
   if (kind.isolation !== 'serializable') return null;
   const { space } = source;
-  // A read is verified in one bucket.
-  if (space.key.length > 1 || space.shardingKey !== null) return null;
+  const filter = createFilterOfRows(rows, space);
+  if (filter === null) return null;
 
-  const [field] = space.key;
-  const filter = { [field.name]: { in: rows.map(({ row }) => Row.idPart(row, field)) } };
   const read = source.completeRead(createFirstRowsRead({ space, filter, mode: leaderMode }, rows.length));
   return { read, stepCount: 0, result: rows.map(({ row }) => digestReadResult(row)).join('') };
 }
 
+/** One check serves all rows, unless the steps of a row can decide whether a later row matches. */
+function joinFilterChecks(rows: readonly RowWork[], { source, spaces }: BatchOrigin): readonly FilterCheck[] {
+  const { space, plannedCheck } = source;
+  if (plannedCheck === null) return [];
+
+  const checks: FilterCheck[] = [];
+  const written = new WrittenRows(spaces);
+  let stepCount = 0;
+  for (const { work } of rows) {
+    for (const check of work.filterChecks ?? []) checks.push({ ...check, stepCount });
+    written.add(work.steps);
+    stepCount += work.steps.length;
+  }
+  const keys = createFilterOfRows(rows, space);
+  if (keys === null || written.canChangeRelatedRows(plannedCheck)) return checks;
+  return [createFilterCheck(plannedCheck, keys, rows.length)];
+}
+
 /** Joins the work of rows into one transaction, in which the reads of each row follow the steps of the rows before it. */
-export function joinWork(rows: readonly RowWork[], origin: BatchOrigin): QueuedWork {
+export function joinWork(rows: readonly RowWork[], origin: BatchOrigin): TaskWork {
   const [first] = rows;
   if (first === undefined) throw new RangeError('A batch without rows');
   if (rows.length === 1) return first.work;
@@ -106,7 +135,15 @@ export function joinWork(rows: readonly RowWork[], origin: BatchOrigin): QueuedW
     steps.push(...work.steps);
   }
   const enqueued = rows.flatMap(({ work }) => work.enqueued);
-  return { spaces: first.work.spaces, steps, reads, enqueued, transaction: { nowMs, idIssuers } };
+  const filterChecks = joinFilterChecks(rows, origin);
+  return {
+    spaces: first.work.spaces,
+    steps,
+    reads,
+    filterChecks,
+    enqueued,
+    transaction: { nowMs, idIssuers },
+  };
 }
 
 /** Groups the rows of a space by the shard that they probably write. After a wrong guess, the leader refuses the group. */

@@ -1,5 +1,4 @@
 import { OperationError } from '../../extensions/api.js';
-import type { QueuedWork } from '../../extensions/database/database.js';
 import { type AdvanceRequest, encodeQueueLimits } from '../../records/protocol/task-calls.js';
 import {
   LeaseLostError,
@@ -9,7 +8,7 @@ import {
 } from '../../records/query/tasks.js';
 import { isInterruption } from '../failures.js';
 import { noteForwarding } from '../forwarded.js';
-import { type AttemptContext, commitTask } from '../task-call.js';
+import { type AttemptContext, commitTask, type TaskWork } from '../task-call.js';
 
 type NextProgress = Omit<TaskProgress, 'version'>;
 /** Says why nothing was applied. */
@@ -68,7 +67,7 @@ export class ProgressWriter {
   }
 
   /** Resolves to null if the work and the progress are committed. */
-  async commit(work: QueuedWork, next: NextProgress): Promise<Refusal | null> {
+  async commit(work: TaskWork, next: NextProgress): Promise<Refusal | null> {
     const { attempt, bucket } = this.#context.task;
     this.#batchCount += 1;
     const part = { batch: this.#batchCount, progress: { ...next, version: this.#nextVersion } };
@@ -85,7 +84,7 @@ export class ProgressWriter {
   }
 
   async #send(
-    work: QueuedWork,
+    work: TaskWork,
     completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
   ): Promise<Refusal | null> {
     try {
@@ -98,7 +97,7 @@ export class ProgressWriter {
   }
 
   /** records/tasks/forwarding.lua explains the steps. */
-  async #commitElsewhere(work: QueuedWork, forwarded: ForwardedBatch): Promise<Refusal | null> {
+  async #commitElsewhere(work: TaskWork, forwarded: ForwardedBatch): Promise<Refusal | null> {
     const { queue, task } = this.#context;
     const { batch, bucket } = forwarded;
     // `is_applied` stays false, because a gateway of version 0.6.0 would take the whole task for complete.

@@ -1,13 +1,14 @@
 import { createHash } from 'node:crypto';
-import type { QueuedWork } from '../../extensions/database/database.js';
 import { createRowConverter } from '../../extensions/database/plain-rows.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import { digestReadResult } from '../../records/protocol/repeated-reads.js';
+import type { RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type Read, type ReadLog } from '../../records/query/read.js';
 import type { Store } from '../../records/store/store.js';
-import { type AttemptContext, callTask } from '../task-call.js';
+import { type AttemptContext, callTask, type TaskWork } from '../task-call.js';
+import { createFilterCheck } from './filter-checks.js';
 import type { RowKey, RowSource } from './row-source.js';
 
 interface RowCall {
@@ -23,24 +24,25 @@ export function deriveRowTaskId(taskId: string, key: RowKey): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-8${hex.slice(13, 16)}-8${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
 
-/** Creates a read that finds a row again. It includes the sharding key, so that one shard can answer it. */
-export function createReadOfRow(space: Space, row: Row): Read {
-  const otherFields = space.shardingKey?.filter(({ isKey }) => !isKey) ?? [];
-  if (otherFields.length === 0) return createRowRead(space, readRowId(space, row), leaderMode);
+/** Creates a filter that finds a row again. It includes the sharding key, so that one shard can answer it. */
+function createFilterOfRow({ key, shardingKey }: Space, row: Row): RowFilter {
+  const fields = [...key, ...(shardingKey ?? [])];
+  return Object.fromEntries(fields.map((field) => [field.name, { eq: Row.idPart(row, field) }]));
+}
 
-  const conditions = [...space.key, ...otherFields].map((field) => [
-    field.name,
-    { eq: Row.idPart(row, field) },
-  ]);
-  return createFirstRowsRead({ space, filter: Object.fromEntries(conditions), mode: leaderMode }, 1);
+/** Creates a read that finds a row again on one shard. */
+export function createReadOfRow(space: Space, row: Row): Read {
+  const isIdEnough = space.shardingKey?.every(({ isKey }) => isKey) ?? true;
+  if (isIdEnough) return createRowRead(space, readRowId(space, row), leaderMode);
+  return createFirstRowsRead({ space, filter: createFilterOfRow(space, row), mode: leaderMode }, 1);
 }
 
 /** Like `callTask`, for one row. In a serializable task, the row counts as the first read. */
-export function callForRow(
+export async function callForRow(
   context: AttemptContext,
   { source, row, run, beforeRead = () => undefined }: RowCall,
-): Promise<QueuedWork> {
-  const { space, args, derived } = source;
+): Promise<TaskWork> {
+  const { space, args, derived, plannedCheck } = source;
   const log: ReadLog = { reads: [], before: beforeRead };
   if (context.kind.isolation === 'serializable') {
     const read = source.completeRead(createReadOfRow(space, row));
@@ -51,5 +53,7 @@ export function callForRow(
     const convert = createRowConverter(space, { store, derived });
     return { row: convert(row), args };
   };
-  return callTask(context, { buildInput, run, log });
+  const work = await callTask(context, { buildInput, run, log });
+  if (plannedCheck === null) return work;
+  return { ...work, filterChecks: [createFilterCheck(plannedCheck, createFilterOfRow(space, row), 1)] };
 }

@@ -26,6 +26,7 @@ import { leaderMode, repeatableMode } from '../../records/query/read-mode.js';
 import { createFirstRowsRead, type Read } from '../../records/query/read.js';
 import type { Store } from '../../records/store/store.js';
 import type { AttemptContext } from '../task-call.js';
+import { planFilterChecks } from './filter-checks.js';
 
 /** The primary key of a row as JSON. The gateway cannot order such keys: only the nodes know their collations. */
 export type RowKey = string;
@@ -72,6 +73,8 @@ export class RowSource {
   readonly space: Space;
   readonly args: Input;
   readonly derived: readonly SpaceField[];
+  /** The read from which filter checks are made. Null if commits need none. */
+  readonly plannedCheck: Read | null;
   readonly #fields: Projection;
   readonly #context: AttemptContext;
   readonly #filter: RowFilter;
@@ -92,6 +95,8 @@ export class RowSource {
     this.#fields = projectWithDerived(space, derived);
     this.#context = context;
     this.#filter = parseFilter(space, checkFilter(space, given, context.spaces), context.spaces);
+    const viewpoint = createTaskViewpoint(context.spaces);
+    this.plannedCheck = planFilterChecks(this.#filter, { kind: context.kind, space, viewpoint });
   }
 
   /** Adds the rule and the derived fields to a read that passes no store, such as the read by which a commit verifies a row. */

@@ -115,7 +115,7 @@ export class Settlement {
     if (first === undefined) return;
 
     const settled = { done: rows.map(({ key }) => key) };
-    const work = joinWork(rows, { kind: context.kind, source });
+    const work = joinWork(rows, { kind: context.kind, source, spaces: context.spaces });
     const refusal = await writer.commit(work, position.encodeWith(settled));
     if (refusal === null) return position.settle(settled);
     if (rows.length === 1) return this.#handleRefusal({ ...first, ...refusal });

@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
-import type { QueuedWork } from '../../extensions/database/database.js';
 import { readRowId } from '../../records/model/row.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead, type Read } from '../../records/query/read.js';
 import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { createTimeoutError, isInterruption } from '../failures.js';
+import type { TaskWork } from '../task-call.js';
 import { Position } from './position.js';
 import { ProgressWriter } from './progress-writer.js';
 import { callForRow, deriveRowTaskId } from './row-call.js';
@@ -121,7 +121,7 @@ class Slice {
     }
   }
 
-  async #readAndVisit(key: RowKey): Promise<QueuedWork | null> {
+  async #readAndVisit(key: RowKey): Promise<TaskWork | null> {
     const { source, position } = this.#scope;
     await this.#settlement.flush();
     const entry = await source.readRow(key);
@@ -131,8 +131,8 @@ class Slice {
   }
 
   /** Resolves to null if the function has failed. */
-  async #visit(entry: KeyedRow): Promise<QueuedWork | null> {
-    let work: QueuedWork;
+  async #visit(entry: KeyedRow): Promise<TaskWork | null> {
+    let work: TaskWork;
     try {
       work = await this.#call(entry);
     } catch (error) {
@@ -144,7 +144,7 @@ class Slice {
     return work;
   }
 
-  async #call({ key, row }: KeyedRow): Promise<QueuedWork> {
+  async #call({ key, row }: KeyedRow): Promise<TaskWork> {
     const { context, source } = this.#scope;
     const run = { id: deriveRowTaskId(context.task.id, key), attempt: 1 };
     // A function can go on after its time limit, and must then start no commit.

@@ -28,9 +28,13 @@ export class WrittenRows {
     }
   }
 
+  canChangeRelatedRows(read: Read): boolean {
+    return this.#steps.canChangeRelatedRows(read, this.#steps.steps.length);
+  }
+
   canAffect(read: Read): boolean {
     const count = this.#steps.steps.length;
-    if (read.viewpoint !== undefined && this.#steps.canChangeRelatedRows(read, count)) return true;
+    if (read.viewpoint !== undefined && this.canChangeRelatedRows(read)) return true;
     if (read.kind === 'row') return this.#steps.chooseForRow(read.space, read.id, count) !== null;
     const canHaveUpdatedRows = read.kind === 'page' && this.#updatedSpaces.has(getPresentName(read.space));
     return canHaveUpdatedRows || this.#steps.canChangeList(read, count);

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { asObject } from '../../../src/base/json.js';
 import { hashToBucket } from '../../../src/shards/hash.js';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
@@ -17,6 +17,17 @@ const cluster = useShardedCluster({
     ...spaces,
     accounts: { ...spaces.accounts, ...sharded },
     notes: { ...spaces.notes, ...sharded },
+    carts: {
+      ...sharded,
+      fields: fieldsOf('id:unsigned account_id:unsigned', { account_id: { references: 'accounts' } }),
+    },
+    items: {
+      fields: fieldsOf('cart_id:unsigned line:unsigned', {
+        cart_id: { references: 'carts', on_remove: 'cascade' },
+      }),
+      key: ['cart_id', 'line'],
+      sharding_key: ['cart_id'],
+    },
     pages: {
       fields: fieldsOf('tenant:string slug:string views:integer'),
       key: ['tenant', 'slug'],
@@ -27,12 +38,22 @@ const cluster = useShardedCluster({
 const pageOperations = `
 export const viewAll = task({ each: { space: 'pages' }, writes: ['pages'] }, ({ row }, db) => db.pages.update(row.id, { views: row.views + 1 }));
 export const askToViewAll = mutation({ returns: t.boolean, writes: [] }, (args, db) => viewAll.enqueue(db, args), () => true);`;
+const cartOperations = `
+const filter = () => ({ not: { items: {} }, account: { balance: { gte: 0 } } });
+export const clear = task({ each: { space: 'carts', filter }, writes: ['carts'] }, async ({ row }, db, run) => {
+  await probe('clear', row, run);
+  db.carts.remove(row.id);
+});
+export const askToClear = mutation({ returns: t.boolean, writes: [] }, (args, db) => clear.enqueue(db, args), () => true);`;
 let gateway: TestGateway;
 let probe = TaskProbe.install();
 
 const openGateway = () => startGateway(cluster().nodes, { RATE_LIMIT: '0', STOP_TIMEOUT_MS: '100' });
 beforeAll(async () => {
-  await writeOperations(cluster().nodes.definition.path, operations + eachOperations + pageOperations);
+  await writeOperations(
+    cluster().nodes.definition.path,
+    operations + eachOperations + pageOperations + cartOperations,
+  );
   gateway = await openGateway();
 });
 beforeEach(() => {
@@ -161,6 +182,25 @@ test('a serializable each verifies each row on its own shard', async () => {
   expect(await gateway.ask('{ pages(filter: { views: { eq: 1 } }) { totalCount } }')).toEqual({
     pages: { totalCount: 8 },
   });
+});
+
+test('each keeps a cart that is filled meanwhile, and warns of a condition on another shard', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  for (const id of [1, 2, 20, 21])
+    await gateway.ask(`mutation { addCart(input: { id: ${id}, accountId: 1 }) { bookmark } }`);
+  probe.behave = ({ input }) => {
+    const id = Number(input['id']);
+    return (
+      id % 2 === 0 && gateway.ask(`mutation { addItem(input: { cartId: ${id}, line: 1 }) { bookmark } }`)
+    );
+  };
+  await gateway.ask('mutation { askToClear }');
+  await waitUntilDone();
+  expect(await gateway.ask('{ carts { totalCount } items { totalCount } }')).toEqual({
+    carts: { totalCount: 2 },
+    items: { totalCount: 2 },
+  });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('a commit cannot read another shard'));
 });
 
 test('a new shard receives buckets while no gateway runs, and its changes get their tasks later', async () => {
