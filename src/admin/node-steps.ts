@@ -121,7 +121,7 @@ export class NodeSteps {
     shard: Shard,
     step: Name,
     ...args: NodeStepArguments<Name>
-  ): Promise<{ node: string; result: NodeStepResult<Name> }> {
+  ): Promise<{ node: string; result: NodeStepResult<Name>; isRepeated: boolean }> {
     const call = prepareStepCall(step, ...args);
     const waits = this.createWaitTracker();
     const wait = { text: `a leader of ${shard.name}`, timeoutMs: this.#timeoutMs };
@@ -132,7 +132,7 @@ export class NodeSteps {
       const { leader, term } = shard.replicaSet.view;
       if (leader !== null) {
         const attempt = await this.#attemptUntilReplaced(shard, leader, call);
-        if (attempt.isDone) return { node: leader, result: attempt.result };
+        if (attempt.isDone) return { node: leader, result: attempt.result, isRepeated: triedTerms.size > 0 };
 
         lastReasons = attempt.reasons;
         // The timeout restarts at the first failure of each new leader.

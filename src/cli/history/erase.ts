@@ -24,7 +24,7 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
     const ids = args.operands.slice(1).map((text) => parseId(job.space, text, 'ID'));
     await assertRemoved(ids, job);
 
-    const { changes, results, tasks } = await eraseCopies(ids, job, session);
+    const { changes, results, tasks, isRepeated } = await eraseCopies(ids, job, session);
     terminal.say(
       `Erased ${formatPlainQuantity(changes, 'change')} and ${formatPlainQuantity(results, 'stored result')}`,
     );
@@ -32,7 +32,11 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
       terminal.say(
         `Erased the rows in ${formatPlainQuantity(tasks, 'task')}, except for their ids. These tasks no longer learn the author`,
       );
-    if (changes + results + tasks === 0)
+    if (isRepeated)
+      terminal.say(
+        'The erasure is complete. It was interrupted and repeated, so these numbers can be too low',
+      );
+    else if (changes + results + tasks === 0)
       terminal.say('No copy was found. If these rows were not erased before, check the space and the ids');
 
     for (const warning of await warnOfRemovedReferrers(ids, job))
@@ -81,6 +85,7 @@ async function eraseCopies(ids: readonly Id[], { space }: FileJob, { nodes, term
     changes: countsByShard.reduce((sum, { changes }) => sum + changes, 0),
     results: countsByShard.reduce((sum, { results }) => sum + results, 0),
     tasks: countsByShard.reduce((sum, { tasks }) => sum + tasks, 0),
+    isRepeated: replies.some(({ isRepeated }) => isRepeated),
   };
 }
 

@@ -176,7 +176,10 @@ test('erase leaves only the id in the tasks of a row, which still run', async ()
       text,
     );
 
-  expect((await command('erase people 1')).output).toContain('Erased the rows in 2 tasks');
+  // The node that has just restarted can cause an election.
+  expect((await command('erase people 1')).output).toMatch(
+    /Erased the rows in 2 tasks|interrupted and repeated/,
+  );
   expect([await tasksHave('NAME-1'), await tasksHave('FAX-1'), await tasksHave('FAX-2')]).toEqual([
     false,
     false,
@@ -185,12 +188,26 @@ test('erase leaves only the id in the tasks of a row, which still run', async ()
   expect((await command('erase people 1')).output).not.toContain('task');
 
   gate.resolve();
-  const calls = await probe.waitForCalls('onPerson', 4);
-  expect(calls.map(({ input }) => input).filter((input) => input['isErased'])).toMatchObject([
-    { kind: 'REMOVED', before: { id: 1, name: null, born: null, fax: null }, after: null },
-  ]);
   await waitFor('the tasks are done', async () => (await lua(countTasks)) === 0, patience);
+  // A task runs at least once, so the number of calls is unknown.
+  const inputsByTask = new Map(probe.listCalls('onPerson').map(({ id, input }) => [id, input]));
+  expect(inputsByTask.size).toBe(4);
+  expect(
+    [...inputsByTask.values()].filter((input) => input['kind'] === 'REMOVED' && input['isErased']),
+  ).toMatchObject([{ before: { id: 1, name: null, born: null, fax: null }, after: null }]);
   expect(await lua(`return box.space['records.task_kinds']:get('onPerson').bytes`)).toBe(0);
+});
+
+test('an erase that was interrupted does not claim that it found no copy', async () => {
+  await lua(`local carried_rows = require('records.tasks.carried_rows')
+    local erase_rows = carried_rows.erase_rows
+    carried_rows.erase_rows = function()
+      carried_rows.erase_rows = erase_rows
+      box.error(box.error.SYNC_QUORUM_TIMEOUT)
+    end`);
+  const { code, output } = await command('erase people 2');
+  expect(code).toBe(0);
+  expect(output).not.toContain('No copy was found');
 });
 
 const expiringOffers = { offers: { ...spaces.offers, expires: 'until' } };

@@ -56,6 +56,7 @@ test.for([
 ] as const)('a step is repeated after %s', async ([, fail]) => {
   const { nodes, shard } = setUp(failOnce(fail));
   expect(await nodes.runOnLeader(shard, 'release.announce', announcement)).toEqual({
+    isRepeated: true,
     node: 'instance001',
     result: true,
   });
@@ -100,7 +101,7 @@ test('a step moves to the next leader while the deposed one is reachable, and do
   );
   const step = nodes.runOnLeader(shard, 'release.announce', announcement);
   replicaSet.elect('instance002');
-  expect(await step).toEqual({ node: 'instance002', result: true });
+  expect(await step).toEqual({ node: 'instance002', result: true, isRepeated: true });
 });
 
 const getPosition = (node: string) => ({ id: Number(node.at(-1)), lsn: 10 });
