@@ -1,6 +1,5 @@
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import type { ClaimedTask, Forwarding, TaskFailure } from '../records/protocol/task-calls.js';
-import { createReadLog } from '../records/query/read.js';
 import { LeaseLostError, TaskForwardedError } from '../records/query/tasks.js';
 import { callForRow } from './each/row-call.js';
 import { RowSource } from './each/row-source.js';
@@ -28,6 +27,7 @@ export class Attempt {
   readonly #task: ClaimedTask;
   readonly #context: AttemptContext;
   readonly #aborted = new AbortController();
+  #hasRead = false;
 
   constructor(task: ClaimedTask, kind: TaskKind, scope: AttemptScope) {
     this.#task = task;
@@ -97,10 +97,13 @@ export class Attempt {
     }
 
     const author = change && { subject: change.subject ?? null, operation: change.operation ?? null };
+    const noteRead = (): undefined => {
+      this.#hasRead = true;
+    };
     return callTask(this.#context, {
       buildInput: (store) => buildTaskInput(task, kind, { spaces, store }),
       run: { id, attempt, ...author },
-      log: createReadLog(),
+      log: { reads: [], before: noteRead },
     });
   }
 
@@ -131,7 +134,9 @@ export class Attempt {
     const failure = describeFailure(error);
     const { kind } = this.#context;
     const isRow = this.#task.each?.row !== undefined;
-    const retryForMs = isRow ? decideRowRetryTime(error, kind) : decideRetryTime(error, kind.retryForMs);
+    const retryForMs = isRow
+      ? decideRowRetryTime(error, kind)
+      : decideRetryTime(error, kind.retryForMs, { hasRead: this.#hasRead });
     const request = { id, attempt, failure, retry_for_ms: retryForMs };
     const reply = await this.#context.queue.callBucket({ bucket }, 'fail', request);
     if (!reply.has_lease) return { outcome: 'abandoned', error };

@@ -1,14 +1,8 @@
-import { GraphQLError } from 'graphql';
 import { getErrorMessage } from '../base/errors.js';
 import { asObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
-import {
-  MutationOutcomeUnknownError,
-  ReadNotRepeatableError,
-  StoreError,
-  WorkLimitError,
-} from '../records/model/errors.js';
+import { BytesExceededError, MutationOutcomeUnknownError, WorkLimitError } from '../records/model/errors.js';
 import type { TaskFailure } from '../records/protocol/task-calls.js';
 import { ReadsChangedError } from '../records/query/read.js';
 import { LeaseLostError, TaskQueueFullError } from '../records/query/tasks.js';
@@ -57,13 +51,9 @@ export function describeFailure(thrown: unknown): TaskFailure {
   };
 }
 
-const limitCodes: ReadonlySet<unknown> = new Set(['LIMIT_EXCEEDED', 'FILTER_TOO_EXPENSIVE']);
-
-/** True for a limit that another attempt would exceed too. The code alone does not tell: another service can use it for a rate limit. */
-function exceedsFixedLimit(error: unknown): boolean {
-  if (error instanceof ReadNotRepeatableError) return error.reason === 'scan';
-  if (error instanceof StoreError) return limitCodes.has(error.code);
-  if (error instanceof GraphQLError) return limitCodes.has(error.extensions['code']);
+/** True for a limit on what the code itself writes. All other limits depend on the stored rows. */
+function exceedsWriteLimit(error: unknown): boolean {
+  if (error instanceof BytesExceededError) return error.extensions['limit'] === 'rowBytes';
   return error instanceof WorkLimitError;
 }
 
@@ -86,8 +76,14 @@ export const isInterruption = (error: unknown): boolean =>
   isRestart(error) || interruptions.some((errorClass) => error instanceof errorClass);
 
 /** Returns for how long after its first attempt a task is retried after this error. */
-export function decideRetryTime(error: unknown, declaredMs: number): number {
-  if (error instanceof OperationError || exceedsFixedLimit(error)) return 0;
+export function decideRetryTime(
+  error: unknown,
+  declaredMs: number,
+  { hasRead }: { readonly hasRead: boolean },
+): number {
+  if (error instanceof OperationError) return 0;
+  // Writes that were computed from rows can fit once these rows have changed.
+  if (!hasRead && exceedsWriteLimit(error)) return 0;
   // A restart of the gateway is not the fault of the task, so even a task without retries runs again.
   return isRestart(error) ? Number.MAX_SAFE_INTEGER : declaredMs;
 }
@@ -96,5 +92,5 @@ export function decideRetryTime(error: unknown, declaredMs: number): number {
 export function decideRowRetryTime(error: unknown, { retryForMs, each }: TaskKind): number {
   const isTransient =
     isInterruption(error) || error instanceof ReadsChangedError || error instanceof TaskQueueFullError;
-  return decideRetryTime(error, isTransient ? retryForMs : (each?.retryForMs ?? 0));
+  return decideRetryTime(error, isTransient ? retryForMs : (each?.retryForMs ?? 0), { hasRead: true });
 }

@@ -48,8 +48,14 @@ export const clearSeats = task({ args: { minPay: t.int }, each: { space: 'seats'
 export const flood = schedule({ cron: '0 0 29 2 *', writes: ['slips'] }, (_input, db) => {
   for (;;) db.slips.add({ person: 1 });
 });
+export const readAll = task({ args: { minPay: t.int }, cost: 12 }, async (_args, db) => {
+  for (const { id } of await db.people.find({ first: 5 })) await db.people.get(id);
+});
+export const writeAll = task({ args: { minPay: t.int }, writes: ['slips'] }, async (_args, db) => {
+  for (let count = 400 * (await db.people.count()); count > 0; count -= 1) db.slips.add({ person: 1 });
+});
 export const start = mutation({ args: { name: t.string }, returns: t.boolean, writes: [] }, ({ name }, db) => {
-  ({ pay, payFew, payPatiently, sumLoosely, sumStrictly, passOn, linkSlips, clearSeats })[name].enqueue(db, { minPay: 1 });
+  ({ pay, payFew, payPatiently, sumLoosely, sumStrictly, passOn, linkSlips, clearSeats, readAll, writeAll })[name].enqueue(db, { minPay: 1 });
   return true;
 });`;
 
@@ -229,6 +235,17 @@ test('the next gateway continues with the same ids, unless it declares the task 
   expect(await listPaid()).toEqual(range(300));
   expect(new Set(probe.calls.map(({ id }) => id)).size).toBe(300);
 });
+
+test.each(['readAll', 'writeAll'])(
+  '%s exceeds a limit during a peak, and succeeds after it',
+  async (kind) => {
+    await addPeople(3);
+    await start(kind);
+    await waitFor('an attempt has failed', async () => (await readTasks(kind))[0]?.code);
+    await lua('box.space.people:delete(3)');
+    expect(await waitForEnd(kind)).toEqual([]);
+  },
+);
 
 const visit = useBrowser();
 

@@ -1,7 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { createReadLimitError } from '../../../src/extensions/database/read-budget.js';
 import {
   BytesExceededError,
+  FilterTooExpensiveError,
+  ReadNotRepeatableError,
   TooManyDependentsError,
   WorkLimitError,
 } from '../../../src/records/model/errors.js';
@@ -24,11 +27,15 @@ test.each([
 test.each([
   [new WorkLimitError('send', 'would change more than 1000 rows'), 0],
   [new BytesExceededError('rowBytes', 1), 0],
-  [new TooManyDependentsError('dependentRows', 1), 0],
+  [new TooManyDependentsError('dependentRows', 1), 500],
+  [new BytesExceededError('responseBytes', 1), 500],
+  [createReadLimitError('The reads of send cost more than 5', 'readCost', 5), 500],
+  [new ReadNotRepeatableError({ reason: 'scan', space: 'users', max: 1, followsWrites: false }), 500],
+  [new FilterTooExpensiveError({ space: 'users', fields: [], can_index: false, is_order: false }), 500],
   [new TaskQueueFullError('send'), 500],
   [createError({ message: 'The rate limit of another service', code: 'LIMIT_EXCEEDED' }), 500],
-])('after "%s", a task is retried for %d ms', (error, retryForMs) => {
-  expect(decideRetryTime(error, 500)).toBe(retryForMs);
+])('after "%s", a task without reads is retried for %d ms', (error, retryForMs) => {
+  expect(decideRetryTime(error, 500, { hasRead: false })).toBe(retryForMs);
 });
 
 test('any thrown value gives a failure that a node can store', () => {
