@@ -247,6 +247,23 @@ test.each(['readAll', 'writeAll'])(
   },
 );
 
+test.each([
+  ['a task with each', { each: { args: '{}', earlier_attempts: 39 } }, 1_000],
+  ['a retried task', { args: '{}' }, 10_000],
+])('%s that ran before a downtime does not wait as long again', async (_name, payload, maxWaitMs) => {
+  const measureWait = `local queue, tasks = require('records.tasks.queue'), require('records.tasks.storage').tasks()
+    local clock = require('records.tasks.clock')
+    local began_at = clock.now() - 3600000
+    box.begin()
+    queue.add({id = 'restored', kind = 'restored', payload = ..., bucket = 1, due_at = began_at + 10000})
+    local task = tasks:update('restored', {{'=', 'state', 'running'}, {'=', 'attempt', 40}, {'=', 'first_run_at', began_at}})
+    queue.fail(task, {code = 'LEASE_LOST', message = ''}, math.huge)
+    local wait = tasks:get('restored').due_at - clock.now()
+    box.rollback()
+    return wait`;
+  expect(await lua(measureWait, payload)).toBeLessThanOrEqual(maxWaitMs);
+});
+
 const visit = useBrowser();
 
 test('the console follows the progress, and marks the task of a failed row', async () => {

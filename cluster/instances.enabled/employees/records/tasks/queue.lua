@@ -192,12 +192,21 @@ function queue.find_leased(attempt)
     return task
 end
 
+-- Leaves out the attempts of a task with `each` up to the last that has yielded.
+---@param task Task
+local function count_attempts(task)
+    local each = task.payload.each
+    return task.attempt - (each and each.earlier_attempts or 0)
+end
+
 -- Doubles with each attempt, and begins anew after queue.restart(). A random quarter keeps tasks that have failed together from
 -- returning together.
 ---@param task Task
 local function compute_backoff(task, now)
-    local time_of_retries = math.max(FIRST_BACKOFF_MS, now - task.first_run_at)
-    local backoff = math.min(FIRST_BACKOFF_MS * 2 ^ (task.attempt - 1), time_of_retries, MAX_BACKOFF_MS)
+    -- An attempt ends with its lease at the latest. The downtime or pause after that must not lengthen the wait.
+    local ended_at = math.min(now, task.due_at)
+    local time_of_retries = math.max(FIRST_BACKOFF_MS, ended_at - task.first_run_at)
+    local backoff = math.min(FIRST_BACKOFF_MS * 2 ^ (count_attempts(task) - 1), time_of_retries, MAX_BACKOFF_MS)
     return math.floor(backoff * (1 - math.random() / 4))
 end
 
