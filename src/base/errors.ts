@@ -6,6 +6,7 @@ export const asError = (value: unknown): Error =>
 export function getErrorMessage(error: unknown): string {
   if (typeof error !== 'object' || error === null) return String(error);
   try {
+    if (error instanceof AggregateError) return describeAggregate(error);
     const message: unknown = Reflect.get(error, 'message');
     if (typeof message === 'string') return message;
     if (message instanceof Error) return getErrorMessage(message);
@@ -18,6 +19,25 @@ export function getErrorMessage(error: unknown): string {
     // A getter has thrown, or the message has a cycle.
     return unreadableMessage;
   }
+}
+
+/** Enough for the addresses of one host, and short enough for a line of the log. */
+const maxListedReasons = 3;
+
+/** The message of an AggregateError is often empty, as when Node.js could connect to no address of a host. */
+function describeAggregate(aggregate: AggregateError): string {
+  const reasons = new Set<string>();
+  // The loop also visits the errors that it adds, each only once.
+  const errors = new Set<unknown>(aggregate.errors);
+  for (const error of errors) {
+    if (error instanceof AggregateError) for (const nested of error.errors) errors.add(nested);
+    else reasons.add(getErrorMessage(error));
+  }
+
+  const listed = [...reasons].slice(0, maxListedReasons);
+  if (reasons.size > listed.length) listed.push(`and ${reasons.size - listed.length} more`);
+  const parts = [aggregate.message, listed.join('; ')].filter((part) => part !== '');
+  return parts.length === 0 ? aggregate.name : parts.join(': ');
 }
 
 const unreadableMessage = 'An error was thrown whose message cannot be read';

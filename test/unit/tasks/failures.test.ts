@@ -38,6 +38,21 @@ test.each([
   expect(decideRetryTime(error, 500, { hasRead: false })).toBe(retryForMs);
 });
 
+const refusals = ['A', 'B', 'A', 'C', 'D', 'E'].map((name) => new Error(`${name} refused`));
+const cyclicError = new AggregateError([], 'Cycle');
+cyclicError.errors.push(cyclicError, cyclicError);
+
+test.each([
+  ['A refused; B refused', new AggregateError(refusals.slice(0, 3))],
+  ['No mirror: A refused; B refused; C refused; and 2 more', new AggregateError(refusals, 'No mirror')],
+  ['fetch failed: E refused', new Error('fetch failed', { cause: new AggregateError(refusals.slice(5)) })],
+  ['A; B', new AggregateError(['A', new AggregateError(['B'])])],
+  ['AggregateError', new AggregateError([])],
+  ['Cycle', cyclicError],
+])('an AggregateError is described by its errors: %s', (message, thrown) => {
+  expect(describeFailure(thrown).message).toBe(message);
+});
+
 test('any thrown value gives a failure that a node can store', () => {
   const value = fc.anything({ withBigInt: true, withNullPrototype: true });
   const error = fc.record({ message: value, name: value, code: value, cause: value }).map(createError);
