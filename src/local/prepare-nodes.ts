@@ -59,7 +59,8 @@ export async function prepareNodes(
   if (paths.project !== undefined && breaksLuaPath(paths.project)) {
     terminal.say(`The nodes cannot load Lua modules from ${paths.project}: its path has "?" or ";"`);
   }
-  const commands = names.map((name) => buildNodeCommand(tarantool, { ...paths, name }, process.env));
+  const environment = buildEnvironment(gateway);
+  const commands = names.map((name) => buildNodeCommand(tarantool, { ...paths, name }, environment));
 
   // vshard is Tarantool's sharding module. Newer versions of Tarantool also load it just to validate `sharding` options.
   const isSharded = cluster.bucketCount !== null;
@@ -67,8 +68,7 @@ export async function prepareNodes(
   // All nodes find their modules in the same way, so checking the first node is enough.
   const [firstCommand] = commands;
   if (needsVshard && firstCommand !== undefined) {
-    const { cwd, environment } = firstCommand;
-    await checkVshard(tarantool, { cwd, environment, project: paths.project });
+    await checkVshard(tarantool, { ...firstCommand, project: paths.project });
   }
 
   return new LocalNodes(commands, parentDeathWrapper);
@@ -94,9 +94,14 @@ export async function addNewNodes(
 
   const paths = await provideConfigToNodes(plan, text);
   await createNodeDirectories(paths.dataDir, newNames);
-  for (const name of newNames) nodes.add(buildNodeCommand(tarantool, { ...paths, name }, process.env));
+  const environment = buildEnvironment(plan.gateway);
+  for (const name of newNames) nodes.add(buildNodeCommand(tarantool, { ...paths, name }, environment));
   return names;
 }
+
+/** Under `start`, the timestamps in rows follow a step of the clock at once: replicaset/trusted_clock.lua. */
+const buildEnvironment = (gateway: NodePlan['gateway']): NodeJS.ProcessEnv =>
+  gateway === null ? process.env : { ...process.env, RECORDS_STAMPS_FOLLOW_HOST: 'true' };
 
 interface NodePaths {
   /** The configuration file that the nodes read. */

@@ -11,9 +11,9 @@ local trusted_clock = require('replicaset.trusted_clock')
 
 local survey = {}
 
--- A clock counts only this long after its last step. Nodes that share a host, or a time server, step together.
+-- A clock counts only if it has been stable for this long. Nodes that share a host, or a time server, step together.
 local SETTLE_SECONDS = 10
--- A leader that can compare no clocks accepts its own after this time without a step. NTP checks a clock about once a minute.
+-- A leader that can compare no clocks accepts its own once it has been stable for this long. NTP checks a clock about once a minute.
 local ALONE_SECONDS = 120
 -- Slower answers are too imprecise.
 local MAX_ANSWER_SECONDS = 0.5
@@ -26,13 +26,16 @@ local MAX_PAUSE_SECONDS = 2
 local alone_since = steady_clock.now()
 
 ---@param report ClockReport
-local function get_seconds_without_step(report)
-    return report.last_step and report.last_step.age or math.huge
+local function get_stable_seconds(report)
+    if report.last_step == nil then
+        return math.huge
+    end
+    return report.stable_seconds or report.last_step.age
 end
 
 ---@param report ClockReport
 local function is_settled(report)
-    return get_seconds_without_step(report) >= SETTLE_SECONDS
+    return get_stable_seconds(report) >= SETTLE_SECONDS
 end
 
 -- Returns how far each settled clock is ahead of the wall clock of this node, in ascending order.
@@ -76,7 +79,7 @@ function survey.run()
     if leadership.info().role ~= 'leader' then
         alone_since = now
     end
-    local has_waited = math.min(now - alone_since, get_seconds_without_step(trusted_clock.report())) >= ALONE_SECONDS
+    local has_waited = math.min(now - alone_since, get_stable_seconds(trusted_clock.report())) >= ALONE_SECONDS
     if has_waited then
         trusted_clock.confirm(0, 0)
     end

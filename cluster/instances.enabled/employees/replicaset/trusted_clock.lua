@@ -14,8 +14,13 @@ local trusted_clock = {}
 
 -- Smaller steps are followed at once, and clocks that differ by less agree.
 local TOLERANCE_SECONDS = 1
+-- The clock of a virtual machine, as in WSL 2, can be corrected by some seconds again and again. Such a step must not restart the
+-- survey's wait for a stable clock, or that wait would never end.
+local MAX_SMALL_STEP_SECONDS = 60
 -- Longer than a reboot, and shorter than the error of a clock that is set to the wrong time zone.
 local MAX_PLAUSIBLE_PAUSE_SECONDS = 1800
+-- Set by `start`. There all nodes share one clock, which mostly steps because a virtual machine has resumed.
+local STAMPS_FOLLOW_HOST = os.getenv('RECORDS_STAMPS_FOLLOW_HOST') == 'true'
 
 local correction = 0
 local jump_count = 0
@@ -23,6 +28,8 @@ local jump_count = 0
 local wall_offset = clock.time() - steady_clock.now()
 ---@type {seconds: number, at: number}? `at` is on the steady clock.
 local last_step
+-- When the last step occurred that was large, or that left the trusted time. On the steady clock.
+local unsettled_at = 0
 -- While in doubt: the time of the last write, minus the steady clock at the start.
 local last_write_offset
 
@@ -46,6 +53,10 @@ local function observe_wall_clock()
     if math.abs(step) > TOLERANCE_SECONDS then
         log.warn('The clock of this host has stepped by %+.0f s', step)
         last_step = {seconds = step, at = steady_time}
+        local was_trusted = correction == 0 and last_write_offset == nil
+        if was_trusted or math.abs(step) > MAX_SMALL_STEP_SECONDS then
+            unsettled_at = steady_time
+        end
         -- In doubt, the time before the step is no better than the time after it.
         if last_write_offset == nil then
             set_correction(correction - step)
@@ -70,8 +81,16 @@ function trusted_clock.now_cached()
     if cached.loop_time ~= loop_time then
         cached.loop_time = loop_time
         cached.time = trusted_clock.now()
+        cached.wall_time = cached.time - correction
     end
     return cached.time
+end
+
+-- Like now_cached(), for the timestamps in rows.
+---@return number
+function trusted_clock.now_for_rows()
+    local trusted_time = trusted_clock.now_cached()
+    return STAMPS_FOLLOW_HOST and cached.wall_time or trusted_time
 end
 
 -- Returns a time that has surely come, to decide what is due. Differs from now() only in doubt.
@@ -128,6 +147,7 @@ end
 ---@field correction number
 ---@field is_in_doubt boolean
 ---@field last_step {seconds: number, age: number}?
+---@field stable_seconds number? How long the clock has had at most small further steps. Version 0.7.0 does not report it.
 
 ---@return ClockReport
 function trusted_clock.report()
@@ -135,6 +155,7 @@ function trusted_clock.report()
     local report = {wall_time = wall_time, correction = correction, is_in_doubt = last_write_offset ~= nil}
     if last_step ~= nil then
         report.last_step = {seconds = last_step.seconds, age = steady_clock.now() - last_step.at}
+        report.stable_seconds = steady_clock.now() - unsettled_at
     end
     return report
 end

@@ -1,9 +1,10 @@
 // @module-tag tarantool-2: there, our own code connects the peers.
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { WallClocks } from '../../../../tools/testkit/wall-clocks.js';
-import { type TestCluster, useCluster, withSettings } from '../../../support/cluster.js';
+import { commandFor } from '../../../support/backups.js';
+import { TestCluster, useCluster, withSettings } from '../../../support/cluster.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
 import { needs } from '../../../support/needs.js';
 import { defineTime, removeDue, runCommand } from '../../expiry/project.js';
@@ -53,6 +54,10 @@ const skipSeconds = `
   local time, now = clock.time, steady_clock.now
   clock.time = function() return time() + seconds end
   steady_clock.now = function() return now() + seconds end`;
+const stepClock = `local seconds, clock = ..., require('clock')
+  local time = clock.time
+  clock.time = function() return time() + seconds end
+  require('replicaset.trusted_clock').now()`;
 const runSurvey = `return require('replicaset.clock_survey').run()`;
 
 describe('three nodes', needs('faketime'), () => {
@@ -145,6 +150,23 @@ describe('a single node', needs('faketime'), () => {
     await expectRemovalAfterTwoMinutes();
   });
 
+  test.each([
+    ['accepts', 2],
+    ['accepts', -20],
+    ['ignores', 600],
+  ])('%s a step of a day while its clock steps by %i s every 30 s', async (verdict, stepSeconds) => {
+    const readStamp = async () =>
+      toDaysAhead(await lua(cluster(), `return require('records.values.stamps').now_ms() / 1000`));
+    const before = await readStamp();
+    await lua(cluster(), stepClock, day);
+    for (let count = 0; count < 4; count += 1) {
+      expect(await readStamp()).toBe(before);
+      await lua(cluster(), stepClock, stepSeconds);
+      await lua(cluster(), `${skipSeconds} ${runSurvey}`, 30);
+    }
+    expect(await readStamp()).toBe(verdict === 'accepts' ? before + 1 : before);
+  });
+
   test('accepts a long pause after two minutes, and check says that it waits', async () => {
     await cluster().killAll();
     await cluster().wipe('a1');
@@ -161,4 +183,23 @@ describe('a single node', needs('faketime'), () => {
     // The final checks send a deadline by the real time.
     await cluster().killAll();
   });
+});
+
+test('under start, timestamps follow a step of the clock at once, but tasks wait', async () => {
+  const cluster = await TestCluster.prepare({ names: ['a1'] });
+  const started = commandFor(cluster, ['start']);
+  onTestFinished(async () => {
+    started.signal('SIGTERM');
+    await started.exit();
+    await cluster.stop();
+  });
+  await started.waitForOutput(/Ctrl-C stops everything/);
+  const stepAndCompare = `local clock = require('clock')
+    local time = clock.time
+    clock.time = function() return time() + 8 * 3600 end
+    -- Timestamps advance only with the event loop.
+    require('fiber').sleep(0.001)
+    local function to_hours_ahead(ms) return math.floor((ms / 1000 - time()) / 3600 + 0.5) end
+    return {to_hours_ahead(require('records.values.stamps').now_ms()), to_hours_ahead(require('records.tasks.clock').now())}`;
+  expect(await cluster.evaluate('a1', stepAndCompare)).toEqual([8, 0]);
 });

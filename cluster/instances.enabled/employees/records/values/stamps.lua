@@ -11,7 +11,7 @@ local fixed_times = {}
 
 -- Returns the milliseconds since 1970. The time advances only at a yield, so all rows of a memtx transaction get one time.
 function stamps.now_ms()
-    return fixed_times[fiber.id()] or math.floor(1000 * trusted_clock.now_cached())
+    return fixed_times[fiber.id()] or math.floor(1000 * trusted_clock.now_for_rows())
 end
 
 -- Returns the result of fn(...), whose timestamps all have one time: `time_ms`, or the current time if that is nil.
