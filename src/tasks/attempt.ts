@@ -1,7 +1,5 @@
-import type { QueuedWork } from '../extensions/database/database.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import type { ClaimedTask, Forwarding, TaskFailure } from '../records/protocol/task-calls.js';
-import { createReadLog } from '../records/query/read.js';
 import { LeaseLostError, TaskForwardedError } from '../records/query/tasks.js';
 import { callForRow } from './each/row-call.js';
 import { RowSource } from './each/row-source.js';
@@ -9,7 +7,7 @@ import type { RowFailure } from './each/settlement.js';
 import { traverse } from './each/traversal.js';
 import { decideRetryTime, decideRowRetryTime, describeFailure } from './failures.js';
 import { finishForwarded, noteForwarding, resolveForwarding } from './forwarded.js';
-import { type AttemptContext, type AttemptScope, callTask, commitTask } from './task-call.js';
+import { type AttemptContext, type AttemptScope, callTask, commitTask, type TaskWork } from './task-call.js';
 import { buildTaskInput, createOtherDeclarationError, parseStoredArguments } from './task-input.js';
 
 /** A third of the time for which a node gives a task to a gateway: records/tasks/leases.lua. */
@@ -29,6 +27,7 @@ export class Attempt {
   readonly #task: ClaimedTask;
   readonly #context: AttemptContext;
   readonly #aborted = new AbortController();
+  #hasRead = false;
 
   constructor(task: ClaimedTask, kind: TaskKind, scope: AttemptScope) {
     this.#task = task;
@@ -57,7 +56,7 @@ export class Attempt {
     if (each !== undefined && each.row === undefined) return this.#traverse();
     if (forwarded != null && (await this.#finishIfApplied(forwarded))) return { outcome: 'succeeded' };
 
-    let write: QueuedWork | undefined;
+    let write: TaskWork | undefined;
     try {
       write = await this.#callFunction();
       await commitTask(this.#context, write, { bucket: this.#task.bucket, isForwarded: false });
@@ -87,7 +86,7 @@ export class Attempt {
   }
 
   /** Resolves to the writes of the function. Rejects with its error, or with the reason why the attempt was aborted. */
-  async #callFunction(): Promise<QueuedWork> {
+  async #callFunction(): Promise<TaskWork> {
     const { task, kind, spaces } = this.#context;
     const { id, attempt, change, each } = task;
     if (each?.row !== undefined) {
@@ -98,14 +97,17 @@ export class Attempt {
     }
 
     const author = change && { subject: change.subject ?? null, operation: change.operation ?? null };
+    const noteRead = (): undefined => {
+      this.#hasRead = true;
+    };
     return callTask(this.#context, {
       buildInput: (store) => buildTaskInput(task, kind, { spaces, store }),
       run: { id, attempt, ...author },
-      log: createReadLog(),
+      log: { reads: [], before: noteRead },
     });
   }
 
-  async #commitElsewhere(write: QueuedWork, bucket: number): Promise<AttemptResult> {
+  async #commitElsewhere(write: TaskWork, bucket: number): Promise<AttemptResult> {
     const { queue } = this.#context;
     const forwarded = { attempt: this.#task.attempt, bucket, is_applied: false };
     await noteForwarding(queue, this.#task, forwarded);
@@ -132,7 +134,9 @@ export class Attempt {
     const failure = describeFailure(error);
     const { kind } = this.#context;
     const isRow = this.#task.each?.row !== undefined;
-    const retryForMs = isRow ? decideRowRetryTime(error, kind) : decideRetryTime(error, kind.retryForMs);
+    const retryForMs = isRow
+      ? decideRowRetryTime(error, kind)
+      : decideRetryTime(error, kind.retryForMs, { hasRead: this.#hasRead });
     const request = { id, attempt, failure, retry_for_ms: retryForMs };
     const reply = await this.#context.queue.callBucket({ bucket }, 'fail', request);
     if (!reply.has_lease) return { outcome: 'abandoned', error };

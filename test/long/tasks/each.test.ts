@@ -48,8 +48,14 @@ export const clearSeats = task({ args: { minPay: t.int }, each: { space: 'seats'
 export const flood = schedule({ cron: '0 0 29 2 *', writes: ['slips'] }, (_input, db) => {
   for (;;) db.slips.add({ person: 1 });
 });
+export const readAll = task({ args: { minPay: t.int }, cost: 12 }, async (_args, db) => {
+  for (const { id } of await db.people.find({ first: 5 })) await db.people.get(id);
+});
+export const writeAll = task({ args: { minPay: t.int }, writes: ['slips'] }, async (_args, db) => {
+  for (let count = 400 * (await db.people.count()); count > 0; count -= 1) db.slips.add({ person: 1 });
+});
 export const start = mutation({ args: { name: t.string }, returns: t.boolean, writes: [] }, ({ name }, db) => {
-  ({ pay, payFew, payPatiently, sumLoosely, sumStrictly, passOn, linkSlips, clearSeats })[name].enqueue(db, { minPay: 1 });
+  ({ pay, payFew, payPatiently, sumLoosely, sumStrictly, passOn, linkSlips, clearSeats, readAll, writeAll })[name].enqueue(db, { minPay: 1 });
   return true;
 });`;
 
@@ -228,6 +234,34 @@ test('the next gateway continues with the same ids, unless it declares the task 
   expect(await waitForEnd('pay')).toEqual([]);
   expect(await listPaid()).toEqual(range(300));
   expect(new Set(probe.calls.map(({ id }) => id)).size).toBe(300);
+});
+
+test.each(['readAll', 'writeAll'])(
+  '%s exceeds a limit during a peak, and succeeds after it',
+  async (kind) => {
+    await addPeople(3);
+    await start(kind);
+    await waitFor('an attempt has failed', async () => (await readTasks(kind))[0]?.code);
+    await lua('box.space.people:delete(3)');
+    expect(await waitForEnd(kind)).toEqual([]);
+  },
+);
+
+test.each([
+  ['a task with each', { each: { args: '{}', earlier_attempts: 39 } }, 1_000],
+  ['a retried task', { args: '{}' }, 10_000],
+])('%s that ran before a downtime does not wait as long again', async (_name, payload, maxWaitMs) => {
+  const measureWait = `local queue, tasks = require('records.tasks.queue'), require('records.tasks.storage').tasks()
+    local clock = require('records.tasks.clock')
+    local began_at = clock.now() - 3600000
+    box.begin()
+    queue.add({id = 'restored', kind = 'restored', payload = ..., bucket = 1, due_at = began_at + 10000})
+    local task = tasks:update('restored', {{'=', 'state', 'running'}, {'=', 'attempt', 40}, {'=', 'first_run_at', began_at}})
+    queue.fail(task, {code = 'LEASE_LOST', message = ''}, math.huge)
+    local wait = tasks:get('restored').due_at - clock.now()
+    box.rollback()
+    return wait`;
+  expect(await lua(measureWait, payload)).toBeLessThanOrEqual(maxWaitMs);
 });
 
 const visit = useBrowser();
