@@ -44,8 +44,7 @@ const refusedTokenCloseCode = 4403;
 /**
  * Creates the options for one graphql-ws client. The client reconnects without end, renews a refused token, resumes a
  * subscription to changes without a gap, and applies no mutation twice. Queries and mutations fail if their user changes.
- * All operations fail if a renewed
- * token is refused too.
+ * All operations fail if a renewed token is refused too.
  */
 export function createSocketOptions(settings: SocketSettings): SocketOptions {
   return setUpSocket(settings).options;
