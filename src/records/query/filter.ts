@@ -16,6 +16,12 @@ import { hasIdType } from './filter-keys.js';
 /** The conditions on one field: operands by the name of their operator, such as `{ gt: 1, lt: 5 }`. */
 export type FieldConditions = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;
 
+/** Gives a result to a walk in a tree that needs more than `levels`. Nodes of version 0.7 take it for `true`, and fail instead. */
+interface WalkLimit {
+  readonly levels: number;
+  readonly matches_beyond: boolean;
+}
+
 /** Matches a row if a related row of `space` matches `filter`. */
 export interface RelationFilter {
   readonly space: string;
@@ -23,7 +29,7 @@ export interface RelationFilter {
   readonly by: string;
   readonly is_list: boolean;
   /** Follows the reference again and again, also through rows that do not match. Nodes before version 0.7 refuse this key. */
-  readonly is_recursive?: true;
+  readonly is_recursive?: true | WalkLimit;
   readonly filter: RowFilter;
   /**
    * The rows of `space` that the caller may read. Absent if that space has no access rules, or if this relation is
@@ -74,12 +80,14 @@ export const toRelationFilter = (
 
 /** Restates a recursive relation as its first step: an ancestor matches if the parent matches, or an ancestor of the parent. */
 export function unrollRelation(related: RelationFilter): RelationFilter {
-  if (related.is_recursive !== true) return related;
+  const { is_recursive: walk } = related;
+  if (walk === undefined) return related;
   const known = unrolledRelations.get(related);
   if (known !== undefined) return known;
 
   const { space, by, is_list: isList, filter, access = everyRow } = related;
-  const furtherSteps = createCompoundFilter({ $related: [related] });
+  const restOfWalk = walk === true ? walk : { ...walk, levels: walk.levels - 1 };
+  const furtherSteps = createCompoundFilter({ $related: [{ ...related, is_recursive: restOfWalk }] });
   const firstStep = toRelationFilter(
     { space, by, isList },
     uniteFilters([intersectFilters([filter, access]), furtherSteps]),

@@ -2,6 +2,7 @@ import { GraphQLError, GraphQLInt } from 'graphql';
 import { findClaim, type Claims } from '../../base/claims.js';
 import { decideRule, flattenRule, type Permissions, type Rule } from '../model/rule.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
+import { maxAncestors } from '../model/tree.js';
 import { isNormalizedApartFromCase, parseOperand } from '../model/values.js';
 import { isIntegerType, getFieldType } from '../values/field-types.js';
 import { sameSymbolsOperator } from '../values/filter-operators.js';
@@ -39,6 +40,8 @@ interface RuleScope extends CallerCredentials {
   readonly spaces: readonly Space[];
   /** True in select-only mode, in which the gateway evaluates all filters. */
   readonly isSelectOnly: boolean;
+  /** True inside an odd number of `not`. */
+  readonly isNegated?: boolean;
 }
 
 /**
@@ -53,12 +56,15 @@ export function buildRuleFilter(rule: Rule, space: Space, scope: RuleScope): Row
   const decisionByPermissions = decideRule(rule, scope.permissions);
   if (decisionByPermissions !== null) return toConstantFilter(decisionByPermissions);
 
-  if (rule.kind === 'not') return negateFilter(buildRuleFilter(rule.rule, space, scope));
+  const { isNegated = false } = scope;
+  if (rule.kind === 'not') return negateFilter(buildRuleFilter(rule.rule, space, { ...scope, isNegated: !isNegated }));
   if (rule.kind === 'condition') return { [rule.field]: { [rule.operator]: rule.operand } };
   if (rule.kind === 'claim') return compareWithClaim(findField(rule.field, space), rule.claim, scope);
   if (rule.kind === 'relation') {
     const filter = buildRuleFilter(rule.rule, findSpace(rule.space, scope.spaces), scope);
-    const related = toRelationFilter(rule, filter);
+    // An overlong walk in a tree never grants access.
+    const limit = { levels: maxAncestors, matches_beyond: isNegated };
+    const related = { ...toRelationFilter(rule, filter), ...(rule.isRecursive && { is_recursive: limit }) };
     return filter === noRow ? noRow : createCompoundFilter({ $related: [related] });
   }
 

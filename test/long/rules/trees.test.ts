@@ -185,18 +185,51 @@ test('custom code sees its moves, and makes no cycle', async () => {
   expect(await query('mutation { move(moves: [["32", "30"], ["31", "32"]]) }')).toEqual({ move: 32 });
 });
 
-test('a write whose rule needs too deep a walk fails with the limit', async () => {
-  const chain = Array.from({ length: 1002 }, (_, index) => [1001 + index, 1000 + index, 'x']);
-  await store('workers', [1000, null, 'ann'], ...chain);
-  const update =
-    'updateWorker(input: { id: 2002, login: "y", idempotencyKey: "a-deep-write-0001" }) { bookmark }';
-  for (const mutation of [update, update, 'move(moves: [["2002", "1000"]])']) {
-    const { errors } = await ann.post(`mutation { ${mutation} }`);
-    expect(errors).toMatchObject([
-      {
-        message: expect.stringContaining('The tree of workers'),
-        extensions: { code: 'LIMIT_EXCEEDED', limit: 'treeDepth', max: 1000 },
-      },
-    ]);
+/** Stores a chain from row 1000 to row 2199, as a move of its lower half can leave it. Row 2000 has 1,000 ancestors. */
+async function storeChain(space: string, login: string, secrets: Tuple = []) {
+  const rows = Array.from({ length: 1199 }, (_, index) => [1001 + index, 1000 + index, 'deep', ...secrets]);
+  await store(space, [1000, null, login, ...secrets], ...rows);
+}
+
+test('an overlong chain of another user fails no list or subscription, and no filter reveals its rows', async () => {
+  await storeChain('workers', 'bob');
+  expect(await collectEvents('worker', storing([2199, 2198, 'secret']))).toEqual([]);
+  for (const walk of ['', 'not: { ancestors: { id: { eq: 1 } } }']) {
+    const filter = `{ id: { eq: 2199 }, login: { eq: "secret" }, ${walk} }`;
+    expect(await query(`{ workers(filter: ${filter}) { nodes { id } } }`)).toEqual({ workers: { nodes: [] } });
   }
+  await query('{ workers(last: 50) { totalCount nodes { id } } }');
+});
+
+test('an overlong walk denies its row to each kind of read and write', async () => {
+  await storeChain('workers', 'ann');
+  const reads = `{
+    near: worker(id: 2000) { id }
+    far: worker(id: 2001) { id }
+    workers(filter: { login: { eq: "deep" } }, last: 1) { totalCount nodes { id } }
+  }`;
+  expect(await query(reads)).toEqual({
+    near: { id: '2000' },
+    far: null,
+    workers: { totalCount: 1000, nodes: [{ id: '2000' }] },
+  });
+  for (const mutation of ['updateWorker(input: { id: 2001, login: "y" }) { bookmark }', 'move(moves: [["2001", "1000"]])'])
+    expect(await ann.codesOf(`mutation { ${mutation} }`)).toEqual(['WORKER_NOT_FOUND']);
+});
+
+test('an overlong walk also denies under not, and downwards', async () => {
+  await storeChain('units', 'bob', [1, 1, 1]);
+  await store('units', [2199, 2198, 'ann']);
+  const reads = `{
+    edges: units(filter: { id: { in: [1198, 1199, 2000, 2001] } }) { nodes { above apart } }
+    units(filter: { login: { eq: "deep" } }) { groups { sum { above apart } } }
+  }`;
+  const { edges, units } = await query(reads);
+  expect(edges.nodes).toEqual([
+    { above: null, apart: 1 },
+    { above: 1, apart: 1 },
+    { above: 1, apart: 1 },
+    { above: 1, apart: null },
+  ]);
+  expect(units.groups).toEqual([{ sum: { above: '1000', apart: '1000' } }]);
 });

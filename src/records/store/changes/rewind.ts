@@ -64,7 +64,7 @@ export function canAffectFilter(
     const affectsNestedRelation = canAffectFilter(relatedSpace, related.filter, change, spaces);
     if (affectsNestedRelation) return true;
     if (relatedSpace.name !== change.space.name) return false;
-    if (related.is_recursive === true && canAlterPaths(change, findField(related.by, relatedSpace)))
+    if (related.is_recursive !== undefined && canAlterPaths(change, findField(related.by, relatedSpace)))
       return true;
 
     const testedFields = [relatedField, ...listDecidingFields(relatedSpace, related.filter, spaces)];
@@ -169,7 +169,7 @@ async function rewindRelation(
   const originals = changedRows.map(({ original }) => original).filter((row) => row !== null);
   const rowsAfter = changes.flatMap(({ row }) => row ?? []);
 
-  if (related.is_recursive === true) {
+  if (related.is_recursive !== undefined) {
     const treeChanges = { space: relatedSpace, isUnchanged, originals, rowsAfter };
     const { before, alteredRows } = await rewindTree(
       { ...related, filter: nested.before },

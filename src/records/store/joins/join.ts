@@ -145,7 +145,7 @@ export class Join {
   getMatches(space: Space, related: RelationFilter, origin: RelationOrigin): RelationMatches {
     const cached = this.#matchesByRelation.get(related);
     if (cached !== undefined) return cached;
-    if (related.is_recursive === true) {
+    if (related.is_recursive !== undefined) {
       const message = `A filter on the ancestors or descendants of ${related.space} cannot test rows of a sharded space: filter by their ids`;
       throw new NotAvailableError({ message });
     }

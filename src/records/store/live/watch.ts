@@ -179,7 +179,7 @@ function createRelatedWatches(space: Space, filter: RowFilter, spaces: readonly 
     // The two join fields are equal in joined rows, so the conditions on `ownField` also hold for `relatedField`, and narrow its
     // watch. That is not true for strings, because the two fields can have different collations.
     const comparesAlike = ownField.type === relatedField.type && ownField.type !== 'string';
-    const joinConditions = comparesAlike && related.is_recursive !== true ? filter[ownField.name] : undefined;
+    const joinConditions = comparesAlike && related.is_recursive === undefined ? filter[ownField.name] : undefined;
     const joinFilter: RowFilter =
       joinConditions === undefined ? everyRow : { [relatedField.name]: joinConditions };
 
@@ -187,7 +187,7 @@ function createRelatedWatches(space: Space, filter: RowFilter, spaces: readonly 
     const decidingFields = [relatedField, ...listDecidingFields(relatedSpace, relatedFilter, spaces)];
     const watch = new Watch(relatedSpace, { filter: relatedFilter, decidingFields, read: null });
     const watches = [watch, ...createRelatedWatches(relatedSpace, relatedFilter, spaces)];
-    if (related.is_recursive !== true) return watches;
+    if (related.is_recursive === undefined) return watches;
 
     // A walk also passes through rows that do not match.
     const moves = { filter: everyRow, decidingFields: [ownField, relatedField], read: null };

@@ -16,6 +16,7 @@
 local conditions = require('records.read.conditions')
 local relations = require('records.read.relations')
 local residuals = require('records.read.residuals')
+local rule_walks = require('records.read.rule_walks')
 local tuple_fields = require('records.values.tuple_fields')
 local validation = require('records.values.validation')
 local words = require('records.values.words')
@@ -50,7 +51,10 @@ local MATCHES = {
         return false
     end,
     ['not'] = function(clause, row, meter) return not filter.matches(clause.filters[1], row, meter) end,
-    related = function(clause, row, meter) return relations.has_match(clause, row, meter, filter.examine) end,
+    related = function(clause, row, meter)
+        local has_match = clause.limit and rule_walks.has_match or relations.has_match
+        return has_match(clause, row, meter, filter.examine)
+    end,
 }
 
 function filter.matches_clause(clause, row, meter)
@@ -102,6 +106,7 @@ local function add_clause(compiled, clause, branches, access)
         clause.filters[i], compiled.has_relations = inner, compiled.has_relations or inner.has_relations
         compiled.tests_strings = compiled.tests_strings or inner.tests_strings
         compiled.has_derived = compiled.has_derived or inner.has_derived
+        compiled.can_be_too_deep = compiled.can_be_too_deep or inner.can_be_too_deep or (clause.is_recursive and not clause.limit)
         compiled.size = compiled.size + (clause.kind == 'related' and 1 or inner.size)
     end
     compiled.clauses = compiled.clauses or {}
@@ -213,7 +218,7 @@ function filter.compile_rule(space, given)
     return new(space, given, true)
 end
 
--- A derived value can fail, and no error may tell of a hidden row.
+-- A derived value or a walk in a tree can fail, and no error may tell of a hidden row.
 local function test_rule_first(compiled)
     local clauses = {}
     for _, clause in ipairs(compiled.clauses) do
@@ -230,7 +235,7 @@ function filter.compile(space, given, access)
         compiled.is_rule = true
         add(compiled, access)
         compiled.is_rule, compiled.size, compiled.access = nil, size, {given = access}
-        if compiled.has_derived then
+        if compiled.has_derived or compiled.can_be_too_deep then
             test_rule_first(compiled)
         end
     end

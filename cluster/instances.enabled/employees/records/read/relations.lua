@@ -3,7 +3,8 @@
 -- field `far` equals its field `near`, as `index` compares them. With `is_exact`, a condition on `near` compares them alike.
 --
 -- With `is_recursive`, the related rows of a related row are related too, whether or not that row matches: these are the descendants
--- in a tree if `is_list`, and else the ancestors. `near_index` then leads the opposite way.
+-- in a tree if `is_list`, and else the ancestors. `near_index` then leads the opposite way. In a rule, the relation has a `limit`
+-- (read/rule_walks.lua).
 local buckets = require('records.catalog.buckets')
 local columns = require('records.blocks.columns')
 local consistency = require('records.read.consistency')
@@ -66,6 +67,7 @@ function relations.parse(space, given)
     return {
         kind = 'related', space = other, is_list = given.is_list, near = near, far = far, index = index, collation = collation,
         near_space = space, is_recursive = given.is_recursive, near_index = given.is_recursive and require_join_index(space, near),
+        limit = type(given.is_recursive) == 'table' and table.copy(given.is_recursive) or nil,
         is_exact = has_plain_values and collation == nil and near.collation == nil and far.default == nil,
     }
 end
@@ -117,7 +119,7 @@ function relations.can_scan(relation, meter)
 end
 
 -- True if sources.find_related_values() has found a value.
-local function is_listed(relation, key, meter)
+function relations.is_listed(relation, key, meter)
     local list = meter:state_of(relation).list
     return list ~= nil and list.is_listed[key] == true
 end
@@ -138,7 +140,7 @@ end
 
 -- Counts a row that a one-to-many relation is about to read. Returns true if that is needless, because all matches of
 -- the relation are listed.
-local function is_settled_by_listing(relation, meter)
+function relations.is_settled_by_listing(relation, meter)
     -- A walk down a tree can read most of its space for a single value.
     local can_pay_off = meter.has_no_planner or (relation.is_recursive and relations.can_list(relation))
     if not meter.list_if_cheaper or not relation.is_list or not can_pay_off then
@@ -177,8 +179,8 @@ local function find_match(relation, value, meter, examine)
     local cursor = relations.open_related(relation, value, meter)
     local other = cursor:next()
     while other do
-        if is_settled_by_listing(relation, meter) then
-            return is_listed(relation, relations.key_of(relation, value), meter)
+        if relations.is_settled_by_listing(relation, meter) then
+            return relations.is_listed(relation, relations.key_of(relation, value), meter)
         end
         meter:step()
         if examine(relation.filters[1], other, meter) then
@@ -211,7 +213,7 @@ local function walk(relation, value, meter, examine)
         local state = meter:state_of(relation)
         state.tree_test = state.tree_test or new_tree_test(relation, examine)
         known[key] = IN_PROGRESS
-        known[key] = is_listed(relation, key, meter) or find_match(relation, value, meter, state.tree_test)
+        known[key] = relations.is_listed(relation, key, meter) or find_match(relation, value, meter, state.tree_test)
     elseif known[key] == IN_PROGRESS and relation.is_list then
         -- In a cycle, a walk up has seen all ancestors when it comes round. A walk down has not seen all branches yet.
         tree_depth.refuse(relation.space)
@@ -229,7 +231,7 @@ function relations.has_match(relation, row, meter, examine)
     end
     local known, key = meter:cache(relation), relations.key_of(relation, value)
     if known[key] == nil then
-        known[key] = is_listed(relation, key, meter) or find_match(relation, value, meter, examine)
+        known[key] = relations.is_listed(relation, key, meter) or find_match(relation, value, meter, examine)
     end
     return known[key]
 end

@@ -358,6 +358,10 @@ end
 
 ---@return RelatedValues?
 local function list_all_levels(relation, max, meter)
+    -- A row with too many ancestors would belong in the list, but no walk from a matching row leads there.
+    if relation.limit ~= nil and relation.limit.matches_beyond and not relation.is_list then
+        return nil
+    end
     local state = meter:state_of(relation)
     if state.walk == nil then
         local matches = list_matches(relation, max, meter)

@@ -23,6 +23,8 @@ local SMALL_SHARE = 0.01
 ---@field position integer Of the next value of the list to follow.
 ---@field level_end integer The position of the last value with the same depth.
 ---@field depth integer
+---@field match_count integer The first values of the list are those of the matching rows.
+---@field is_overlong boolean? True if the walk of a rule has passed its limit. Then read/rule_walks.lua decides each row.
 ---@field is_large boolean? True if only a scan may complete the walk.
 ---@field relation table
 ---@field meter Meter
@@ -104,16 +106,31 @@ local function follow_edges(list, walk, value)
     walk.meter:step(0)
 end
 
--- Returns false if the list would have too many values.
+---@param walk TreeWalk
+local function begin_level(walk)
+    local relation = walk.relation
+    walk.level_end = walk.list.count
+    walk.depth = walk.depth + 1
+    if relation.limit == nil then
+        tree_depth.check(relation.space, walk.depth)
+    else
+        -- A list of ancestors stands for their children, which are one level further.
+        local distance = relation.is_list and walk.depth or walk.depth + 1
+        walk.is_overlong = distance > relation.limit.levels
+    end
+end
+
+-- Returns false if the list would have too many values or levels.
 ---@param walk TreeWalk
 local function advance(walk)
     local list = walk.list
     local follow = walk.edges and follow_edges or follow_index
     while walk.position <= list.count do
         if walk.position > walk.level_end then
-            walk.level_end = list.count
-            walk.depth = walk.depth + 1
-            tree_depth.check(walk.relation.space, walk.depth)
+            begin_level(walk)
+        end
+        if walk.is_overlong then
+            break
         end
         follow(list, walk, list.values[walk.position])
         if list.count > walk.max then
@@ -124,7 +141,21 @@ local function advance(walk)
     return walk.position > list.count
 end
 
+---@param walk TreeWalk
+local function keep_only_matches(walk)
+    local list = walk.list
+    for position = walk.match_count + 1, list.count do
+        list.is_listed[relations.key_of(walk.relation, list.values[position])] = nil
+        list.values[position] = nil
+    end
+    list.count = walk.match_count
+end
+
 local function rewind(walk)
+    -- A rule needs the true depth of each value.
+    if walk.relation.limit ~= nil then
+        keep_only_matches(walk)
+    end
     walk.position = 1
     walk.level_end = walk.list.count
     -- The list begins with the ids of the matching rows, or with those of their parents.
@@ -134,7 +165,7 @@ end
 ---@param list RelatedValues The values of the matching rows.
 ---@return TreeWalk
 function tree_lists.begin(list, relation, meter)
-    local walk = {list = list, relation = relation, meter = meter, used_values = {}}
+    local walk = {list = list, match_count = list.count, relation = relation, meter = meter, used_values = {}}
     rewind(walk)
     return walk
 end
@@ -150,7 +181,9 @@ function tree_lists.complete(walk, max)
         largest_subtree = math.max(SMALL_SUBTREE, SMALL_SHARE * length)
     end
 
-    if relation.is_list then
+    if walk.is_overlong then
+        return nil
+    elseif relation.is_list then
         -- The walk goes up, and a row has few ancestors.
         walk.max = math.huge
     elseif not walk.is_large then

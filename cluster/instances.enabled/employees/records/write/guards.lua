@@ -181,7 +181,7 @@ local function cache_relations(shared, targets, meter)
         rules.prepare(rule, meter)
         relations.visit(rule, function(relation)
             for _, row in ipairs(rows_by_space[rule.space.name] or {}) do
-                relations.has_match(relation, row, meter, filter.examine)
+                filter.matches_clause(relation, row, meter)
             end
             freeze_cache(relation, meter)
         end)
