@@ -44,6 +44,8 @@ function omitsHidden(space: Space, { derivation }: SpaceField, view: ClientView)
   const operands = listOperands(derivation);
   if (derivation.kind !== 'related') return operands.some((operand) => omitsHidden(space, operand, view));
   if (canHideRelatedRows(space, derivation.relation, view)) return true;
+  const { isList, isRecursive, field: reference } = derivation.relation;
+  if ((isList || isRecursive) && canHide(reference.readRule, view)) return true;
 
   const related = findSpace(derivation.relation.space, view.spaces);
   return operands.some(

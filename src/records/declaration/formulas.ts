@@ -7,7 +7,7 @@ import {
   type Formula,
 } from '../model/derived.js';
 import { camelCase, snakeCase } from '../model/names.js';
-import { listPermissionsToSelect, listRelationPermissions } from '../model/permissions.js';
+import { listPermissionsToFollow, listPermissionsToSelect, listRelationPermissions } from '../model/permissions.js';
 import type { Rule } from '../model/rule.js';
 import { isId, isNumeric, lookUpSpace, type Space, type SpaceField } from '../model/space.js';
 import { listRelationKeys, type RelationKey } from '../query/filter-keys.js';
@@ -162,7 +162,7 @@ function parseTotal(take: 'count' | 'sum' | 'min' | 'max', keys: Keys, context: 
   }
   const related = enterSpace(relation.space, context);
   const filter = 'filter' in keys ? parseFilter(keys.filter, related) : true;
-  const permissions = [...listRelationPermissions(relation), ...listFilterPermissions(filter, related)];
+  const permissions = [...listPermissionsToFollow(relation), ...listFilterPermissions(filter, related)];
   const derivation = { kind: 'related', take, relation, filter } as const;
 
   if (take === 'count') {
@@ -210,8 +210,10 @@ function listFilterPermissions(filter: Rule, context: FormulaContext): readonly 
 
   const related = enterSpace(filter.space, context);
   const field = requireField(filter.by, filter.isList ? related : context);
+  // The walk of a filter cannot stop at a hidden reference.
+  const listPermissions = filter.isRecursive ? listRelationPermissions : listPermissionsToFollow;
   return [
-    ...listRelationPermissions({ space: filter.space, field }),
+    ...listPermissions({ space: filter.space, field }),
     ...listFilterPermissions(filter.rule, related),
   ];
 }

@@ -1,6 +1,6 @@
 import type { TypeName } from '../values/field-types.js';
 import { avoidTakenNames, camelCase } from './names.js';
-import { listPermissionsToSelect, listRelationPermissions, toReadPermission } from './permissions.js';
+import { listPermissionsToFollow, listPermissionsToSelect } from './permissions.js';
 import type { Derivation, Relation, Space, SpaceField } from './space.js';
 
 /*
@@ -85,10 +85,7 @@ export function widenNumberTypes(types: readonly TypeName[]): TypeName {
 
 /** Returns the formula for a field of the single row that a relation leads to. */
 export function createLookup(relation: Relation, operand: SpaceField): Formula {
-  const relationPermissions = relation.isList
-    ? listRelationPermissions(relation)
-    : [toReadPermission(relation.space), ...listPermissionsToSelect(relation.field)];
-  const permissions = [...relationPermissions, ...listPermissionsToSelect(operand)];
+  const permissions = [...listPermissionsToFollow(relation), ...listPermissionsToSelect(operand)];
   return {
     valueType: copyValueType(operand, relation.space),
     derivation: { kind: 'related', take: 'value', relation, filter: true, operand, permissions },

@@ -49,6 +49,12 @@ export const listRelationPermissions = ({
   ...listPermissionsToReveal([field]),
 ];
 
+/** Returns the permissions for a relation in a derived field, where a hidden reference counts as missing. */
+export const listPermissionsToFollow = ({ space, field }: Pick<Relation, 'space' | 'field'>): readonly string[] => [
+  toReadPermission(space),
+  ...listPermissionsToSelect(field),
+];
+
 const listPermissionsInRule = (rule: Rule): readonly string[] =>
   flattenRule(rule)
     .filter((part) => part.kind === 'permission')

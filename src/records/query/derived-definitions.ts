@@ -34,6 +34,8 @@ type Computation =
       readonly take: string;
       readonly relation: RelationFilter;
       readonly field?: string;
+      /** In a tree: the rows whose reference the walk follows. */
+      readonly rule?: RowFilter;
     }
   | { readonly kind: 'visible'; readonly field: string; readonly rule: RowFilter }
   | {
@@ -80,8 +82,8 @@ export class DerivedDefinitions {
     if (derivation === undefined || this.find(space.name, name) !== undefined) return;
     const computation = this.#translate(derivation, space, field);
 
-    // A hidden reference leads to no row. A list needs a visible reference, as it does in a query.
-    const isLookup = derivation.kind === 'related' && !derivation.relation.isList;
+    // A hidden reference leads to no row.
+    const isLookup = derivation.kind === 'related' && !derivation.relation.isList && !derivation.relation.isRecursive;
     const rule = this.#viewpoint.getRuleFilter(space, isLookup ? derivation.relation.field.readRule : null);
     if (rule === everyRow) {
       this.list.push({ ...computation, space: space.name, name, type });
@@ -111,7 +113,7 @@ export class DerivedDefinitions {
         keys: derivation.keys,
         ...(collation && { collation }),
       };
-    if (derivation.kind === 'related') return this.#translateRelated(derivation, space);
+    if (derivation.kind === 'related') return this.#translateRelated(derivation);
 
     const terms = derivation.terms.map((term) => {
       if (typeof term === 'object') return { field: this.#addOperand(space, term) };
@@ -120,25 +122,30 @@ export class DerivedDefinitions {
     return { kind: derivation.kind, terms };
   }
 
-  #translateRelated(derivation: Derivation & { kind: 'related' }, space: Space): Computation {
+  #translateRelated(derivation: Derivation & { kind: 'related' }): Computation {
     const { take, operand } = derivation;
     const rule = toRelationRule(derivation.relation, derivation.filter);
-    if (rule.isList || rule.isRecursive) this.#assertReferenceVisible(rule, space);
     const relation = this.#translateRelation(rule);
-    if (operand === null) return { kind: 'related', take, relation };
-    const field = this.#addOperand(findSpace(relation.space, this.#viewpoint.spaces), operand);
-    return { kind: 'related', take, relation, field };
+    const referenceRule = rule.isRecursive ? this.#getReferenceRule(rule) : everyRow;
+    const total = { kind: 'related', take, relation, ...(referenceRule !== everyRow && { rule: referenceRule }) } as const;
+    if (operand === null) return total;
+    return { ...total, field: this.#addOperand(findSpace(relation.space, this.#viewpoint.spaces), operand) };
   }
 
-  #assertReferenceVisible(rule: RelationRule, space: Space): void {
-    const referring = rule.isList ? findSpace(rule.space, this.#viewpoint.spaces) : space;
-    this.#viewpoint.assertVisible(referring, [findField(rule.by, referring)]);
+  /** For a list or a tree, returns the filter of the related rows whose reference the caller sees. Throws like `maskField`. */
+  #getReferenceRule({ space, by }: RelationRule): RowFilter {
+    const referring = findSpace(space, this.#viewpoint.spaces);
+    const reference = findField(by, referring);
+    const isMasked = this.#viewpoint.maskField(referring, reference) !== reference;
+    return isMasked ? this.#viewpoint.getRuleFilter(referring, reference.readRule) : everyRow;
   }
 
   #translateRelation(rule: RelationRule): RelationFilter {
     const related = findSpace(rule.space, this.#viewpoint.spaces);
     const relation = toRelationFilter(rule, this.#translateFilter(rule.rule, related));
     const access = this.#viewpoint.getRuleFilter(related, findRulePath(related, 'read'));
+    const referenceRule = rule.isList ? this.#getReferenceRule(rule) : everyRow;
+    if (referenceRule !== everyRow) return { ...relation, access: intersectFilters([access, referenceRule]) };
     return related.hasRules ? { ...relation, access } : relation;
   }
 
@@ -154,7 +161,15 @@ export class DerivedDefinitions {
       return { [name]: { [filter.operator]: filter.operand } };
     }
     if (filter.kind !== 'relation') throw new TypeError(`A ${filter.kind} in the filter of a derived field`);
-    this.#assertReferenceVisible(filter, space);
-    return createCompoundFilter({ $related: [this.#translateRelation(filter)] });
+    return this.#translateRelatedFilter(filter, space);
+  }
+
+  #translateRelatedFilter(rule: RelationRule, space: Space): RowFilter {
+    if (rule.isRecursive) this.#viewpoint.assertVisible(space, [findField(rule.by, space)]);
+    const hasMatch = createCompoundFilter({ $related: [this.#translateRelation(rule)] });
+    if (rule.isList) return hasMatch;
+
+    const seenName = this.#addOperand(space, findField(rule.by, space));
+    return seenName === rule.by ? hasMatch : intersectFilters([{ [seenName]: { is_null: false } }, hasMatch]);
   }
 }

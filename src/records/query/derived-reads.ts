@@ -97,7 +97,11 @@ function mentionField(name: string, scope: Scope): RowFilter {
   const relatedScope = { ...scope, space: relation.space };
   const operand = definition.field === undefined ? everyRow : mentionField(definition.field, relatedScope);
   const filter = intersectFilters([relation.filter, operand]);
-  return mention(createCompoundFilter({ $related: [{ ...relation, filter }] }));
+  const totaledRows = createCompoundFilter({ $related: [{ ...relation, filter }] });
+  if (definition.rule === undefined) return mention(totaledRows);
+
+  const passedRows = { ...relation, filter: mention(definition.rule), access: everyRow };
+  return mention(totaledRows, definition.rule, createCompoundFilter({ $related: [passedRows] }));
 }
 
 /** The result finds all related rows that can matter, also for a relation inside `$not`. */

@@ -59,6 +59,10 @@ function derivations.related(field, definition, space)
     if take ~= 'count' then
         total.operand = find_operand(relation.space, definition.field)
     end
+    if definition.rule ~= nil then
+        total.reference_rule = filter.compile(space, nil, definition.rule)
+        table.insert(scope.filters, total.reference_rule)
+    end
 
     if take == 'count' or take == 'sum' then
         set_type(field, definition.type)
@@ -80,8 +84,10 @@ function derivations.related(field, definition, space)
         return (related_totals.compute(total, open_state(), row))
     end
 
-    function field.derivation.compute_block(block, selection)
-        derived_columns.set(block, selection, field, related_totals.compute_block(total, open_state(), block, selection))
+    if total.reference_rule == nil then
+        function field.derivation.compute_block(block, selection)
+            derived_columns.set(block, selection, field, related_totals.compute_block(total, open_state(), block, selection))
+        end
     end
 
     if take == 'value' then
@@ -194,7 +200,7 @@ local function define_arithmetic(field, definition, space)
             if rawequal(result, nil) or rawequal(value, nil) then
                 return nil
             end
-            result = arithmetic.apply(field, definition.kind, result, value)
+            result = arithmetic.apply(field, definition.kind, result, value) or arithmetic.refuse(space, field, row)
         end
         return result
     end

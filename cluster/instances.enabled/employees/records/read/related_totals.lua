@@ -26,6 +26,7 @@ hot_loops.add_module()
 ---@field field table The derived field.
 ---@field relation table
 ---@field operand table? The field of the related rows. Nil for a count.
+---@field reference_rule table? In a tree: the compiled filter of the rows whose reference the caller sees.
 ---@field reducer Reducer
 ---@field without_rows any The total if no related row has a value: 0 or nil.
 
@@ -41,6 +42,8 @@ hot_loops.add_module()
 
 -- Stands for null in a cache.
 local NULL = {}
+-- Stands for a sum that exceeds its type. A scan also adds up the totals of hidden rows, which must fail no read.
+local OVERFLOW = {}
 local NO_VALUES = {}
 -- The memory for the totals of one field, and the estimates for a total without its string, and for a JSON value.
 local MAX_BYTES = 32 * 2 ^ 20
@@ -65,7 +68,12 @@ local REDUCERS = {
     },
     sum = {
         read = row_values.read_number,
-        combine = function(field, a, b) return arithmetic.apply(field, 'add', a, b) end,
+        combine = function(field, a, b)
+            if rawequal(a, OVERFLOW) or rawequal(b, OVERFLOW) then
+                return OVERFLOW
+            end
+            return arithmetic.apply(field, 'add', a, b) or OVERFLOW
+        end,
     },
     min = {
         read = row_values.read_valid,
@@ -134,7 +142,7 @@ local function choose_scan_step(total, meter)
     local fits_memory = count_keys(relation) * measure_largest(total.field) <= MAX_BYTES
     -- A scan would also compute derived values that no result needs. That takes long, and can fail.
     local reads_derived = relation.filters[1].has_derived or (total.operand ~= nil and total.operand.derivation ~= nil)
-    if not relations.can_scan(relation, meter) or not fits_memory or reads_derived then
+    if not relations.can_scan(relation, meter) or not fits_memory or reads_derived or total.reference_rule ~= nil then
         return math.huge
     end
     return math.max(MIN_STEPS_BEFORE_SCAN, count_rows(relation.space) / SCANNED_ROWS_PER_STEP)
@@ -213,13 +221,28 @@ local function list_onward_values(edges, key)
     return values
 end
 
+local function has_hidden_reference(total, row, meter)
+    return total.reference_rule ~= nil and not filter.matches(total.reference_rule, row, meter)
+end
+
+-- Returns the value that leads from a row to its related rows, or nil.
+local function read_near_value(total, row, meter)
+    if not total.relation.is_list and has_hidden_reference(total, row, meter) then
+        return nil
+    end
+    return (relations.value_of(total.relation.near, row))
+end
+
 local function visit_row(total, found, row, meter)
     local relation = total.relation
+    if relation.is_list and has_hidden_reference(total, row, meter) then
+        return
+    end
     if filter.matches(relation.filters[1], row, meter) then
         found.result = add_row(total, found.result, row)
     end
     if relation.is_recursive then
-        table.insert(found.onward, relations.value_of(relation.near, row) or box.NULL)
+        table.insert(found.onward, read_near_value(total, row, meter) or box.NULL)
     end
 end
 
@@ -303,7 +326,11 @@ end
 ---@param total RelatedTotal
 ---@param state TotalState
 function related_totals.compute(total, state, row)
-    return (or_default(total, find_total(total, state, relations.value_of(total.relation.near, row), 1)))
+    local result = find_total(total, state, read_near_value(total, row, state.meter), 1)
+    if rawequal(result, OVERFLOW) then
+        arithmetic.refuse(total.relation.near_space, total.field, row)
+    end
+    return (or_default(total, result))
 end
 
 -- These two functions replace each selected value by its total.
@@ -323,12 +350,24 @@ local function find_totals(total, state, selection, values)
     end
 end
 
+local function refuse_overflow(total, block, selection, totals)
+    for i = 1, selection.count do
+        local position = selection.positions[i]
+        if rawequal(totals[position], OVERFLOW) then
+            arithmetic.refuse(total.relation.near_space, total.field, blocks.get_row(block, position))
+        end
+    end
+end
+
 --- Like compute(), for the selected rows of a block. Returns the totals by position.
 function related_totals.compute_block(total, state, block, selection)
     local values = related_values.read(block, selection, total.relation.near)
     local has_all_totals = state.scanned ~= nil and state.edges == nil
     local replace = has_all_totals and take_scanned or find_totals
     replace(total, state, selection, values)
+    if total.reducer == REDUCERS.sum then
+        refuse_overflow(total, block, selection, values)
+    end
     return values
 end
 

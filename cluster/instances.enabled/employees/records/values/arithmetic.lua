@@ -1,6 +1,7 @@
--- The arithmetic of derived fields. A result of integers or decimals is exact, or else nil.
+-- The arithmetic of derived fields. The whole part of a result of integers or decimals is exact, or else the result is nil.
 local decimal = require('decimal')
 local types = require('records.values.types')
+local values = require('records.values.values')
 
 local arithmetic = {
     -- Tarantool rounds a decimal to 38 digits without telling, so a result of that length cannot be trusted.
@@ -29,14 +30,26 @@ local function to_double(value)
     return tonumber(value) or tonumber(tostring(value))
 end
 
+-- Rounds away the decimal places beyond MAX_DIGITS digits. Returns nil if the whole part has more digits.
+local function round_to_fit(value)
+    local excess = decimal.precision(value) - arithmetic.MAX_DIGITS
+    if excess <= 0 then
+        return value
+    elseif excess > decimal.scale(value) then
+        return nil
+    end
+    -- Rounding up can add a digit.
+    return round_to_fit(decimal.round(value, math.min(decimal.scale(value) - excess, arithmetic.MAX_DIGITS)))
+end
+
 local APPLY = {}
 
 function APPLY.decimal(operator, a, b)
     local is_done, result = pcall(operator, to_decimal(a), to_decimal(b))
-    if not is_done or decimal.precision(result) > arithmetic.MAX_DIGITS then
+    if not is_done then
         return nil
     end
-    return result
+    return round_to_fit(result)
 end
 
 function APPLY.integer(operator, a, b)
@@ -61,16 +74,17 @@ function APPLY.float(operator, a, b)
     return math.abs(result) < math.huge and result or nil
 end
 
---- Returns the result of an operation as a value of the type of `field`. Raises the reply if that type cannot have the result.
+--- Returns the result of an operation as a value of the type of `field`. Returns nil if that type cannot have the result.
 ---@param operation 'add'|'subtract'|'multiply'
 function arithmetic.apply(field, operation, a, b)
-    local result = APPLY[field.type.number_kind](OPERATORS[operation], a, b)
-    if result == nil then
-        local message = ('The derived field %s of a row exceeds the type %s: correct the values from which it is computed')
-            :format(field.name, field.type_name)
-        error({status = 'rejected', code = 'LIMIT_EXCEEDED', limit = 'derivedValue', max = arithmetic.MAX_DIGITS, message = message}, 0)
-    end
-    return result
+    return (APPLY[field.type.number_kind](OPERATORS[operation], a, b))
+end
+
+--- Raises the reply for a row whose derived field has no result. The caller must be allowed to see that row.
+function arithmetic.refuse(space, field, row)
+    local message = ('The derived field %s of row %s of %s exceeds the type %s: correct the values from which it is computed')
+        :format(field.name, values.key_of(space.key, row), space.declared_name, field.type_name)
+    error({status = 'rejected', code = 'LIMIT_EXCEEDED', limit = 'derivedValue', max = arithmetic.MAX_DIGITS, message = message}, 0)
 end
 
 return arithmetic
