@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import { readRowId, type Row } from '../../records/model/row.js';
+import type { SpaceField } from '../../records/model/space.js';
 import type { FieldValues, Write, WriteStep } from '../../records/query/write.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow, FileProblem } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
+import { changesStoredValue } from './differences.js';
 import { sendInParts, type RowStep } from './parts.js';
 import type { ImportPlan } from './plan.js';
 import type { ImportBatch, ImportRun } from './run.js';
@@ -41,6 +43,8 @@ export class BatchWriter {
   readonly #hasComparedIds: boolean;
   /** True in the last pass over the file, which only sets the references between rows that earlier passes have written. */
   readonly #isReferencePass: boolean;
+  /** The fields with a claim in `on_update`, if the import has no token. A change of a row clears them. */
+  readonly #clearedAuthors: readonly SpaceField[];
   #sentPartCount = 0;
 
   constructor(batch: ImportBatch, { job, plan, run, hasComparedIds }: BatchWriterOptions) {
@@ -50,6 +54,7 @@ export class BatchWriter {
     this.#run = run;
     this.#hasComparedIds = hasComparedIds;
     this.#isReferencePass = batch.pass === 'references';
+    this.#clearedAuthors = run.isByOperator ? plan.space.fields.filter(({ updateClaim }) => updateClaim !== null) : [];
   }
 
   /** Writes the rows. A refused row becomes a problem in the result. Any other failure rejects. */
@@ -90,7 +95,7 @@ export class BatchWriter {
 
     return rows.map((row, index) => {
       if (lookups[index] === null && !this.#isReferencePass)
-        return { row, step: this.#buildAddOrUpsert(row) };
+        return { row, step: this.#buildAddOrUpsert(row, null) };
       return this.#decideAfterLookup(row, storedRows[index] ?? null);
     });
   }
@@ -98,6 +103,7 @@ export class BatchWriter {
   #needsStoredRow(row: FileRow): boolean {
     // An update needs the id of the stored row.
     if (this.#canOnlyUpdate(row)) return true;
+    if (this.#canReferencesClearAuthors(row)) return true;
     // If an upsert finds its row by a key other than the id, the nodes ignore the id that the file gives. So a wrong id must be
     // noticed here, unless the check before the import has already compared the ids.
     return !this.#hasComparedIds && this.#plan.listIdFieldsToVerify(row).length > 0;
@@ -113,7 +119,7 @@ export class BatchWriter {
     const idConflict = stored === null ? null : plan.findIdConflict(row, stored);
     if (idConflict !== null) return { problem: idConflict };
 
-    if (!this.#canOnlyUpdate(row)) return { row, step: this.#buildAddOrUpsert(row) };
+    if (!this.#canOnlyUpdate(row)) return { row, step: this.#buildAddOrUpsert(row, stored) };
     if (stored === null) return { problem: plan.createNotFoundProblem(row) };
 
     const unresolvedFields =
@@ -126,27 +132,37 @@ export class BatchWriter {
 
     const changes = this.#isReferencePass
       ? plan.collectChanges(row, plan.listDeferredReferences(row))
-      : { ...plan.collectChanges(row), ...this.#clearAuthors(row) };
+      : { ...plan.collectChanges(row), ...this.#anticipateReferences(row, stored) };
     if (Object.keys(changes).length === 0) return 'nothingToChange';
 
     const step = plan.buildUpdate(row, readRowId(plan.space, stored), changes);
     return { row, step };
   }
 
-  #buildAddOrUpsert(row: FileRow): WriteStep {
+  #buildAddOrUpsert(row: FileRow, stored: Row | null): WriteStep {
     const step = this.#plan.buildAddOrUpsert(row);
-    if (step.kind === 'add' || Object.keys(step.changes).length > 0) return step;
-    return { ...step, changes: this.#clearAuthors(row) };
+    if (step.kind === 'add') return step;
+    return { ...step, changes: { ...step.changes, ...this.#anticipateReferences(row, stored) } };
+  }
+
+  /** True if the row can lose its authors through a reference that only the last pass sets. */
+  #canReferencesClearAuthors(row: FileRow): boolean {
+    const plan = this.#plan;
+    return this.#clearedAuthors.length > 0 && !plan.isAlwaysAdded(row) && plan.listDeferredReferences(row).length > 0;
   }
 
   /**
-   * Returns the changes that clear the authors of a stored row with deferred references. These references can be its only change, and
-   * an operator's last pass leaves the fields with `on_update` unchanged.
+   * Returns the changes that stand in for the deferred references of a stored row, because an operator's last pass leaves the fields
+   * with `on_update` unchanged. A changed reference clears the authors. Unchanged references are written at once, to renew the times.
    */
-  #clearAuthors(row: FileRow): FieldValues {
-    if (!this.#run.isByOperator || this.#plan.listDeferredReferences(row).length === 0) return {};
-    const authorFields = this.#plan.space.fields.filter(({ updateClaim }) => updateClaim !== null);
-    return Object.fromEntries(authorFields.map(({ name }) => [name, null]));
+  #anticipateReferences(row: FileRow, stored: Row | null): FieldValues {
+    if (!this.#canReferencesClearAuthors(row)) return {};
+
+    const references = this.#plan.listDeferredReferences(row);
+    const isUnchanged = (field: SpaceField) =>
+      stored !== null && row.values[field.index] !== undefined && !changesStoredValue(row, { stored, hiddenFields: [] }, field);
+    if (references.every(isUnchanged)) return this.#plan.collectChanges(row, references.filter((field) => this.#plan.canChange(field)));
+    return Object.fromEntries(this.#clearedAuthors.map(({ name }) => [name, null]));
   }
 
   /** Sends one transaction. Resolves to the number of rows that it has added; it has updated the other rows. */
@@ -165,13 +181,14 @@ export class BatchWriter {
     const advancesIds = run.isByOperator && batch.pass === 'withIds';
     // Such an import also takes the fields with `on_update` from the file, and setting the references must not overwrite their values.
     const keepsTimes = run.isByOperator && this.#isReferencePass;
+    const keepsUnchangedAuthors = this.#clearedAuthors.length > 0;
 
     const exemptions = { skipsTransitions: run.isByOperator, completesReferences: this.#isReferencePass };
 
     const store = await this.#job.beginBatch(batchTimeoutMs);
     run.onSending?.(batch);
     const outcome = await store.write(
-      { ...write, ...exemptions, digest, advancesIds, keepsTimes },
+      { ...write, ...exemptions, digest, advancesIds, keepsTimes, keepsUnchangedAuthors },
       idempotencyKey,
       'import',
     );

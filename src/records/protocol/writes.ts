@@ -169,6 +169,7 @@ function encodeExtras(write: Write): object {
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
     ...(write.advancesIds === true && { advances_ids: true }),
     ...(write.keepsTimes === true && { keeps_times: true }),
+    ...(write.keepsUnchangedAuthors === true && { keeps_unchanged_authors: true }),
     ...(write.skipsTransitions === true && { skips_transitions: true }),
     ...(write.completesReferences === true && { completes_references: true }),
   };

@@ -148,6 +148,8 @@ export interface Write {
   readonly advancesIds?: boolean;
   /** True if updates leave the fields with `on_update` unchanged. Never set for a client's write. */
   readonly keepsTimes?: boolean;
+  /** True if an update that changes no value keeps the authors of its row. Never set for a client's write. */
+  readonly keepsUnchangedAuthors?: boolean;
   /** True if `transitions` do not apply. Never set for a client's write. */
   readonly skipsTransitions?: boolean;
   /** True if updates may replace the placeholders that an import has stored in immutable references between its own rows. */

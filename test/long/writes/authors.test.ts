@@ -121,6 +121,25 @@ test('the command import keeps the authors of new rows, and clears that of a row
   expect([await readAuthor(), await readAuthor(30)]).toEqual([null, 'bob']);
 });
 
+test('the command import keeps the authors of unchanged rows, also in a cycle of references', async () => {
+  const rows = [[40, 'a', null, 'bob'], [41, 'a', 42, 'bob'], [42, 'a', 41, 'bob'], [43, 'a', null, 'bob']];
+  await cluster().evaluate('n1', 'for _, row in ipairs(...) do box.space.notes:insert(row) end', rows);
+  const file = join(cluster().directory, 'unchanged.csv');
+  const importLines = async (lines: string) => {
+    await writeFile(file, `id,text,parentId\n${lines}`);
+    await runCommand('import', 'notes', file, '--upsert');
+    return Promise.all([40, 41, 42, 43].map(readAuthor));
+  };
+  expect(await importLines('40,a,\n41,a,42\n42,a,41\n43,b,')).toEqual(['bob', 'bob', 'bob', null]);
+  expect(await importLines('40,a,41\n41,a,40')).toEqual([null, null, 'bob', null]);
+});
+
+test('a removed row comes back with its author', async () => {
+  expect(await ann.codesOf('mutation { removeNote(input: { id: 1 }) { bookmark } }')).toEqual([]);
+  await runCommand('undo', 'notes', '--since', startedAt, '--kind', 'removed', '--apply');
+  expect(await readAuthor()).toBe('eve');
+});
+
 test('undo clears the author', async () => {
   await joe.post(update('text: "mistake"'));
   await runCommand('undo', 'notes', '--since', startedAt, '--subject', 'joe', '--apply');

@@ -103,10 +103,9 @@ local function build_restored_row(space, stored, wanted)
     local changes
     if stored then
         changes = undo_rows.find_changes(space, stored, wanted)
-        row = spaces.change(stored, changes)
+        row = spaces.change(stored, authors.stamp(space, changes, nil))
     end
-    local new_timestamps = stamps.advance(space, row, {})
-    row = spaces.change(row, authors.stamp(space, new_timestamps, nil))
+    row = spaces.change(row, stamps.advance(space, row, {}))
     row = undo_rows.migrate(space, row)
 
     local rejection = undo_rows.check_values(space, row, changes)

@@ -6,6 +6,7 @@ local authors = require('records.values.authors')
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local dependents = require('records.write.dependents')
+local field_values = require('records.constraints.field_values')
 local increments = require('records.write.increments')
 local indexes = require('records.catalog.indexes')
 local rejections = require('records.write.rejections')
@@ -151,6 +152,25 @@ local function check_expected(space, row, write)
     end
 end
 
+local function changes_any_value(space, row, changes)
+    local changed = spaces.change(row, changes)
+    for number in pairs(changes) do
+        if field_values.has_changed(space.fields[number], changed, row) then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns the changes with new values for the fields with `on_update`.
+local function stamp(space, row, write, changes)
+    local timed_changes = stamps.advance(space, row, changes)
+    if write.keeps_unchanged_authors and not changes_any_value(space, row, changes) then
+        return timed_changes
+    end
+    return authors.stamp(space, timed_changes, write.authors)
+end
+
 -- update_row(), delete_row() and remove_row() return the row, or nil and a rejection.
 local function update_row(space, write, found)
     local row = found or find(space, write)
@@ -159,8 +179,7 @@ local function update_row(space, write, found)
     end
     local changes, out_of_range = increments.apply(space, row, write)
     if not write.keeps_times then
-        changes = stamps.advance(space, row, changes)
-        changes = authors.stamp(space, changes, write.authors)
+        changes = stamp(space, row, write, changes)
     end
     local rejection = check_rules(space, row, write, changes) or check_json(space, row, changes) or check_expected(space, row, write) or out_of_range
     if rejection ~= nil then

@@ -269,7 +269,8 @@ end
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
 -- `author` is {subject, operation, depth of a task}: an argument, because older nodes ignore those, and refuse unknown keys. So is
--- `extras`: {presets, advances_ids, keeps_times, skips_transitions, completes_references}, which src/records/query/write.ts describes.
+-- `extras`: {presets, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references}, which
+-- src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
     extras = extras or {}
     local expires_at = options ~= nil and options.expires_at
@@ -308,6 +309,7 @@ local function serve(request, options, hash, author, extras)
     local ids_of_write = given_ids.collect(targets)
     share_settings(targets, {
         authors = step.authors, is_trial = request.is_trial, keeps_times = extras.keeps_times,
+        keeps_unchanged_authors = extras.keeps_unchanged_authors,
         skips_transitions = extras.skips_transitions, completes_references = extras.completes_references,
     })
     local write
