@@ -70,11 +70,11 @@ export const createDerivedField = (
 
 /** Returns the type of a derived field that shows values of a field of the space `spaceName`. */
 export function copyValueType(field: SpaceField, spaceName: string): ValueType {
-  const { type, min, max, collation, values, enumName } = field;
+  const { type, min, max, scale, collation, values, enumName } = field;
   const { isSerial, isExisting, isMultiline, isLowercase, keepsEnds } = field;
   const references = field.graphqlName === 'id' ? spaceName : field.references;
   const flags = { isSerial, isExisting, isMultiline, isLowercase, keepsEnds };
-  return { type, min, max, collation, values, enumName, references, ...flags };
+  return { type, min, max, scale, collation, values, enumName, references, ...flags };
 }
 
 /** Returns the type that holds sums and products of these types. */

@@ -4,6 +4,7 @@ import { ObjectType } from 'type-graphql';
 import { getFieldType, fieldTypes } from '../values/field-types.js';
 import { jsonScalar, parseStoredJson } from '../values/json.js';
 import { isAcceptedBy } from '../values/scalars.js';
+import { padToScale } from '../values/scale.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { InvalidStoredValueError } from './errors.js';
 import { getFormerNameMap } from './former-names.js';
@@ -149,6 +150,8 @@ export function isSentAsStored(field: SpaceField): boolean {
   if (field.isExisting) return false;
   // A row can have an enum value that config.yaml no longer lists.
   if (field.values !== null) return false;
+  // A row can be older than the scale.
+  if (field.scale !== null) return false;
   // Ids that are not generated must be formatted, and JSON arrives as a string that must be parsed.
   if (scalar === GraphQLID) return field.isSerial;
   return scalar !== jsonScalar;
@@ -176,6 +179,7 @@ export function readOutputValue(row: Row, field: SpaceField): unknown {
 
   if (scalar === jsonScalar) return parseStoredJson(String(value));
   if (scalar === GraphQLID && !field.isSerial) return formatId(Row.idPart(row, field));
+  if (field.scale !== null && typeof value === 'string') return padToScale(value, field.scale);
   return value;
 }
 

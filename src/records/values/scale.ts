@@ -21,6 +21,15 @@ export function exceedsScale(value: StoredValue, { scale }: ScaledField): boolea
   return /[1-9]/.test((whole + fraction).slice(allowedLength));
 }
 
+/** Appends the zeros that a decimal lacks if it was stored before its field got a scale. Never rounds. */
+export function padToScale(decimal: string, scale: number): string {
+  const [, sign = '', whole, fraction = ''] = /^(-?)(\d+)(?:\.(\d+))?$/.exec(decimal) ?? [];
+  if (whole === undefined || fraction.length >= scale) return decimal;
+  // A client could not send a longer decimal back.
+  if (whole.length + scale > maxScale) return decimal;
+  return `${sign}${whole}.${fraction.padEnd(scale, '0')}`;
+}
+
 /** Completes a sentence that begins with the name of a field. */
 export function describeScale({ scale }: ScaledField): string {
   if (scale === 0) return 'must be a whole number';

@@ -20,7 +20,7 @@ const { cluster, command, gateway, lua, plan, release, send } = useProject(
   {
     offers: { fields: offerFields, rows: [[1], [2, null, null, null], { id: 3, note: null }] },
     copies: { fields: offerFields, mutations: false },
-    bills: { ...bills(), rows: [[1, '0.125']] },
+    bills: { ...bills(), rows: [[1, '0.125'], [2, '1.5']] },
   },
   { names: ['instance001'] },
 );
@@ -63,7 +63,7 @@ test('the route refuses a space without mutations', async () => {
   expect(await upload(callerOf(gateway().url), 'copies.csv', 'id\n9\n')).toMatchObject({ status: 403 });
 });
 
-test('a release names the rows beyond a new scale, and changes no stored value', async () => {
+test('a release names the rows beyond a new scale, and reads pad the other values', async () => {
   const total = { scale: 2 };
   const output = await release({ bills: bills({ total, note: { type: 'text' } }) });
   expect(output).toContain('total.scale is violated by row 1');
@@ -72,8 +72,14 @@ test('a release names the rows beyond a new scale, and changes no stored value',
   await send('mutation { addBill(input: { total: "1" }) { bookmark } }');
   expect((await send('{ bills { nodes { total note } } }')).bills.nodes).toEqual([
     { total: '0.125', note: null },
+    { total: '1.50', note: null },
     { total: '1.00', note: '' },
   ]);
+});
+
+test('plan warns that a default replaces the nulls of a field that is no longer nullable', async () => {
+  const { output } = await plan({ bills: bills({ note: { type: 'text', default: '', is_nullable: false } }) });
+  expect(output).toContain('note gets its default in place of null in rows 1 and 2');
 });
 
 const withRule = (update: object) => ({ offers: { fields: offerFields, update } });

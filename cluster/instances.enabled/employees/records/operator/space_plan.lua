@@ -20,6 +20,7 @@ local space_plan = {}
 
 local FIELD_NOT_DECLARED = 'spaces.%s: %s is no longer declared, and keeps its values. '
     .. 'To rename it, add "renamed_from: %s" to the new field. To erase its values, add "removed: [%s]" to the space'
+local NULLS_REPLACED = '%s gets its default in place of null in %s; to keep the nulls, declare is_nullable: true'
 
 -- The last argument of catalog.conflicts(). A plan ignores the conflicts that the release itself resolves, such as a changed type.
 local IGNORE_RESOLVABLE = true
@@ -171,6 +172,15 @@ local function plan_field_constraints(plan, space, field, running_field)
     end
 end
 
+-- Warns if a nullable field becomes a required field with a default, which then replaces the nulls.
+local function warn_of_replaced_nulls(plan, space, field, running_field)
+    if not field.has_default or running_field == nil or running_field.is_hidden or not running_field.is_nullable then
+        return
+    end
+    local row_names = contradictions.find_rows(space, function(row) return row[field.number] == nil end)
+    add_problem(plan.warnings, space, field.number, row_names and NULLS_REPLACED:format(field.name, row_names))
+end
+
 -- Checks the stored rows against all new constraints. Duplicates in a new unique key can stay, so they are only a warning.
 local function plan_constraints(plan, space)
     local box_space = box.space[space.name]
@@ -178,6 +188,7 @@ local function plan_constraints(plan, space)
     for _, field in ipairs(space.listed) do
         if is_stored(field) then
             plan_field_constraints(plan, space, field, running.fields[field.number])
+            warn_of_replaced_nulls(plan, space, field, running.fields[field.number])
         end
     end
 
