@@ -92,6 +92,8 @@ export class ImportCheck {
   /** The lines that violate `tree: true` together with other lines. */
   #treeViolations: ReadonlySet<number> = new Set();
   readonly #expired = { count: 0, firstLine: 0 };
+  /** For each nullable field with a preset, the number of new rows in which that preset fills an empty cell. */
+  readonly #presetCounts = new Map<SpaceField, number>();
   /** Null unless `indexIds` has read the file. */
   #indexedRowCount: number | null = null;
 
@@ -117,6 +119,11 @@ export class ImportCheck {
     if (count > 0)
       warnings.push(
         `${count} of the rows will expire at once, and be removed. The first is line ${firstLine}`,
+      );
+
+    for (const [field, rowCount] of this.#presetCounts)
+      warnings.push(
+        `${this.plan.getColumnName(field)} is empty in ${rowCount} of the new rows, and is filled with the claim ${field.preset} of your token. The command import leaves it empty`,
       );
     return warnings;
   }
@@ -290,6 +297,7 @@ export class ImportCheck {
 
     if (target === null) {
       this.counts.added += 1;
+      this.#countPresets(row);
       addSample(this.#otherSamples, row, null);
     } else {
       this.#recordUpdate(row, target);
@@ -299,6 +307,13 @@ export class ImportCheck {
     this.changeBytes += estimateChangeBytes(this.plan, row, target?.stored ?? null);
     for (const pass of writePasses) {
       if (isWrittenInPass(pass, this.plan, row)) this.rowsByPass[pass] += 1;
+    }
+  }
+
+  #countPresets({ values }: FileRow): void {
+    for (const field of this.plan.space.fields) {
+      const isFilled = field.preset !== null && field.isNullable && values[field.index] === null && this.plan.getFallback(field) !== null;
+      if (isFilled) this.#presetCounts.set(field, (this.#presetCounts.get(field) ?? 0) + 1);
     }
   }
 

@@ -4,6 +4,7 @@ import { beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { upload } from '../../cluster/import-export/imports.js';
 import { run } from '../../support/adopted.js';
 import { configWith, startWithTokens, type Caller } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -14,7 +15,8 @@ import { startGateway } from '../../support/gateway.js';
 
 const declare = (authorKeys: object) => ({
   notes: {
-    fields: fieldsOf('id:unsigned text:string? parent_id:unsigned? updated_by:string?', {
+    fields: fieldsOf('id:unsigned text:string? parent_id:unsigned? updated_by:string? owner:string?', {
+      owner: { default: { claim: 'sub' } },
       parent_id: { references: 'notes' },
       updated_by: authorKeys,
     }),
@@ -112,6 +114,12 @@ test('an import over HTTP stores the caller, and skips the column', async () => 
   });
   expect(response.status, await response.text()).toBe(200);
   expect([await readAuthor(), await readAuthor(20)]).toEqual(['ann', null]);
+});
+
+test.each(['upsert&dry-run', 'upsert'])('an import says how many empty cells get the claim of the caller: %s', async (options) => {
+  expect(await upload(ann, `notes.csv?${options}`, 'id,owner\n2,\n21,\n22,bob\n23,')).toMatchObject({
+    warnings: [expect.stringContaining('owner is empty in 2 of the new rows')],
+  });
 });
 
 test('the command import keeps the authors of new rows, and clears that of a row that only gets a reference', async () => {
