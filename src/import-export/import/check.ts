@@ -20,6 +20,7 @@ import { askAboutTwins } from './repeats/stored-twins.js';
 import type { ImportPreview, ImportProgress } from './report.js';
 import { isWrittenInPass, writePasses, type WritePass } from './run.js';
 import { isSpaceEmpty } from './stored-rows.js';
+import { StoredTreeCheck } from './stored-tree.js';
 import { TrialSelection } from './trial-selection.js';
 import { tryRows } from './trial.js';
 
@@ -89,7 +90,7 @@ export class ImportCheck {
   /** For the index of each field, the number of stored rows in which the import changes that field. */
   readonly #changeCounts: number[] = [];
   #unchangedCount = 0;
-  /** The lines that violate `tree: true` together with other lines. */
+  /** The lines that violate `tree: true` together with other lines or stored rows. */
   #treeViolations: ReadonlySet<number> = new Set();
   readonly #expired = { count: 0, firstLine: 0 };
   /** For each nullable field with a preset, the number of new rows in which that preset fills an empty cell. */
@@ -215,8 +216,10 @@ export class ImportCheck {
       const keyQuestions = await askAboutReformattedKeys(plan, unmatchedRows, store);
       problems.push(...valueQuestions, ...keyQuestions);
     }
-    if (this.isFullCheck)
-      problems.push(...(await tryRows(rows, storedRows, { plan, store, selection, isByOperator })));
+    if (this.isFullCheck) {
+      const refusals = await tryRows(rows, storedRows, { plan, store, selection, isByOperator });
+      problems.push(...refusals.filter(({ line }) => !this.#treeViolations.has(line ?? 0)));
+    }
     return { problems, targets };
   }
 
@@ -256,7 +259,7 @@ export class ImportCheck {
     // order too: a row can move below its former descendant only after that descendant has moved away.
     const isSelected = (row: FileRow) => plan.hasId(row) || hasPendingParent(row);
     const findPendingParent = createPendingParentLookup(plan);
-    const [, treeParents = []] = [...parentLines].find(([field]) => field.isTree) ?? [];
+    const [reference, treeParents = []] = [...parentLines].find(([field]) => field.isTree) ?? [];
     for await (const rows of readBatches(this.file, { isSelected })) {
       for (const row of rows.filter(hasPendingParent)) treeParents[row.line] = await findPendingParent(row);
       this.#assertCanContinue(lines.length);
@@ -271,6 +274,11 @@ export class ImportCheck {
     }
     plan.order.putParentsFirst(lines, [...parentLines.values()]);
     this.#treeViolations = findTreeViolations(treeParents);
+
+    // Only the move of a stored row can close a cycle through other stored rows.
+    if (reference === undefined || plan.upsertKey === null || !this.isFullCheck) return;
+    const check = new StoredTreeCheck(plan, { job: this.#context.job, reference, parentLines: treeParents });
+    this.#treeViolations = new Set([...this.#treeViolations, ...(await check.findViolations(this.file))]);
   }
 
   #listTreeProblems(rows: readonly FileRow[]): readonly FileProblem[] {

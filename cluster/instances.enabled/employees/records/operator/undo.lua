@@ -46,6 +46,8 @@ local IN_MEMTX = false
 ---@field key table The primary key.
 ---@field wanted table? The row to restore. Nil if the undo removes the row.
 ---@field expected table? The row that must be stored now. Nil if it must be absent.
+---@field interim table? The row before its newest change.
+---@field first integer As in RequestedRow.
 ---@field skips_transitions true An undo must be able to take a value back.
 ---@field known table? {field -> the referenced row, true or false}, for the references that were checked before the transaction.
 ---@field is_referenced string|false The name of a space that refers to the row to remove, if found before the transaction.
@@ -73,6 +75,8 @@ local function prepare_item(requested, catalog, hold_bucket)
     end
 
     local item = {space = space, wanted = first.previous, expected = last.row, skips_transitions = true}
+    item.first = requested.first
+    item.interim = last.previous
     item.key = space.key_definition:extract_key(first.previous or first.row)
     item.known = constraints.look_ahead(space, item.wanted or {})
     item.is_referenced = item.wanted == nil and constraints.is_referenced(space, item.key, IN_VINYL)
@@ -174,17 +178,57 @@ local function check_result(item)
     return nil
 end
 
+-- Writes the wanted rows of the items that were refused as duplicates. Returns those that are refused again.
+local function retry_duplicates(items)
+    local refused = {}
+    for _, item in ipairs(items) do
+        local _, rejection = rejections.catch(write_wanted_row, item.space, item)
+        item.rejection = rejection
+        if rejection ~= nil then
+            table.insert(refused, item)
+        end
+    end
+    return refused
+end
+
+local function free_unique_values(space, item)
+    local changes = undo_rows.free_unique_values(space, item.stored, item.wanted, item.interim)
+    local row = spaces.change(item.stored, changes)
+    if next(changes) ~= nil and constraints.check_indexes(space, row, item.stored) == nil then
+        box.space[space.name]:replace(row)
+    end
+    return true
+end
+
+-- Restores rows that have each other's unique values. Returns false if an item stays refused; the transaction must then roll back.
+local function restore_swapped_rows(items)
+    table.sort(items, function(a, b) return a.first > b.first end)
+    local blocked = retry_duplicates(items)
+    for _, item in ipairs(blocked) do
+        rejections.catch(free_unique_values, item.space, item)
+    end
+    return #retry_duplicates(blocked) == 0
+end
+
 -- Restores all items without a rejection in one transaction, and returns true. If an item fails, sets its rejection, rolls back and
 -- returns false: the other items must then be checked again without that item.
 local function try_transaction(items, author)
     local is_valid = true
+    local duplicates = {}
     local transaction = recorder.begin(author)
     for _, item in ipairs(items) do
         if item.rejection == nil then
             local _, rejection = rejections.catch(restore_row, item.space, item)
             item.rejection = rejection
-            is_valid = is_valid and rejection == nil
+            if rejection ~= nil and item.stored ~= nil and item.wanted ~= nil and rejection.code:endswith('_EXISTS') then
+                table.insert(duplicates, item)
+            elseif rejection ~= nil then
+                is_valid = false
+            end
         end
+    end
+    if not restore_swapped_rows(duplicates) then
+        is_valid = false
     end
 
     -- References are checked after all writes, so that restored rows can refer to each other.

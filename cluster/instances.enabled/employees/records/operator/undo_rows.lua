@@ -66,6 +66,22 @@ function undo_rows.find_changes(space, stored, logged)
     return changes
 end
 
+-- Returns the changes that free the unique values which a stored row gives up for those of `wanted`. A required field takes its value
+-- from `interim`, an earlier version of the row: the swap that is undone has needed such a value, too.
+function undo_rows.free_unique_values(space, stored, wanted, interim)
+    local undone = undo_rows.find_changes(space, stored, wanted)
+    local interim_values = undo_rows.find_changes(space, stored, interim or stored)
+    local changes = {}
+    for _, unique in ipairs(space.unique_keys) do
+        for _, field in ipairs(unique.fields) do
+            if type(undone[field.number]) ~= 'nil' then
+                changes[field.number] = field.is_nullable and box.NULL or interim_values[field.number]
+            end
+        end
+    end
+    return changes
+end
+
 -- True if both rows are nil, or if find_changes() finds no difference.
 function undo_rows.is_same(space, stored, logged)
     if stored == nil or logged == nil then
