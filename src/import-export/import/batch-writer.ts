@@ -141,8 +141,12 @@ export class BatchWriter {
 
   #buildAddOrUpsert(row: FileRow, stored: Row | null): WriteStep {
     const step = this.#plan.buildAddOrUpsert(row);
-    if (step.kind === 'add') return step;
-    return { ...step, changes: { ...step.changes, ...this.#anticipateReferences(row, stored) } };
+    if (step.kind === 'add' || !this.#canReferencesClearAuthors(row)) return step;
+
+    const changes = { ...step.changes, ...this.#anticipateReferences(row, stored) };
+    // The values for a new row have placeholders in these references.
+    const deferredNames = this.#plan.listDeferredReferences(row).map(({ name }) => name);
+    return { ...step, changes, updateOnly: deferredNames.filter((name) => name in changes) };
   }
 
   /** True if the row can lose its authors through a reference that only the last pass sets. */
