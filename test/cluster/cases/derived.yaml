@@ -92,17 +92,17 @@ spaces:
     derived:
       volume: { multiply: [side, side, side] }
     rows: [[1, ann, 2000001], [2, bob, 2000000000], [3, ann, 0]]
-  purses:
+  coffers:
     fields:
       - { name: id, type: unsigned }
       - { name: owner, type: string }
       - { name: amount, type: decimal }
-      - { name: parent_id, type: unsigned, is_nullable: true, references: purses, tree: true, read: { owner: { claim: sub } } }
+      - { name: parent_id, type: unsigned, is_nullable: true, references: coffers, tree: true, read: { owner: { claim: sub } } }
     derived:
-      total: { sum: purses.amount }
+      total: { sum: coffers.amount }
       square: { multiply: [amount, amount] }
-      inner: { count: purses }
-      nested: { count: purses, filter: { purses: {} } }
+      inner: { count: coffers }
+      nested: { count: coffers, filter: { coffers: {} } }
       placed: { count: ancestors, filter: { parent: {} } }
       size: { count: descendants }
       level: { count: ancestors }
@@ -325,20 +325,20 @@ cases:
       errors: [{ code: LIMIT_EXCEEDED, limit: derivedValue }]
   a tiny amount is rounded, and fails no sum or product:
     claims: *ann
-    request: '{ purse(id: 1) { total } purses(filter: { id: { lt: 4 }, square: { eq: "0" } }) { nodes { id } } }'
-    data: { purse: { total: '100.0000000000000000000000000000000000' }, purses: { nodes: [{ id: '3' }] } }
+    request: '{ coffer(id: 1) { total } coffers(filter: { id: { lt: 4 }, square: { eq: "0" } }) { nodes { id } } }'
+    data: { coffer: { total: '100.0000000000000000000000000000000000' }, coffers: { nodes: [{ id: '3' }] } }
   an overflow names its row:
     - claims: *ann
-      request: '{ purses { nodes { total } } }'
-      errors: [{ code: LIMIT_EXCEEDED, message: 'The derived field total of row 4 of purses exceeds the type decimal: correct the values from which it is computed' }]
+      request: '{ coffers { nodes { total } } }'
+      errors: [{ code: LIMIT_EXCEEDED, message: 'The derived field total of row 4 of coffers exceeds the type decimal: correct the values from which it is computed' }]
     - claims: *ann
-      request: '{ purses { nodes { square } } }'
-      errors: [{ code: LIMIT_EXCEEDED, message: 'The derived field square of row 5 of purses exceeds the type decimal: correct the values from which it is computed' }]
+      request: '{ coffers { nodes { square } } }'
+      errors: [{ code: LIMIT_EXCEEDED, message: 'The derived field square of row 5 of coffers exceeds the type decimal: correct the values from which it is computed' }]
   a hidden reference counts as missing:
     claims: *ann
-    request: '{ purses(filter: { id: { in: [1, 2, 4, 5] } }) { nodes { inner nested placed size level } } }'
+    request: '{ coffers(filter: { id: { in: [1, 2, 4, 5] } }) { nodes { inner nested placed size level } } }'
     data:
-      purses:
+      coffers:
         nodes:
           - { inner: 2, nested: 0, placed: 0, size: 2, level: 0 }
           - { inner: 0, nested: 0, placed: 0, size: 0, level: 1 }
