@@ -54,7 +54,9 @@ export class BatchWriter {
     this.#run = run;
     this.#hasComparedIds = hasComparedIds;
     this.#isReferencePass = batch.pass === 'references';
-    this.#clearedAuthors = run.isByOperator ? plan.space.fields.filter(({ updateClaim }) => updateClaim !== null) : [];
+    this.#clearedAuthors = run.isByOperator
+      ? plan.space.fields.filter(({ updateClaim }) => updateClaim !== null)
+      : [];
   }
 
   /** Writes the rows. A refused row becomes a problem in the result. Any other failure rejects. */
@@ -152,7 +154,11 @@ export class BatchWriter {
   /** True if the row can lose its authors through a reference that only the last pass sets. */
   #canReferencesClearAuthors(row: FileRow): boolean {
     const plan = this.#plan;
-    return this.#clearedAuthors.length > 0 && !plan.isAlwaysAdded(row) && plan.listDeferredReferences(row).length > 0;
+    return (
+      this.#clearedAuthors.length > 0 &&
+      !plan.isAlwaysAdded(row) &&
+      plan.listDeferredReferences(row).length > 0
+    );
   }
 
   /**
@@ -164,8 +170,14 @@ export class BatchWriter {
 
     const references = this.#plan.listDeferredReferences(row);
     const isUnchanged = (field: SpaceField) =>
-      stored !== null && row.values[field.index] !== undefined && !changesStoredValue(row, { stored, hiddenFields: [] }, field);
-    if (references.every(isUnchanged)) return this.#plan.collectChanges(row, references.filter((field) => this.#plan.canChange(field)));
+      stored !== null &&
+      row.values[field.index] !== undefined &&
+      !changesStoredValue(row, { stored, hiddenFields: [] }, field);
+    if (references.every(isUnchanged))
+      return this.#plan.collectChanges(
+        row,
+        references.filter((field) => this.#plan.canChange(field)),
+      );
     return Object.fromEntries(this.#clearedAuthors.map(({ name }) => [name, null]));
   }
 

@@ -320,7 +320,11 @@ export class ImportCheck {
 
   #countPresets({ values }: FileRow): void {
     for (const field of this.plan.space.fields) {
-      const isFilled = field.preset !== null && field.isNullable && values[field.index] === null && this.plan.getFallback(field) !== null;
+      const isFilled =
+        field.preset !== null &&
+        field.isNullable &&
+        values[field.index] === null &&
+        this.plan.getFallback(field) !== null;
       if (isFilled) this.#presetCounts.set(field, (this.#presetCounts.get(field) ?? 0) + 1);
     }
   }

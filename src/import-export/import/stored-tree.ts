@@ -73,7 +73,8 @@ export class StoredTreeCheck {
 
     this.#parents[row.line] = parentLines[row.line];
     const parentId = isPlaced ? row.values[reference.index] : readValidValue(target.stored, reference);
-    if (parentLines[row.line] === undefined && parentId != null) this.#openLinks.push({ position: row.line, parentId });
+    if (parentLines[row.line] === undefined && parentId != null)
+      this.#openLinks.push({ position: row.line, parentId });
   }
 
   /** Gives a position to the parent of each open link. Returns the ids of the parents that had none. */

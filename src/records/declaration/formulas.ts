@@ -7,7 +7,11 @@ import {
   type Formula,
 } from '../model/derived.js';
 import { camelCase, snakeCase } from '../model/names.js';
-import { listPermissionsToFollow, listPermissionsToSelect, listRelationPermissions } from '../model/permissions.js';
+import {
+  listPermissionsToFollow,
+  listPermissionsToSelect,
+  listRelationPermissions,
+} from '../model/permissions.js';
 import type { Rule } from '../model/rule.js';
 import { isId, isNumeric, lookUpSpace, type Space, type SpaceField } from '../model/space.js';
 import { listRelationKeys, type RelationKey } from '../query/filter-keys.js';
@@ -212,10 +216,7 @@ function listFilterPermissions(filter: Rule, context: FormulaContext): readonly 
   const field = requireField(filter.by, filter.isList ? related : context);
   // The walk of a filter cannot stop at a hidden reference.
   const listPermissions = filter.isRecursive ? listRelationPermissions : listPermissionsToFollow;
-  return [
-    ...listPermissions({ space: filter.space, field }),
-    ...listFilterPermissions(filter.rule, related),
-  ];
+  return [...listPermissions({ space: filter.space, field }), ...listFilterPermissions(filter.rule, related)];
 }
 
 function parseArithmetic(

@@ -32,7 +32,8 @@ const comparisons = new Set(['eq', 'ne', 'gt', 'gte', 'lt', 'lte']);
 /** True for the default of a field, and for an operand. */
 function isEmptyStringValue(key: string, collection: unknown): boolean {
   const { type, is_nullable: isNullable } = asObject(collection);
-  if (key === 'default') return type === 'string' || type === 'text' || type === 'varbinary' || isNullable === true;
+  if (key === 'default')
+    return type === 'string' || type === 'text' || type === 'varbinary' || isNullable === true;
   return comparisons.has(key);
 }
 

@@ -50,7 +50,10 @@ export const listRelationPermissions = ({
 ];
 
 /** Returns the permissions for a relation in a derived field, where a hidden reference counts as missing. */
-export const listPermissionsToFollow = ({ space, field }: Pick<Relation, 'space' | 'field'>): readonly string[] => [
+export const listPermissionsToFollow = ({
+  space,
+  field,
+}: Pick<Relation, 'space' | 'field'>): readonly string[] => [
   toReadPermission(space),
   ...listPermissionsToSelect(field),
 ];

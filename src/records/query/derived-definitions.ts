@@ -83,7 +83,8 @@ export class DerivedDefinitions {
     const computation = this.#translate(derivation, space, field);
 
     // A hidden reference leads to no row.
-    const isLookup = derivation.kind === 'related' && !derivation.relation.isList && !derivation.relation.isRecursive;
+    const isLookup =
+      derivation.kind === 'related' && !derivation.relation.isList && !derivation.relation.isRecursive;
     const rule = this.#viewpoint.getRuleFilter(space, isLookup ? derivation.relation.field.readRule : null);
     if (rule === everyRow) {
       this.list.push({ ...computation, space: space.name, name, type });
@@ -127,7 +128,12 @@ export class DerivedDefinitions {
     const rule = toRelationRule(derivation.relation, derivation.filter);
     const relation = this.#translateRelation(rule);
     const referenceRule = rule.isRecursive ? this.#getReferenceRule(rule) : everyRow;
-    const total = { kind: 'related', take, relation, ...(referenceRule !== everyRow && { rule: referenceRule }) } as const;
+    const total = {
+      kind: 'related',
+      take,
+      relation,
+      ...(referenceRule !== everyRow && { rule: referenceRule }),
+    } as const;
     if (operand === null) return total;
     return { ...total, field: this.#addOperand(findSpace(relation.space, this.#viewpoint.spaces), operand) };
   }

@@ -57,7 +57,8 @@ export function buildRuleFilter(rule: Rule, space: Space, scope: RuleScope): Row
   if (decisionByPermissions !== null) return toConstantFilter(decisionByPermissions);
 
   const { isNegated = false } = scope;
-  if (rule.kind === 'not') return negateFilter(buildRuleFilter(rule.rule, space, { ...scope, isNegated: !isNegated }));
+  if (rule.kind === 'not')
+    return negateFilter(buildRuleFilter(rule.rule, space, { ...scope, isNegated: !isNegated }));
   if (rule.kind === 'condition') return { [rule.field]: { [rule.operator]: rule.operand } };
   if (rule.kind === 'claim') return compareWithClaim(findField(rule.field, space), rule.claim, scope);
   if (rule.kind === 'relation') {

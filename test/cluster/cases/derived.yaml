@@ -97,7 +97,14 @@ spaces:
       - { name: id, type: unsigned }
       - { name: owner, type: string }
       - { name: amount, type: decimal }
-      - { name: parent_id, type: unsigned, is_nullable: true, references: coffers, tree: true, read: { owner: { claim: sub } } }
+      - {
+          name: parent_id,
+          type: unsigned,
+          is_nullable: true,
+          references: coffers,
+          tree: true,
+          read: { owner: { claim: sub } },
+        }
     derived:
       total: { sum: coffers.amount }
       square: { multiply: [amount, amount] }
@@ -330,10 +337,22 @@ cases:
   an overflow names its row:
     - claims: *ann
       request: '{ coffers { nodes { total } } }'
-      errors: [{ code: LIMIT_EXCEEDED, message: 'The derived field total of row 4 of coffers exceeds the type decimal: correct the values from which it is computed' }]
+      errors:
+        [
+          {
+            code: LIMIT_EXCEEDED,
+            message: 'The derived field total of row 4 of coffers exceeds the type decimal: correct the values from which it is computed',
+          },
+        ]
     - claims: *ann
       request: '{ coffers { nodes { square } } }'
-      errors: [{ code: LIMIT_EXCEEDED, message: 'The derived field square of row 5 of coffers exceeds the type decimal: correct the values from which it is computed' }]
+      errors:
+        [
+          {
+            code: LIMIT_EXCEEDED,
+            message: 'The derived field square of row 5 of coffers exceeds the type decimal: correct the values from which it is computed',
+          },
+        ]
   a hidden reference counts as missing:
     claims: *ann
     request: '{ coffers(filter: { id: { in: [1, 2, 4, 5] } }) { nodes { inner nested placed size level } } }'

@@ -70,9 +70,13 @@ const declaration = tuple(mapOf(value), mapOf(value), value).map(
 
 const singleChanges = [
   '',
-  ...Object.keys(fieldKeys).filter((name) => name !== 'type').flatMap((name) => ['false', '0', 'a', '[]'].map((given) => `${name}: ${given}`)),
+  ...Object.keys(fieldKeys)
+    .filter((name) => name !== 'type')
+    .flatMap((name) => ['false', '0', 'a', '[]'].map((given) => `${name}: ${given}`)),
   "default: ''",
-  ...['', "eq: ''", "ne: ''", "gt: ''", 'in: [a]', "in: [a, '']"].map((condition) => `read: {b: {${condition}}}`),
+  ...['', "eq: ''", "ne: ''", "gt: ''", 'in: [a]', "in: [a, '']"].map(
+    (condition) => `read: {b: {${condition}}}`,
+  ),
 ].map((change) => `a: {fields: [{type: string, ${change}}]}`);
 
 test('each key of a field changes the hash by itself, and so does an empty default or operand', () => {

@@ -196,7 +196,9 @@ test('an overlong chain of another user fails no list or subscription, and no fi
   expect(await collectEvents('worker', storing([2199, 2198, 'secret']))).toEqual([]);
   for (const walk of ['', 'not: { ancestors: { id: { eq: 1 } } }']) {
     const filter = `{ id: { eq: 2199 }, login: { eq: "secret" }, ${walk} }`;
-    expect(await query(`{ workers(filter: ${filter}) { nodes { id } } }`)).toEqual({ workers: { nodes: [] } });
+    expect(await query(`{ workers(filter: ${filter}) { nodes { id } } }`)).toEqual({
+      workers: { nodes: [] },
+    });
   }
   await query('{ workers(last: 50) { totalCount nodes { id } } }');
 });
@@ -213,7 +215,10 @@ test('an overlong walk denies its row to each kind of read and write', async () 
     far: null,
     workers: { totalCount: 1000, nodes: [{ id: '2000' }] },
   });
-  for (const mutation of ['updateWorker(input: { id: 2001, login: "y" }) { bookmark }', 'move(moves: [["2001", "1000"]])'])
+  for (const mutation of [
+    'updateWorker(input: { id: 2001, login: "y" }) { bookmark }',
+    'move(moves: [["2001", "1000"]])',
+  ])
     expect(await ann.codesOf(`mutation { ${mutation} }`)).toEqual(['WORKER_NOT_FOUND']);
 });
 

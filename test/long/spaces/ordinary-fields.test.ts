@@ -20,7 +20,13 @@ const { cluster, command, gateway, lua, plan, release, send } = useProject(
   {
     offers: { fields: offerFields, rows: [[1], [2, null, null, null], { id: 3, note: null }] },
     copies: { fields: offerFields, mutations: false },
-    bills: { ...bills(), rows: [[1, '0.125'], [2, '1.5']] },
+    bills: {
+      ...bills(),
+      rows: [
+        [1, '0.125'],
+        [2, '1.5'],
+      ],
+    },
   },
   { names: ['instance001'] },
 );
@@ -78,7 +84,9 @@ test('a release names the rows beyond a new scale, and reads pad the other value
 });
 
 test('plan warns that a default replaces the nulls of a field that is no longer nullable', async () => {
-  const { output } = await plan({ bills: bills({ note: { type: 'text', default: '', is_nullable: false } }) });
+  const { output } = await plan({
+    bills: bills({ note: { type: 'text', default: '', is_nullable: false } }),
+  });
   expect(output).toContain('note gets its default in place of null in rows 1 and 2');
 });
 

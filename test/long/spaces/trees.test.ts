@@ -124,21 +124,39 @@ test.each([
 test.each([
   ['upsert', 'id,parentId', 200],
   ['by=code', 'code,parent.code', 300],
-])('an import with %s writes nothing if its lines close a cycle through stored rows', async (options, header, first) => {
-  const [a, belowA, b, belowB] = [first, first + 1, first + 2, first + 3];
-  await add('units', [a, null, `${a}`], [belowA, a, `${belowA}`], [b, null, `${b}`], [belowB, b, `${belowB}`]);
-  const report = await importUnits(options, `${header}\n${a},${belowB}\n${b},${belowA}`);
-  expect(placesOf(report)).toEqual([2, 3].map((line) => expect.stringMatching(`^${line} parent.*below itself`)));
-  expect(await send(`{ unit(id: ${a}) { parentId } }`)).toEqual({ unit: { parentId: null } });
-});
+])(
+  'an import with %s writes nothing if its lines close a cycle through stored rows',
+  async (options, header, first) => {
+    const [a, belowA, b, belowB] = [first, first + 1, first + 2, first + 3];
+    await add(
+      'units',
+      [a, null, `${a}`],
+      [belowA, a, `${belowA}`],
+      [b, null, `${b}`],
+      [belowB, b, `${belowB}`],
+    );
+    const report = await importUnits(options, `${header}\n${a},${belowB}\n${b},${belowA}`);
+    expect(placesOf(report)).toEqual(
+      [2, 3].map((line) => expect.stringMatching(`^${line} parent.*below itself`)),
+    );
+    expect(await send(`{ unit(id: ${a}) { parentId } }`)).toEqual({ unit: { parentId: null } });
+  },
+);
 
 test('undo reverts a swap of unique values', async () => {
   await add('units', [401], [402]);
   await add('desks', [1, 401, 1], [2, 402, 2]);
-  for (const [id, unitId, place] of [[1, null, 9], [2, 401, 1], [1, 402, 2]])
+  for (const [id, unitId, place] of [
+    [1, null, 9],
+    [2, 401, 1],
+    [1, 402, 2],
+  ])
     await write('update', 'desks', { id, changes: { unit_id: unitId, place } });
   expect(await command(`undo desks --since 1h --kind updated --apply`)).toMatchObject({ code: 0 });
-  expect(await lua('return box.space.desks:select()')).toEqual([[1, 401, 1], [2, 402, 2]]);
+  expect(await lua('return box.space.desks:select()')).toEqual([
+    [1, 401, 1],
+    [2, 402, 2],
+  ]);
 });
 
 test('undo does not put a row back below its present descendant', async () => {

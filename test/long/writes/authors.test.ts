@@ -116,11 +116,14 @@ test('an import over HTTP stores the caller, and skips the column', async () => 
   expect([await readAuthor(), await readAuthor(20)]).toEqual(['ann', null]);
 });
 
-test.each(['upsert&dry-run', 'upsert'])('an import says how many empty cells get the claim of the caller: %s', async (options) => {
-  expect(await upload(eve, `notes.csv?${options}`, 'id,owner\n2,\n21,\n22,bob\n23,')).toMatchObject({
-    warnings: [expect.stringContaining('owner is empty in 2 of the new rows')],
-  });
-});
+test.each(['upsert&dry-run', 'upsert'])(
+  'an import says how many empty cells get the claim of the caller: %s',
+  async (options) => {
+    expect(await upload(eve, `notes.csv?${options}`, 'id,owner\n2,\n21,\n22,bob\n23,')).toMatchObject({
+      warnings: [expect.stringContaining('owner is empty in 2 of the new rows')],
+    });
+  },
+);
 
 test('the command import keeps the authors of new rows, and clears that of a row that only gets a reference', async () => {
   const file = join(cluster().directory, 'notes.csv');
@@ -130,7 +133,12 @@ test('the command import keeps the authors of new rows, and clears that of a row
 });
 
 test('the command import keeps the authors of unchanged rows, also in a cycle of references', async () => {
-  const rows = [[40, 'a', null, 'bob'], [41, 'a', 42, 'bob'], [42, 'a', 41, 'bob'], [43, 'a', null, 'bob']];
+  const rows = [
+    [40, 'a', null, 'bob'],
+    [41, 'a', 42, 'bob'],
+    [42, 'a', 41, 'bob'],
+    [43, 'a', null, 'bob'],
+  ];
   await cluster().evaluate('n1', 'for _, row in ipairs(...) do box.space.notes:insert(row) end', rows);
   const file = join(cluster().directory, 'unchanged.csv');
   const importLines = async (lines: string) => {

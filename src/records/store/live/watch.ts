@@ -179,7 +179,8 @@ function createRelatedWatches(space: Space, filter: RowFilter, spaces: readonly 
     // The two join fields are equal in joined rows, so the conditions on `ownField` also hold for `relatedField`, and narrow its
     // watch. That is not true for strings, because the two fields can have different collations.
     const comparesAlike = ownField.type === relatedField.type && ownField.type !== 'string';
-    const joinConditions = comparesAlike && related.is_recursive === undefined ? filter[ownField.name] : undefined;
+    const joinConditions =
+      comparesAlike && related.is_recursive === undefined ? filter[ownField.name] : undefined;
     const joinFilter: RowFilter =
       joinConditions === undefined ? everyRow : { [relatedField.name]: joinConditions };
 
