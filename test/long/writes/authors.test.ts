@@ -4,6 +4,7 @@ import { beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { upload } from '../../cluster/import-export/imports.js';
 import { run } from '../../support/adopted.js';
 import { configWith, startWithTokens, type Caller } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -14,7 +15,8 @@ import { startGateway } from '../../support/gateway.js';
 
 const declare = (authorKeys: object) => ({
   notes: {
-    fields: fieldsOf('id:unsigned text:string? parent_id:unsigned? updated_by:string?', {
+    fields: fieldsOf('id:unsigned text:string? parent_id:unsigned? updated_by:string? owner:string?', {
+      owner: { default: { claim: 'sub' } },
       parent_id: { references: 'notes' },
       updated_by: authorKeys,
     }),
@@ -114,11 +116,44 @@ test('an import over HTTP stores the caller, and skips the column', async () => 
   expect([await readAuthor(), await readAuthor(20)]).toEqual(['ann', null]);
 });
 
+test.each(['upsert&dry-run', 'upsert'])(
+  'an import says how many empty cells get the claim of the caller: %s',
+  async (options) => {
+    expect(await upload(eve, `notes.csv?${options}`, 'id,owner\n2,\n21,\n22,bob\n23,')).toMatchObject({
+      warnings: [expect.stringContaining('owner is empty in 2 of the new rows')],
+    });
+  },
+);
+
 test('the command import keeps the authors of new rows, and clears that of a row that only gets a reference', async () => {
   const file = join(cluster().directory, 'notes.csv');
   await writeFile(file, 'id,parentId,updatedBy\n1,31,bob\n30,31,bob\n31,,bob');
   await runCommand('import', 'notes', file, '--by', 'id');
   expect([await readAuthor(), await readAuthor(30)]).toEqual([null, 'bob']);
+});
+
+test('the command import keeps the authors of unchanged rows, also in a cycle of references', async () => {
+  const rows = [
+    [40, 'a', null, 'bob'],
+    [41, 'a', 42, 'bob'],
+    [42, 'a', 41, 'bob'],
+    [43, 'a', null, 'bob'],
+  ];
+  await cluster().evaluate('n1', 'for _, row in ipairs(...) do box.space.notes:insert(row) end', rows);
+  const file = join(cluster().directory, 'unchanged.csv');
+  const importLines = async (lines: string) => {
+    await writeFile(file, `id,text,parentId\n${lines}`);
+    await runCommand('import', 'notes', file, '--upsert');
+    return Promise.all([40, 41, 42, 43].map(readAuthor));
+  };
+  expect(await importLines('40,a,\n41,a,42\n42,a,41\n43,b,')).toEqual(['bob', 'bob', 'bob', null]);
+  expect(await importLines('40,a,41\n41,a,40')).toEqual([null, null, 'bob', null]);
+});
+
+test('a removed row comes back with its author', async () => {
+  expect(await ann.codesOf('mutation { removeNote(input: { id: 1 }) { bookmark } }')).toEqual([]);
+  await runCommand('undo', 'notes', '--since', startedAt, '--kind', 'removed', '--apply');
+  expect(await readAuthor()).toBe('eve');
 });
 
 test('undo clears the author', async () => {
