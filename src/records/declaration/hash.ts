@@ -16,10 +16,10 @@ function listEntries(value: unknown): readonly (readonly [key: string, value: un
 }
 
 /** Returns a canonical string for a YAML value. The prefixes `s` and `n` mark strings and numbers. */
-function encode(value: unknown, ownKey = ''): string {
+function encode(value: unknown): string {
   if (typeof value === 'string' || value instanceof Uint8Array) return `s${hash('sha1', value)}`;
   if (typeof value === 'boolean') return String(value);
-  if (typeof value === 'object') return encodeCollection(value, ownKey);
+  if (typeof value === 'object') return encodeCollection(value);
 
   // A number is encoded by its bits. But all bit patterns of NaN must get one hash, and so must 0 and -0. Adding 0 turns -0 into 0.
   if (Number.isNaN(value)) return 'nan';
@@ -27,23 +27,18 @@ function encode(value: unknown, ownKey = ''): string {
   return `n${Buffer.from(double.buffer).toString('hex')}`;
 }
 
-const comparisons = new Set(['eq', 'ne', 'gt', 'gte', 'lt', 'lte']);
-
-/** True for the default of a field, and for an operand. */
-function isEmptyStringValue(key: string, collection: unknown): boolean {
+/** A key without a value is skipped. Tarantool 2.6 reads such a value as '' instead of null. */
+function isHashed(key: string, item: unknown, collection: unknown): boolean {
+  if (item !== '') return item != null;
+  // In any other field, `default: ''` must keep the hash that it has in version 0.6.
   const { type, is_nullable: isNullable } = asObject(collection);
-  if (key === 'default')
-    return type === 'string' || type === 'text' || type === 'varbinary' || isNullable === true;
-  return comparisons.has(key);
+  return key === 'default' && (type === 'text' || isNullable === true);
 }
 
 /** Encodes a map or list, independently of the order in which its keys were written. */
-function encodeCollection(collection: unknown, ownKey: string): string {
-  // A key without a value is skipped. Tarantool 2.6 reads such a value as '' instead of null.
-  const entries = listEntries(collection).filter(([key, item]) =>
-    item === '' ? isEmptyStringValue(key, collection) || ownKey === 'in' : item != null,
-  );
-  const entryHashes = entries.map(([key, item]) => hash('sha1', encode(key) + encode(item, key)));
+function encodeCollection(collection: unknown): string {
+  const entries = listEntries(collection).filter(([key, item]) => isHashed(key, item, collection));
+  const entryHashes = entries.map(([key, item]) => hash('sha1', encode(key) + encode(item)));
   return `{${entryHashes.toSorted().join('')}}`;
 }
 

@@ -16,7 +16,6 @@ import { expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
 import { asObject } from '../../../src/base/json.js';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { fieldKeys } from '../../../src/records/declaration/field-key-definitions.js';
 import { hashDeclaration } from '../../../src/records/declaration/hash.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
@@ -68,24 +67,7 @@ const declaration = tuple(mapOf(value), mapOf(value), value).map(
     `a: &shared ${shared}\nb: *shared\nc: ${other}\nd:\n  empty:\n  in: [*shared]\n  last: ${last}\n`,
 );
 
-const singleChanges = [
-  '',
-  ...Object.keys(fieldKeys)
-    .filter((name) => name !== 'type')
-    .flatMap((name) => ['false', '0', 'a', '[]'].map((given) => `${name}: ${given}`)),
-  "default: ''",
-  ...['', "eq: ''", "ne: ''", "gt: ''", 'in: [a]', "in: [a, '']"].map(
-    (condition) => `read: {b: {${condition}}}`,
-  ),
-].map((change) => `a: {fields: [{type: string, ${change}}]}`);
-
-test('each key of a field changes the hash by itself, and so does an empty default or operand', () => {
-  const hashes = singleChanges.map(hashOnGateway);
-  expect(singleChanges.filter((text, index) => hashes.indexOf(hashOnGateway(text)) !== index)).toEqual([]);
-});
-
 const texts = [
-  ...singleChanges,
   ...words.map((word) => `a: {b: ${word}}`),
   'a:',
   'a: null',

@@ -8,8 +8,6 @@ local hash = {}
 
 -- The number of hexadecimal digits in a hash.
 local LENGTH = 12
-local COMPARISONS = {eq = true, ne = true, gt = true, gte = true, lt = true, lte = true}
-local STRING_TYPES = {string = true, text = true, varbinary = true}
 
 local function encode_scalar(value)
     if type(value) == 'boolean' then
@@ -33,25 +31,24 @@ end
 -- In JIT-compiled code, tonumber() rounds integers above 2^63 differently.
 jit.off(encode_scalar)
 
--- Skips null (box.NULL equals nil), and '', which Tarantool 2.6 reads for a key without a value. A default or an operand can be ''.
-local function is_hashed(key, item, collection, own_key)
+-- Skips null (box.NULL equals nil), and '', which Tarantool 2.6 reads for a key without a value.
+local function is_hashed(key, item, collection)
     if item ~= '' then
         return item ~= nil
-    elseif own_key == 'in' or COMPARISONS[key] then
-        return true
     end
-    return key == 'default' and (STRING_TYPES[collection.type] or collection.is_nullable == true)
+    -- In any other field, `default: ''` must keep the hash that it has in version 0.6.
+    return key == 'default' and (collection.type == 'text' or collection.is_nullable == true)
 end
 
 -- Returns a string for a YAML value that does not depend on the order of keys. A list is encoded as a map from its positions.
-local function encode(value, own_key)
+local function encode(value)
     if type(value) ~= 'table' then
         return encode_scalar(value)
     end
     local pair_hashes = {}
     for key, item in pairs(value) do
-        if is_hashed(key, item, value, own_key) then
-            table.insert(pair_hashes, digest.sha1_hex(encode(tostring(key)) .. encode(item, key)))
+        if is_hashed(key, item, value) then
+            table.insert(pair_hashes, digest.sha1_hex(encode(tostring(key)) .. encode(item)))
         end
     end
     table.sort(pair_hashes)
