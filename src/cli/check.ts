@@ -52,19 +52,19 @@ export async function runCheckCommand(args: CommandArguments): Promise<number> {
   const facts = await readOrReport(() => readSettingsFacts(args.environmentFile));
   if (facts === null) return exitCodes.invalidUsage;
 
-  const settingsFindings = locateFindings(
-    runChecks(settingsChecks, facts),
-    await readMessageLocator(facts.cluster),
-  );
-  const clusterFindings = args.has('--settings')
-    ? runChecks(optionChecks, { cluster: facts.cluster, versions: [] })
+  const settingsFindings = runChecks(settingsChecks, facts);
+  const { clusterFindings, statuses } = args.has('--settings')
+    ? { clusterFindings: runChecks(optionChecks, { cluster: facts.cluster, versions: [] }), statuses: [] }
     : await checkRunningNodes(facts, facts.tasks);
   const findings = [...clusterFindings, ...settingsFindings];
 
   const terminal = openTerminal(process.stdout, process.env);
-  terminal.say(
-    args.has('--json') ? renderFindingsAsJson(findings) : renderFindings(findings, terminal.paint),
-  );
+  if (args.has('--json')) {
+    terminal.say(renderFindingsAsJson(findings));
+  } else {
+    const locate = await readMessageLocator(facts.cluster, statuses);
+    terminal.say(renderFindings(locateFindings(findings, locate), terminal.paint));
+  }
   return summarizeFindings(findings).ok ? exitCodes.success : exitCodes.failure;
 }
 
@@ -102,22 +102,19 @@ function warnOfMissingIsolation(
   ];
 }
 
-async function checkRunningNodes(
-  configuration: Configuration,
-  tasks: readonly TaskKind[],
-): Promise<readonly CheckFinding[]> {
+async function checkRunningNodes(configuration: Configuration, tasks: readonly TaskKind[]) {
   const [warning] = await findOtherProjectWarnings(configuration.cluster);
   if (warning !== undefined) throw new OperatorError('These nodes cannot be checked', [warning]);
 
   const facts = await gatherClusterFacts(configuration, systemClock);
   const taskFacts = await gatherTaskFacts(configuration, facts, tasks);
-  const findings = [
+  const clusterFindings = [
     ...checkEachReplicaSet(facts),
     ...checkWholeCluster(facts),
     ...runChecks(taskChecks, taskFacts),
   ];
   const statuses = listReachableNodes(facts).map(({ status }) => status);
-  return locateFindings(findings, await readMessageLocator(configuration.cluster, statuses));
+  return { clusterFindings, statuses };
 }
 
 const locateFindings = (findings: readonly CheckFinding[], locate: LocateMessage): readonly CheckFinding[] =>
