@@ -6,5 +6,5 @@ import { needs } from '../../support/needs.js';
 const cluster = useCluster();
 
 test('a person follows the README in Chromium, by keys and mouse', needs('Chromium'), async () => {
-  await followReadme(cluster(), 'chrome');
+  await followReadme(cluster(), { browser: 'chrome' });
 });

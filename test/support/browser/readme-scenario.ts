@@ -5,15 +5,24 @@ import { startGateway } from '../gateway.js';
 import { chromiumArgs, savePicture } from './browser.js';
 import { findChromium, findFirefox } from './find-browser.js';
 import { Person } from './person.js';
-import { removeIndentation, typedQueries } from './typed-queries.js';
+import { removeIndentation } from './typed-queries.js';
 
 const editor = '.CodeMirror';
 const playButton = '[title^="Execute Query"]';
 const line = '.CodeMirror-line';
 const errorMark = '.CodeMirror-lint-mark-error';
 
+interface ReadmeOptions {
+  readonly browser: SupportedBrowser;
+  /** Queries that are typed at the start, and must come out unchanged. */
+  readonly firstQueries?: readonly string[];
+}
+
 /** Follows the README as a new user does. puppeteer drives the browser, because playwright cannot drive Debian's Firefox. */
-export async function followReadme(cluster: TestCluster, browser: SupportedBrowser): Promise<void> {
+export async function followReadme(
+  cluster: TestCluster,
+  { browser, firstQueries = [] }: ReadmeOptions,
+): Promise<void> {
   const gateway = await startGateway(cluster);
   onTestFinished(() => gateway.stop());
   const page = await openPage(browser);
@@ -24,7 +33,7 @@ export async function followReadme(cluster: TestCluster, browser: SupportedBrows
   await page.goto(`${gateway.url}/playground`);
   // Hints and underlines need the schema.
   await page.waitForFunction('window.editor?.options.hintOptions.schema !== undefined');
-  for (const query of typedQueries) {
+  for (const query of firstQueries) {
     await person.retype(editor, query);
     expect(removeIndentation(await page.evaluate('editor.getValue()'))).toBe(query);
   }

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version records changes without synchronous spaces.
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import {
   employees,

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version changes a format in another way.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';

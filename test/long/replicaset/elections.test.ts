@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version has our own election.
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { NodeStatus } from '../../../src/tarantool/node-status.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

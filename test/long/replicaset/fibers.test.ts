@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version has further fibers.
 import { readdir, readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
