@@ -1,8 +1,14 @@
 import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
 import { isPortFree } from '../local/ports.js';
-import { generateDevelopmentPassword } from '../config/access-mode.js';
+import { generateDevelopmentPassword, isDefaultPassword } from '../config/access-mode.js';
+import { readClusterConfig } from '../config/cluster-config.js';
+import { loadDotEnv } from '../config/dot-env.js';
+import { chooseDefaultDataDir } from '../config/variables.js';
+import { getAppliedConfigPath } from '../local/applied-config.js';
 
 const installedDocsFolder = 'node_modules/employee-gateway/docs/';
 
@@ -34,7 +40,7 @@ const declaredSpaces = /(?<=^(?<indentation> +)spaces:\n).*?\n(?=\n)/ms;
  */
 export async function buildProjectConfigText(spaceLines?: readonly string[]): Promise<string> {
   const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
-  const ownText = await replacePorts(replacePasswords(shippedText));
+  const ownText = await replacePorts(await replacePasswords(shippedText));
   const projectText = moveSpacesToTop(addNewerSettings(ownText));
   const text = schemaComment + projectText.replaceAll('docs/', installedDocsFolder);
 
@@ -44,8 +50,28 @@ export async function buildProjectConfigText(spaceLines?: readonly string[]): Pr
   });
 }
 
-function replacePasswords(configText: string): string {
-  return configText.replaceAll(/(?<=^ +password: ')[^']+/gm, generateDevelopmentPassword);
+/** Matches a password, and captures its user. */
+const userPassword = /(?<=^ +(\w+):\n(?: *#.*\n)* +password: ')[^']+/gm;
+
+/** The nodes of an earlier `start` have stored their passwords. With other passwords, they could not connect to elect a leader. */
+async function replacePasswords(configText: string): Promise<string> {
+  const dataDir = await findDataDir();
+  const hasData = existsSync(join(dataDir, 'instance001'));
+  if (!hasData) return configText.replaceAll(userPassword, generateDevelopmentPassword);
+
+  const applied = await readClusterConfig(getAppliedConfigPath(dataDir)).catch(() => null);
+  return configText.replaceAll(userPassword, (shipped, user: string) => {
+    const stored = applied?.users.get(user) ?? shipped;
+    // Any other password can be a secret, which must not get into a new file.
+    return isDefaultPassword(user, stored) ? stored : shipped;
+  });
+}
+
+async function findDataDir(): Promise<string> {
+  const environment = { ...process.env };
+  // `start` reports an invalid .env.
+  await loadDotEnv(environment).catch(() => {});
+  return environment['DATA_DIR'] || chooseDefaultDataDir(process.cwd(), undefined);
 }
 
 /** Ten ports per project leave room for further nodes. The range ends below the ports of test gateways, and of outgoing connections. */

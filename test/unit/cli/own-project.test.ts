@@ -100,3 +100,11 @@ test('a second gateway takes another port, unless PORT is set', async () => {
   vi.stubEnv('PORT', String(port));
   expect(await assign()).toBe(port);
 });
+
+test('a new config.yaml beside the data of an earlier start has the passwords of that data', async () => {
+  const earlierText = await buildProjectConfigText();
+  await mkdir('.data/instance001', { recursive: true });
+  await writeFile('.data/applied-config.yaml', earlierText);
+  const { users } = parseClusterConfig('config.yaml', await buildProjectConfigText());
+  expect(users).toEqual(parseClusterConfig('config.yaml', earlierText).users);
+});
