@@ -2,6 +2,7 @@ import {
   getNamedType,
   getNullableType,
   GraphQLNonNull,
+  isAbstractType,
   isInputType,
   isLeafType,
   Kind,
@@ -229,6 +230,8 @@ function buildFieldHint(selection: Selection, request: RefusedRequest): Hint | n
 }
 
 function listAvailableFields(type: GraphQLCompositeType): Hint | null {
+  // The few fields of an interface would distract from the inline fragment that graphql-js suggests.
+  if (isAbstractType(type)) return null;
   const names = listNames(listFields(type));
   return names === '' ? null : { text: `${type.name} has ${names}.`, keepsSuggestion: true };
 }
