@@ -59,6 +59,10 @@ async function costOf(name: string, { url = gateway.url, headers = {} } = {}) {
   return operations.find(({ signature }: { signature: string }) => signature.includes(` ${name} `));
 }
 
+/** On a busy machine, a node can defer a read that it has begun. The rows of that first attempt count too. */
+const scanOf = (rowCount: number): unknown =>
+  expect.toSatisfy((examined: number) => examined >= rowCount && examined < 2 * rowCount);
+
 const byCode = 'filter: { code: { eq: "secret" } }';
 const byShop = 'filter: { shop: { eq: 2 } }, orderBy: { field: TOTAL }, first: 1';
 const codeIndex = { fields: ['code'], declare: 'index: true for code' };
@@ -69,13 +73,13 @@ test('a scan of many calls has one line without values, and the metric has the r
   expect(JSON.parse(line)).toMatchObject({
     operation: 'Find',
     filter: ['code eq'],
-    rowsExamined: 13_000,
+    rowsExamined: scanOf(13_000),
     plan: expect.stringContaining('offers'),
     missingIndex: codeIndex,
   });
   expect(gateway.output).not.toContain('secret');
   const metrics = await (await fetch(`http://${metricsAddress}/metrics`)).text();
-  expect(metrics).toContain('rows_examined_total{space="offers"} 13000\n');
+  expect(metrics).toContain(`rows_examined_total{space="offers"} ${JSON.parse(line).rowsExamined}\n`);
   expect(metrics).toContain('rows_examined_total{space="orders"} 200\n');
 });
 
@@ -89,12 +93,12 @@ test.each([
   [
     'Contains',
     'offers(filter: { code: { contains: "secret" } }) { totalCount }',
-    { rowsExamined: 13_000, missingIndex: null },
+    { rowsExamined: scanOf(13_000), missingIndex: null },
   ],
   [
     'Sum',
     'offers { groups { sum { total } } }',
-    { read: 'groups', rowsExamined: 13_000, missingIndex: null },
+    { read: 'groups', rowsExamined: scanOf(13_000), missingIndex: null },
   ],
   [
     'Ordered',

@@ -47,7 +47,11 @@ async function thawReplaced(cluster: TestCluster, names: readonly string[]): Pro
       const frozen = await Promise.all(others.map((other) => isFrozen(cluster, other)));
       return frozen.includes(true) || findLeader(await cluster.truth(others), names.length) !== null;
     };
-    await waitFor(`another node leads instead of ${name}`, isReplaced, { timeoutMs: 30_000 });
+    await waitFor(`another node leads instead of ${name}`, isReplaced, { timeoutMs: 30_000 }).catch(
+      async (cause: unknown) => {
+        throw new Error(`${name} was not replaced\n${await cluster.readLogs()}`, { cause });
+      },
+    );
     cluster.thaw(name);
   }
 }
