@@ -92,7 +92,11 @@ test('a sweep that meets an unconfirmed copy of the same outcome does not fail',
   await expect(call('records.write', request)).rejects.toMatchObject({ code: 'QUORUM_UNCONFIRMED' });
   const sweepTogether = `box.space.requests:on_replace(nil, fail)
     local sweep = require('records.write.vinyl_writes').sweep
-    local function count_failures() return require('json').encode(require('replicaset.fibers').failures() or {}) end
+    local function count_failures()
+      local total = 0
+      for _, failure in ipairs(require('replicaset.fibers').failures()) do total = total + failure.count end
+      return total
+    end
     local before, sweeps = count_failures(), {}
     for i = 1, 3 do
       sweeps[i] = require('fiber').new(sweep)
