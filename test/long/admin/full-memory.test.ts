@@ -1,6 +1,5 @@
 /** @module-tag tarantool-2 The start of a node and its reload have their own code there. */
-import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
@@ -30,7 +29,12 @@ test('a node starts with more rows than memtx.memory has room for', async () => 
      while pcall(box.space.employees.insert, box.space.employees, {id, 'A', 'Filler', 1, ('x'):rep(50000)}) do id = id + 1 end`,
   );
   const rows = await countRows();
-  await waitFor('the node has noted its memory', () => existsSync(locateNote()));
+  // The note can still be from the middle of the loop.
+  await waitFor('the node has noted all its memory', async () => {
+    const reserved = await cluster().evaluate(name, 'return tonumber(box.slab.info().quota_used)');
+    const note = await readFile(locateNote(), 'utf8').catch(() => '');
+    return Number(note) === reserved;
+  });
   await cluster().kill(name);
   await cluster().reconfigure(withMemory(64));
   await cluster().restart(name);

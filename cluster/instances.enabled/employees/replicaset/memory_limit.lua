@@ -2,7 +2,7 @@
 -- memtx.memory is too small for that. So a nearly full node notes its reserved bytes in a file, and starts with a margin above them.
 -- A start that fails leaves its whole quota in that file, so the next start gets more.
 --
--- Tarantool cannot lower its quota again. The configured limit then holds only because write/write.lua asks `is_exceeded`.
+-- Tarantool cannot lower its quota again. The configured limit then holds only because write/attempts.lua asks `is_exceeded`.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local fio = require('fio')
@@ -39,11 +39,12 @@ local function read_note(path)
     return bytes
 end
 
--- Ignores errors: a full disk must not keep the node from starting.
+-- Ignores errors: a full disk must not keep the node from starting. Overwrites the note in place, with a fixed width: a kill
+-- after a truncation would leave it empty.
 local function write_note(path, bytes)
-    local file = fio.open(path, {'O_WRONLY', 'O_CREAT', 'O_TRUNC'}, tonumber('600', 8))
+    local file = fio.open(path, {'O_WRONLY', 'O_CREAT'}, tonumber('600', 8))
     if file ~= nil then
-        file:write(('%.0f\n'):format(bytes))
+        file:write(('%20.0f\n'):format(bytes))
         file:close()
     end
 end
