@@ -1,7 +1,7 @@
 import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../records/model/errors.js';
 import type { Input } from '../records/query/inputs.js';
 import { createReadLog, ReadsChangedError, type ReadLog } from '../records/query/read.js';
-import type { Write } from '../records/query/write.js';
+import type { CodeWrite } from '../records/query/write.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -50,7 +50,7 @@ export interface WritingCall<Value> {
 /** One run of the function, and the transaction that it asks for. */
 export interface Attempt<Value> {
   readonly result: { readonly value: Value } | { readonly error: unknown };
-  readonly write: Write;
+  readonly write: CodeWrite;
 }
 
 /**
@@ -93,7 +93,8 @@ async function runAttempt<Value>(call: WritingCall<Value>, log: ReadLog): Promis
     result = { error };
   }
 
-  const write: Write = {
+  const write: CodeWrite = {
+    mode: 'code',
     origin: { kind: 'operation', name: operation.name, args, hasFailed: queued === null },
     ...(queued ?? work.discard()),
   };

@@ -112,7 +112,7 @@ function executeWithStoredResult(
     async ({ result, write }) => {
       const own = 'value' in result ? result.value : undefined;
       const commit = await applyAttempt(
-        { result, write: { ...write, result: own?.json, isPersonal: true } },
+        { result, write: { ...write, replay: { kind: 'result', encoded: own?.json } } },
         mutation,
       );
       // The first call was made when the mutation still had two functions.

@@ -15,7 +15,7 @@ import {
   getNewValue,
   KeyUnusedError,
   maxSteps,
-  type Write,
+  type CodeWrite,
   type WriteOrigin,
   type WriteStep,
 } from './query/write.js';
@@ -72,16 +72,22 @@ export class CustomMutation {
     // and must get the result of the first attempt even if those updates are invalid.
     // An oversized list is cut to one update above the limit, which is enough for the database to reject the write.
     const steps = updates.slice(0, maxSteps + 1).map((update) => this.#toStep(declaredSpace, update));
-    const { rows } = await this.#applyIfValid({ origin: this.#origin, spaces: [declaredSpace], steps });
+    const { rows } = await this.#applyIfValid({
+      mode: 'code',
+      reads: [],
+      origin: this.#origin,
+      spaces: [declaredSpace],
+      steps,
+    });
     return store.revealAll(declaredSpace, rows ?? []);
   }
 
   /** Checks the patterns, which the database cannot do. With a violation, only the result of an earlier attempt is accepted. */
-  async #applyIfValid(write: Write): Promise<MaskedWritten> {
+  async #applyIfValid(write: CodeWrite): Promise<MaskedWritten> {
     try {
       parseEach(write.steps, assertPatterns);
     } catch (violation) {
-      return this.#call.apply({ ...write, isProbe: true }).catch((error: unknown) => {
+      return this.#call.apply({ ...write, mode: 'probe' }).catch((error: unknown) => {
         throw error instanceof KeyUnusedError ? violation : error;
       });
     }

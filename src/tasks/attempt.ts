@@ -92,7 +92,7 @@ export class Attempt {
     if (each?.row !== undefined) {
       const source = this.#openRowSource();
       const entry = await source.readRow(each.row.key);
-      if (entry === null) return { spaces: [], steps: [], enqueued: [] };
+      if (entry === null) return { spaces: [], steps: [], reads: [], enqueued: [] };
       return callForRow(this.#context, { source, row: entry.row, run: { id, attempt } });
     }
 

@@ -90,10 +90,9 @@ export async function commitTask(
   if (completion.batch !== undefined) keyParts.push(completion.batch);
 
   const origin = { kind: 'operation', name, args: {}, hasFailed: false } as const;
-  const write = { ...work, origin, completes: { id, attempt, depth, ...completion } };
+  const write = { mode: 'code' as const, ...work, origin, completes: { id, attempt, depth, ...completion } };
   const key = keyParts.join(' ');
-  const { reads = [] } = work;
-  const readsAndChecks = [...reads, ...filterChecks].toSorted((a, b) => a.stepCount - b.stepCount);
+  const readsAndChecks = [...work.reads, ...filterChecks].toSorted((a, b) => a.stepCount - b.stepCount);
   try {
     await openStore(clock.now() + requestTimeoutMs).write({ ...write, reads: readsAndChecks }, key, name);
   } catch (error) {

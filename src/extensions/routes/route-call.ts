@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { FirstAttemptFailedError } from '../../records/model/errors.js';
 import type { Input } from '../../records/query/inputs.js';
-import { KeyUnusedError, type Write } from '../../records/query/write.js';
+import { KeyUnusedError, type CodeWrite, type Write } from '../../records/query/write.js';
 import {
   callWithDeadline,
   createCallContext,
@@ -147,10 +147,9 @@ async function applyAttempt(
   const ownResponse = response === null ? undefined : encodeStoredResponse(response, randomUUID());
   const fullWrite: Write = {
     ...write,
-    response: ownResponse,
+    replay: { kind: 'response', encoded: ownResponse, isPublic: route.isPublic },
     // A temporary failure is not stored, so that a retry can succeed.
-    isProbe: isRefusal(status) || isTemporaryFailure(status),
-    isRepeatableByAnyone: route.isPublic,
+    mode: isRefusal(status) || isTemporaryFailure(status) ? 'probe' : 'code',
   };
   let storedResponse: string | undefined;
   try {
@@ -168,7 +167,7 @@ async function applyAttempt(
 }
 
 /** True if the leader would have nothing to apply and no reads to check. */
-function isEmpty({ steps, enqueued = [], reads = [] }: Write): boolean {
+function isEmpty({ steps, enqueued = [], reads }: CodeWrite): boolean {
   return steps.length === 0 && enqueued.length === 0 && reads.length === 0;
 }
 

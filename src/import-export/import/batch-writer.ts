@@ -204,7 +204,7 @@ export class BatchWriter {
     const store = await this.#job.beginBatch(batchTimeoutMs);
     run.onSending?.(batch);
     const outcome = await store.write(
-      { ...write, ...exemptions, digest, advancesIds, keepsTimes, keepsUnchangedAuthors },
+      { ...write, ...exemptions, mode: 'import', digest, advancesIds, keepsTimes, keepsUnchangedAuthors },
       idempotencyKey,
       'import',
     );

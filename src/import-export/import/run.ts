@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { IdempotencyKeyReusedError, StoreError } from '../../records/model/errors.js';
-import { KeyUnusedError, type Write } from '../../records/query/write.js';
+import { KeyUnusedError, type CodeWrite, type Write } from '../../records/query/write.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow } from '../read/row-file.js';
@@ -90,7 +90,14 @@ export async function findRun(job: FileJob, id: string, digest: string): Promise
   // The marker is written as if a custom operation had succeeded without changing rows. For such a write, the nodes refuse a second use
   // of the idempotency key with other `args` or `presets`. So the id of a run cannot be reused for another file.
   const origin = { kind: 'operation', name: 'import', args: { digest }, hasFailed: false } as const;
-  const beginMarker: Write = { origin, spaces: [], steps: [], presets: collectCallerPresets(job) };
+  const beginMarker: CodeWrite = {
+    mode: 'code',
+    reads: [],
+    origin,
+    spaces: [],
+    steps: [],
+    presets: collectCallerPresets(job),
+  };
   const idempotencyKey = `${id}:import`;
 
   async function send(write: Write, key = idempotencyKey): Promise<unknown> {
@@ -117,7 +124,7 @@ export async function findRun(job: FileJob, id: string, digest: string): Promise
   const run = { id, digest, isByOperator: false, keepUnresolvedLines, begin: () => send(beginMarker) };
   try {
     // A probe writes nothing. It succeeds only if the idempotency key was used before.
-    await send({ ...beginMarker, isProbe: true });
+    await send({ ...beginMarker, mode: 'probe' });
     return { ...run, hasBegun: true };
   } catch (error) {
     if (error instanceof KeyUnusedError) return { ...run, hasBegun: false };

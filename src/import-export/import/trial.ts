@@ -3,7 +3,7 @@ import type { Row } from '../../records/model/row.js';
 import type { NonEmptyFields, SpaceField } from '../../records/model/space.js';
 import { listRelationFilters } from '../../records/query/filter.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
-import { TrialPassedError, type Write } from '../../records/query/write.js';
+import { TrialPassedError, type TrialWrite } from '../../records/query/write.js';
 import type { Store } from '../../records/store/store.js';
 import { idAdvice, type FileRow, type FileProblem } from '../read/row-file.js';
 import { formatKeyNames } from './options.js';
@@ -45,7 +45,7 @@ export async function tryRows(
   }
 
   const refusals = await sendInParts(rowSteps, async (write, part) => {
-    await tryWrite(store, { ...write, skipsTransitions: context.isByOperator });
+    await tryWrite(store, { ...write, mode: 'trial', skipsTransitions: context.isByOperator });
     for (const { row } of part) selection.recordPassed(row);
   });
   for (const refusal of refusals) {
@@ -76,10 +76,10 @@ function canBeSent(plan: ImportPlan, row: FileRow): boolean {
 }
 
 /** Resolves if the write passes all checks, which the store signals with TrialPassedError. */
-async function tryWrite(store: Store, write: Write): Promise<void> {
+async function tryWrite(store: Store, write: TrialWrite): Promise<void> {
   try {
-    // A trial must have a digest and an idempotency key. Their values do not matter, because no outcome is stored.
-    await store.write({ ...write, digest: 'trial', isTrial: true }, `trial:${randomUUID()}`, 'import');
+    // The idempotency key does not matter, because no outcome is stored.
+    await store.write(write, `trial:${randomUUID()}`, 'import');
   } catch (error) {
     if (!(error instanceof TrialPassedError)) throw error;
   }

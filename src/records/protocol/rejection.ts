@@ -21,6 +21,8 @@ import { leaderMode } from '../query/read-mode.js';
 import { ReadsChangedError, createRowRead } from '../query/read.js';
 import {
   isComputed,
+  getReads,
+  getReplay,
   KeyUnusedError,
   maxSteps,
   TrialPassedError,
@@ -87,7 +89,7 @@ export function toWriteError(reply: Reply, write: RejectedWrite): Error {
   rejection.others = rejection.others.map((problem) => withDeclaredNames(problem, write));
 
   if (rejection.code === 'READS_CHANGED') {
-    const changedRead = write.reads?.[rejection.place ?? 0];
+    const changedRead = getReads(write)[rejection.place ?? 0];
     if (changedRead !== undefined) return new ReadsChangedError(changedRead.read);
   }
   if (rejection.code === 'ID_TAKEN') {
@@ -150,8 +152,11 @@ function translateFieldName(name: string, spaces: readonly Space[]): string {
 /** What MessagePack adds to a long string. */
 const stringHeaderBytes = 5;
 
-const countResultBytes = ({ result }: Write): number =>
-  result === undefined ? 0 : stringHeaderBytes + Buffer.byteLength(result);
+function countResultBytes(write: Write): number {
+  const replay = getReplay(write);
+  if (replay?.kind !== 'result' || replay.encoded === undefined) return 0;
+  return stringHeaderBytes + Buffer.byteLength(replay.encoded);
+}
 
 function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   const { code, max, place } = rejection;
@@ -177,7 +182,7 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   if (createLimitError !== undefined) return createLimitError(max);
 
   const error = createStepError(rejection, write);
-  if (place != null) write.onRefusal?.(place, error);
+  if (place != null && 'onRefusal' in write) write.onRefusal(place, error);
   return error;
 }
 

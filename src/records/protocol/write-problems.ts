@@ -11,6 +11,7 @@ import {
   getNewRowValues,
   listWriteRulePaths,
   type WriteStep,
+  type StepLocator,
   type Write,
 } from '../query/write.js';
 import type { WriteAttempt } from './writes.js';
@@ -53,7 +54,7 @@ export type RejectedWrite = Write & WriteAttempt;
  * path of the whole row.
  */
 export function formatInputPath(
-  { origin, steps, inputAt }: Write,
+  { origin, steps, inputAt }: Write & StepLocator,
   stepIndex: number,
   field: string | null,
 ): string {

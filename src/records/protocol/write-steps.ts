@@ -1,4 +1,13 @@
-import { isComputed, getNewRowValues, type WriteStep, type StepKind, type Write } from '../query/write.js';
+import {
+  getNewRowValues,
+  type WriteStep,
+  type StepKind,
+  type WriteSteps,
+  type ClientWrite,
+  type CodeWrite,
+  type DryRunWrite,
+  type ProbeWrite,
+} from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 
 /*
@@ -28,13 +37,16 @@ export interface EncodedWrite extends EncodedOperation {
   given?: EncodedOperation;
 }
 
-export function encodeWrite(write: Write): EncodedWrite {
-  const { origin, spaces, steps, digest } = write;
-  // Only a batch of an import has a digest: a hash of its rows, which identifies a retry.
-  if (digest !== undefined) return { ...encodeClientSteps(write), identity: digest, omits_rows: true };
-  if (!isComputed(origin)) return encodeClientWrite(write);
+/** Encodes a batch of an import. `identity` identifies a retry in place of the steps. */
+export const encodeImportSteps = (write: WriteSteps, identity: string): EncodedWrite => ({
+  ...encodeClientSteps(write),
+  identity,
+  omits_rows: true,
+});
 
-  // Custom code has computed the steps: a resolver class for one space, or a custom operation for several.
+/** Encodes the steps of a resolver class for one space, or of a custom operation for several. */
+export function encodeComputedSteps(write: CodeWrite | ProbeWrite | DryRunWrite): EncodedWrite {
+  const { origin, spaces, steps } = write;
   const spaceNames = spaces.map(({ name }) => name);
   if (origin.kind === 'resolver') {
     const identity = JSON.stringify([origin.name, origin.args]);
@@ -66,7 +78,7 @@ function encodeStepsInSlots(steps: readonly WriteStep[], spaceNames: readonly st
   });
 }
 
-function encodeClientWrite(write: Write): EncodedWrite {
+export function encodeClientWrite(write: ClientWrite): EncodedWrite {
   const encoded: EncodedWrite = Object.assign(encodeClientSteps(write), { identity: null });
   // A step that presets were applied to keeps the client's original values in `given`.
   const hasPresets = write.steps.some((step) => 'given' in step);
@@ -78,7 +90,7 @@ const withoutPresets = (step: WriteStep): WriteStep =>
   'values' in step ? { ...step, values: step.given ?? step.values } : step;
 
 /** Encodes steps that come directly from a client's input: one row, a list of rows, or a sequence of lists. */
-function encodeClientSteps({ origin, steps }: Write): EncodedOperation {
+function encodeClientSteps({ origin, steps }: WriteSteps): EncodedOperation {
   if (origin.kind === 'row' && steps[0] !== undefined) return encodeStep(steps[0]);
   if (origin.kind !== 'sequence') return encodeList(steps, 0);
 

@@ -10,6 +10,13 @@ import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
 import {
   collectPresets,
+  getCompletion,
+  getReads,
+  type CodeWrite,
+  type DryRunWrite,
+  type ImportWrite,
+  type ProbeWrite,
+  type WriteAccess,
   type FieldValues,
   type Write,
   type CommittedWrite,
@@ -19,7 +26,12 @@ import type { StoredValue } from '../values/stored-value.js';
 import { encodeRepeatedRead } from './repeated-reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 import { encodeWriteTasks } from './task-calls.js';
-import { encodeWrite, type EncodedWrite } from './write-steps.js';
+import {
+  encodeClientWrite,
+  encodeComputedSteps,
+  encodeImportSteps,
+  type EncodedWrite,
+} from './write-steps.js';
 
 /*
  * The request and the successful reply of `records.write`: docs/protocol.md#recordswrite. A write is
@@ -88,33 +100,57 @@ export interface WriteRequest extends EncodedWrite {
 const hasConstraints = ({ constraints }: Space): boolean => constraints.length > 0;
 
 export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline: number): WriteRequest {
-  const reads = write.reads?.map(encodeRepeatedRead);
-  const request: WriteRequest = Object.assign(encodeWrite(write), {
+  const request: WriteRequest = Object.assign(encodeByMode(write), {
     repeatable_by: attempt.repeatableBy,
     request_id: attempt.idempotencyKey,
     deadline,
   });
-
-  if (write.isProbe === true) request.is_probe = true;
-  if (write.isTrial === true) request.is_trial = true;
   if (write.spaces.some(hasConstraints)) request.is_constrained = true;
   if (write.access !== undefined) request.access = encodeAccess(write.access);
   if (write.authors !== undefined) request.authors = write.authors;
-  if (write.response !== undefined) request.response = write.response;
-  const { enqueued = [], completes } = write;
-  if (enqueued.length > 0 || completes !== undefined) request.tasks = encodeWriteTasks(enqueued, completes);
-  // Older nodes refuse `reads`, even an empty list.
-  if (reads !== undefined && reads.length > 0) request.reads = reads;
-  if (write.transaction !== undefined) request.transaction = encodeTransaction(write.transaction, write);
-  if (write.dryRun !== undefined) request.dry_run = { new_ids: write.dryRun.newIds.map(({ name }) => name) };
   return request;
+}
+
+/** The keys of a request that depend on its mode. */
+type ModeKeys = EncodedWrite &
+  Pick<WriteRequest, 'is_probe' | 'is_trial' | 'tasks' | 'response' | 'reads' | 'transaction' | 'dry_run'>;
+
+function encodeByMode(write: Write): ModeKeys {
+  if (write.mode === 'client') return encodeClientWrite(write);
+  if (write.mode === 'code') return encodeCodeWrite(write);
+  if (write.mode === 'probe') return { ...encodeCodeWrite(write), is_probe: true };
+  if (write.mode === 'dryRun') return encodeDryRun(write);
+  if (write.mode === 'import') return encodeImportSteps(write, write.digest);
+  // The identity of a trial does not matter, because no outcome is stored.
+  return { ...encodeImportSteps(write, 'trial'), is_trial: true };
+}
+
+function encodeCodeWrite(write: CodeWrite | ProbeWrite): ModeKeys {
+  const { reads, transaction, enqueued = [], completes, replay } = write;
+  const keys: ModeKeys = encodeComputedSteps(write);
+  if (replay?.kind === 'response' && replay.encoded !== undefined) keys.response = replay.encoded;
+  if (enqueued.length > 0 || completes !== undefined) keys.tasks = encodeWriteTasks(enqueued, completes);
+  // Older nodes refuse `reads`, even an empty list.
+  if (reads.length > 0) keys.reads = reads.map(encodeRepeatedRead);
+  if (transaction !== undefined) keys.transaction = encodeTransaction(transaction, write);
+  return keys;
+}
+
+function encodeDryRun(write: DryRunWrite): ModeKeys {
+  const { reads, transaction, newIds } = write;
+  const keys: ModeKeys = encodeComputedSteps(write);
+  if (reads.length > 0) keys.reads = reads.map(encodeRepeatedRead);
+  keys.transaction = encodeTransaction(transaction, write);
+  keys.dry_run = { new_ids: newIds.map(({ name }) => name) };
+  return keys;
 }
 
 function encodeTransaction(
   { nowMs, idIssuers, readRows = {} }: WriteTransaction,
-  { origin, result, response }: Write,
+  { origin, replay }: Pick<CodeWrite, 'origin' | 'replay'>,
 ) {
-  const canQuoteRows = result !== undefined || response !== undefined;
+  const result = replay?.kind === 'result' ? replay.encoded : undefined;
+  const canQuoteRows = replay?.encoded !== undefined;
   return {
     drawn_ids: Array.from(idIssuers, ([place, issuer]) => ({ place, issuer })),
     has_failed: origin.kind === 'operation' && origin.hasFailed,
@@ -136,12 +172,13 @@ export function buildWriteArguments(
   { subject, operation, skipsTasks }: Author,
 ): readonly unknown[] {
   // All spaces have the same hash of the declaration, so any space will do. If the write changes no space, a read supplies one.
-  const anySpace = write.spaces[0] ?? write.reads?.[0]?.read.space;
+  const anySpace = write.spaces[0] ?? getReads(write)[0]?.read.space;
   const declarationHash = anySpace?.declarationHash ?? null;
   // `ReplicaSet` replaces this argument with the deadline on the node's clock.
   const options = null;
   const author: unknown[] = [subject.slice(0, maxSubjectLength), operation];
-  if (write.completes !== undefined) author.push(write.completes.depth);
+  const completion = getCompletion(write);
+  if (completion !== undefined) author.push(completion.depth);
   else if (skipsTasks === true) author.push(skippedDepth);
   const args = [request, options, declarationHash, author];
 
@@ -163,19 +200,24 @@ const hashPreset = (value: StoredValue): string =>
     .slice(0, presetHashLength);
 
 function encodeExtras(write: Write): object {
-  const presets = write.presets ?? collectPresets(write.steps);
+  const presets = 'presets' in write ? write.presets : collectPresets(write.steps);
   const hashesByClaim = Array.from(presets, ([claim, value]) => [claim, hashPreset(value)]);
   // The issuer is compared like a preset. In the fingerprint, it would make a retry differ from an attempt through version 0.7.0.
   if (write.issuer !== undefined) hashesByClaim.push(['$issuer', hashPreset(write.issuer)]);
   return {
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
-    ...(write.advancesIds === true && { advances_ids: true }),
-    ...(write.keepsTimes === true && { keeps_times: true }),
-    ...(write.keepsUnchangedAuthors === true && { keeps_unchanged_authors: true }),
-    ...(write.skipsTransitions === true && { skips_transitions: true }),
-    ...(write.completesReferences === true && { completes_references: true }),
+    ...(write.mode === 'import' && encodeImportExtras(write)),
+    ...(write.mode === 'trial' && write.skipsTransitions && { skips_transitions: true }),
   };
 }
+
+const encodeImportExtras = (write: ImportWrite): object => ({
+  ...(write.advancesIds && { advances_ids: true }),
+  ...(write.keepsTimes && { keeps_times: true }),
+  ...(write.keepsUnchangedAuthors && { keeps_unchanged_authors: true }),
+  ...(write.skipsTransitions && { skips_transitions: true }),
+  ...(write.completesReferences && { completes_references: true }),
+});
 
 /** The row-level rules that the node evaluates during a write. */
 interface EncodedAccess {
@@ -190,7 +232,7 @@ interface EncodedAccess {
 }
 
 /** Encodes the rules of a write so that equal rules are sent only once. */
-export function encodeAccess(access: NonNullable<Write['access']>): EncodedAccess {
+export function encodeAccess(access: WriteAccess): EncodedAccess {
   const distinctRules: RowFilter[] = [];
   const numbersByJson = new Map<string, number>();
   const registerRule = (rule: RowFilter): number => {
@@ -232,9 +274,8 @@ const writeReplySchema = z.compile(
 export function parseWriteReply(reply: Reply, write: Write, requestId: string): CommittedWrite {
   const fields = parseReplyFields(writeReplySchema, reply, 'records.write');
   // The outcome of an import is stored without rows.
-  const isImportBatch = write.digest !== undefined;
   return {
-    rows: isImportBatch ? [] : parseWrittenRows(fields.rows, write, fields.columns),
+    rows: write.mode === 'import' ? [] : parseWrittenRows(fields.rows, write, fields.columns),
     added: fields.added ?? [],
     bookmark: encodeBookmark({ requestId, appliedAt: fields.applied_at, shard: fields.shard }),
     response: fields.response,

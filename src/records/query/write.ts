@@ -92,6 +92,8 @@ export type WriteOrigin =
   /** Like `resolver`, for a custom operation. If the operation has failed, no step takes effect, and the failure is stored. */
   | { readonly kind: 'operation'; readonly name: string; readonly args: object; readonly hasFailed: boolean };
 
+export type ComputedOrigin = Extract<WriteOrigin, { name: string }>;
+
 /** Ids by the name of their space. True stands for all rows. */
 export type ReadRowIds = Readonly<Record<string, readonly Id[] | true>>;
 
@@ -121,72 +123,109 @@ export interface AuthorValue {
   readonly value: StoredValue;
 }
 
-/** One transaction: its steps are applied in their order, all or none, once for an idempotency key. */
-export interface Write {
+/** What all modes have. The steps are applied in their order, all or none. */
+export interface WriteSteps {
   readonly origin: WriteOrigin;
   /** The spaces that any attempt at this write can change. */
   readonly spaces: readonly Space[];
   readonly steps: readonly WriteStep[];
-  /** The reads that the write depends on. If a result has changed, nothing is applied, and no outcome is stored. */
-  readonly reads?: readonly (SeenRead | PlacedRead)[] | undefined;
-  /** Set for custom code that sees its own writes. */
-  readonly transaction?: WriteTransaction;
-  /** Makes the leader answer the `reads`, draw an id for each of `newIds`, and roll back. With sharding, it begins in `bucket`. */
-  readonly dryRun?: { readonly newIds: readonly Space[]; readonly bucket: number | undefined };
-  /** The encoded result of a `transaction`. The node stores it in place of the rows. */
-  readonly result?: string | undefined;
-  /** True if no other subject may retry the write, whatever its permissions. */
-  readonly isPersonal?: boolean;
-  /**
-   * The hash of a batch of an import. It identifies a retry in place of the steps, and the outcome is stored without
-   * rows.
-   */
-  readonly digest?: string;
-  /** The value of each preset by its claim. The default is `collectPresets(steps)`. A retry with other values is refused. */
-  readonly presets?: ReadonlyMap<string, StoredValue>;
-  /** The `Store` sets them for the spaces in which the write can update rows. A retry can have other values. */
-  readonly authors?: readonly AuthorValue[];
-  /** True to move the id generator past the ids that the steps give. Never set for a client's write, which could use up all ids. */
-  readonly advancesIds?: boolean;
-  /** True if updates leave the fields with `on_update` unchanged. Never set for a client's write. */
-  readonly keepsTimes?: boolean;
-  /** True if an update that changes no value keeps the authors of its row. Never set for a client's write. */
-  readonly keepsUnchangedAuthors?: boolean;
-  /** True if `transitions` do not apply. Never set for a client's write. */
-  readonly skipsTransitions?: boolean;
-  /** True if updates may replace the placeholders that an import has stored in immutable references between its own rows. */
-  readonly completesReferences?: boolean;
-  /** True to apply nothing, and only fetch the outcome of an earlier attempt. If no outcome is stored, KeyUnusedError is thrown. */
-  readonly isProbe?: boolean;
-  /** True to run only the checks, for a write with a `digest`. A write that passes them is rejected with TrialPassedError. */
-  readonly isTrial?: boolean;
-  /** The tasks that exist if and only if this write commits. */
-  readonly enqueued?: readonly NewTask[];
-  /** The attempt at a task that has made this write, and that this write completes. */
-  readonly completes?: TaskCompletion;
-  /** The encoded response of a route. The node stores it with the outcome, unless it rejects the write. */
-  readonly response?: string | undefined;
-  /** True if a caller with another subject may retry the write. For callers that are known only by their address. */
-  readonly isRepeatableByAnyone?: boolean;
-  /** The issuer of the caller's token. A retry with a token of another issuer is refused. */
-  readonly issuer?: string;
+}
+
+/** Tells the author of custom code which step was refused. */
+export interface StepLocator {
   /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputPathResolver;
   /** Gets the error for a step that the leader has refused, before that error is thrown. */
   readonly onRefusal?: (stepIndex: number, error: Error) => void;
-  /** The caller's access rules as filters. The `Store` sets them if a written or referenced space has rules. */
-  readonly access?: {
-    /** The rows that the caller can see, by the name of their space. */
-    readonly read: Readonly<Record<string, RowFilter>>;
-    /**
-     * For each step, the filter that its row must match before and after the change. An upsert has two: for an update,
-     * and for a new row.
-     */
-    readonly write: readonly (readonly RowFilter[])[];
-    /** For each step, the cases of which its update must match one. Empty unless the rule `update` has `before` or `after`. */
-    readonly cases: readonly (readonly UpdateCase<RowFilter>[])[];
-  };
 }
+
+/** Commits the steps that a client has given to generated mutations. */
+export interface ClientWrite extends WriteSteps {
+  readonly mode: 'client';
+}
+
+/** Commits the steps that code has computed. */
+export interface CodeWrite extends WriteSteps, StepLocator {
+  readonly mode: 'code';
+  readonly origin: ComputedOrigin;
+  /** The reads that the write depends on. If a result has changed, nothing is applied, and no outcome is stored. */
+  readonly reads: readonly SeenRead[];
+  /** Set for custom code that sees its own writes. */
+  readonly transaction?: WriteTransaction;
+  /** The tasks that exist if and only if this write commits. */
+  readonly enqueued?: readonly NewTask[];
+  /** The attempt at a task that has made this write, and that this write completes. */
+  readonly completes?: TaskCompletion;
+  readonly replay?: Replay;
+  /** The value of each preset by its claim. The default is `collectPresets(steps)`. A retry with other values is refused. */
+  readonly presets?: ReadonlyMap<string, StoredValue>;
+}
+
+/** What the node stores for retries, and who may get it. Code that has thrown an error has no `encoded` value. */
+export type Replay =
+  /** The result of a mutation, in place of its rows. No other subject may retry the write, whatever its permissions. */
+  | { readonly kind: 'result'; readonly encoded: string | undefined }
+  /** The response of a route. The callers of a public route are known only by their address, so any of them may retry. */
+  | { readonly kind: 'response'; readonly encoded: string | undefined; readonly isPublic: boolean };
+
+/** Applies nothing, and fetches the outcome of an earlier attempt. Without an outcome, checks the reads, and fails with KeyUnusedError. */
+export interface ProbeWrite extends Omit<CodeWrite, 'mode'> {
+  readonly mode: 'probe';
+}
+
+/** Applies the steps of custom code, answers the `reads`, draws an id for each of `newIds`, and rolls back. */
+export interface DryRunWrite extends WriteSteps, StepLocator, Omit<DryRun, 'hasAllSteps'> {
+  readonly mode: 'dryRun';
+  readonly origin: ComputedOrigin;
+  /** Where the dry run begins, with sharding. */
+  readonly bucket: number | undefined;
+}
+
+/** Commits a batch of an import. Its outcome is stored without rows. */
+export interface ImportWrite extends WriteSteps {
+  readonly mode: 'import';
+  /** The hash of the batch, which identifies a retry in place of the steps. */
+  readonly digest: string;
+  /** True to move the id generator past the ids that the steps give. Never for a client's import, which could use up all ids. */
+  readonly advancesIds: boolean;
+  /** True if updates leave the fields with `on_update` unchanged. Never for a client's import. */
+  readonly keepsTimes: boolean;
+  /** True if an update that changes no value keeps the authors of its row. Never for a client's import. */
+  readonly keepsUnchangedAuthors: boolean;
+  /** True if `transitions` do not apply. Never for a client's import. */
+  readonly skipsTransitions: boolean;
+  /** True if updates may replace the placeholders that an import has stored in immutable references between its own rows. */
+  readonly completesReferences: boolean;
+}
+
+/** Runs only the checks of a batch of an import. If they pass, fails with TrialPassedError. */
+export interface TrialWrite extends WriteSteps, Pick<ImportWrite, 'skipsTransitions'> {
+  readonly mode: 'trial';
+}
+
+/** The caller's access rules as filters. */
+export interface WriteAccess {
+  /** The rows that the caller can see, by the name of their space. */
+  readonly read: Readonly<Record<string, RowFilter>>;
+  /** For each step, the filter that its row must match before and after the change. An upsert has two: for an update, and for a new row. */
+  readonly write: readonly (readonly RowFilter[])[];
+  /** For each step, the cases of which its update must match one. Empty unless the rule `update` has `before` or `after`. */
+  readonly cases: readonly (readonly UpdateCase<RowFilter>[])[];
+}
+
+/** What the `Store` adds to a write for its caller. */
+interface CallerParts {
+  /** Set for the spaces in which the write can update rows. A retry can have other values. */
+  readonly authors?: readonly AuthorValue[];
+  /** Set if a written or referenced space has rules. */
+  readonly access?: WriteAccess;
+  /** The issuer of the caller's token. A retry with a token of another issuer is refused. */
+  readonly issuer?: string;
+}
+
+/** One call of `records.write`. */
+export type Write = (ClientWrite | CodeWrite | ProbeWrite | DryRunWrite | ImportWrite | TrialWrite) &
+  CallerParts;
 
 /** The outcome of the first attempt at a write. */
 export interface CommittedWrite {
@@ -205,18 +244,25 @@ export interface CommittedWrite {
   readonly response?: string | undefined;
 }
 
-/** A write with `isProbe` has found no outcome: its idempotency key is unused, or the outcome has expired. */
+/** A probe has found no outcome: its idempotency key is unused, or the outcome has expired. */
 export class KeyUnusedError extends Error {}
 
-/** A write with `isTrial` has passed all checks. Nothing was stored. */
+/** A trial has passed all checks. Nothing was stored. */
 export class TrialPassedError extends Error {}
 
 /** True if custom code has computed the steps, so that they can differ in a retry. */
-export const isComputed = (origin: WriteOrigin): origin is Extract<WriteOrigin, { name: string }> =>
+export const isComputed = (origin: WriteOrigin): origin is ComputedOrigin =>
   origin.kind === 'resolver' || origin.kind === 'operation';
 
-export const hasReadsAfterSteps = ({ reads = [] }: Write): boolean =>
-  reads.some(({ stepCount }) => stepCount > 0);
+export const getReads = (write: Write): readonly PlacedRead[] => ('reads' in write ? write.reads : []);
+
+export const getReplay = (write: Write): Replay | undefined => ('replay' in write ? write.replay : undefined);
+
+export const getCompletion = (write: Write): TaskCompletion | undefined =>
+  write.mode === 'code' ? write.completes : undefined;
+
+export const hasReadsAfterSteps = (write: Write): boolean =>
+  getReads(write).some(({ stepCount }) => stepCount > 0);
 
 /** Returns the values of the row that an add or an upsert can create. Null for an update or a removal. */
 export const getNewRowValues = (step: WriteStep): readonly StoredValue[] | null =>
@@ -251,9 +297,10 @@ export function linkToParent(
 }
 
 /** Joins lists of steps into one write. */
-export function createSequenceWrite(lists: readonly StepList[]): Write {
+export function createSequenceWrite(lists: readonly StepList[]): ClientWrite {
   const steps = lists.flatMap((list) => list.steps);
   return {
+    mode: 'client',
     origin: {
       kind: 'sequence',
       lists: lists.map((list) => ({ size: list.steps.length, owner: list.owner })),

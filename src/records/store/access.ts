@@ -240,7 +240,7 @@ export class Access implements Viewpoint {
    * Returns the write with its presets and authors filled in, and with the rules that the node must evaluate.
    * @throws BadInputError, FORBIDDEN
    */
-  restrictWrite(write: Write): Write {
+  restrictWrite<Given extends Write>(write: Given): Given {
     const steps = parseEach(write.steps, (step) => this.#withPresets(step));
     const referencedSpaces = steps.flatMap((step) => this.#listReferencedSpaces(step));
 

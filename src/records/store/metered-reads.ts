@@ -76,7 +76,7 @@ export class MeteredReader {
 /** Dry runs need no queue here, because a transaction sends one at a time. */
 function meterDryRuns(send: DryRunSender, meter: ReadMeter): DryRunSender {
   return async (write, permissions, options) => {
-    const { reads = [] } = write;
+    const { reads } = write;
     if (reads.length > 0 && meter.error !== null) throw meter.error;
 
     const reply = await send(write, permissions, options);

@@ -4,29 +4,29 @@ import type { RepliesByKind } from '../protocol/read-replies.js';
 import type { Read, ReadKind } from '../query/read.js';
 import { BatchReader } from './batches/batch-reader.js';
 import { canReadBatches } from './batches/support.js';
-import { FallbackReader, type FallbackOptions } from './fallback-reader.js';
+import { CustomCodeReader, type CustomCodeReaderOptions } from './custom-code-reader.js';
 import type { StoreOperation } from './operation.js';
 import type { ReadStep } from './read-step.js';
 
-interface ReaderOptions extends FallbackOptions {
+interface ReaderOptions extends CustomCodeReaderOptions {
   readonly shardName: () => string;
 }
 
 /**
  * Sends the reads of one shard: through `BatchReader` if the nodes and the read support batches, otherwise through
- * `FallbackReader`. Each shard has its own reader, so that no read waits for a shard that it does not need.
+ * `CustomCodeReader`. Each shard has its own reader, so that no read waits for a shard that it does not need.
  */
 export class ShardReader {
   readonly #replicaSet: Pick<ReplicaSetObserver, 'view'>;
   readonly #shardName: () => string;
   readonly #batches: BatchReader;
-  readonly #fallback: FallbackReader;
+  readonly #customCode: CustomCodeReader;
 
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions) {
     this.#replicaSet = replicaSet;
     this.#shardName = options.shardName;
-    this.#fallback = new FallbackReader(replicaSet, options);
-    this.#batches = new BatchReader({ replicaSet, clock: options.clock, fallback: this.#fallback });
+    this.#customCode = new CustomCodeReader(replicaSet, options);
+    this.#batches = new BatchReader({ replicaSet, clock: options.clock, fallback: this.#customCode });
   }
 
   /**
@@ -42,7 +42,7 @@ export class ShardReader {
     if (operation.meter?.error) return Promise.reject(operation.meter.error);
     const { view } = this.#replicaSet;
     const isBatched = step.merge === undefined && canReadBatches(view, read.mode);
-    const reader = isBatched ? this.#batches : this.#fallback;
+    const reader = isBatched ? this.#batches : this.#customCode;
     const { onStamp } = operation;
     if (onStamp === undefined) return reader.read(read, step, operation);
 

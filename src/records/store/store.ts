@@ -19,7 +19,7 @@ import {
 import { withOrderFields } from '../query/projection.js';
 import { leaderMode, type ReadMode } from '../query/read-mode.js';
 import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
-import type { WriteStep, Write, CommittedWrite } from '../query/write.js';
+import { getReplay, type WriteStep, type Write, type CommittedWrite } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { Access, type StoreCaller } from './access.js';
 import { CallerView } from './changes/caller-view.js';
@@ -334,14 +334,16 @@ export class Store {
 
     // A caller who reuses the idempotency key of another caller would get the rows of that write, and learn whether the two
     // inputs are equal. So if anything can be hidden from a caller, that caller may retry only its own writes.
-    const isPersonal = write.isPersonal === true && this.#caller.claims !== null;
+    const replay = getReplay(write);
+    const isPersonal = replay?.kind === 'result' && this.#caller.claims !== null;
     const isCallerSpecific = isPersonal || this.#access?.isCallerSpecific(write) === true;
     const seesEverything = !isCallerSpecific && privatePermissions.every((name) => permissions.has(name));
-    const repeatableBy = seesEverything || write.isRepeatableByAnyone === true ? null : subject;
+    const route = replay?.kind === 'response' ? replay : undefined;
+    const repeatableBy = seesEverything || route?.isPublic === true ? null : subject;
 
     // Two issuers can give the same subject to different users. A route that needs a token compares the subject by itself.
     const issuer = this.#caller.claims?.['iss'];
-    const comparesSubject = repeatableBy !== null || write.isRepeatableByAnyone === false;
+    const comparesSubject = repeatableBy !== null || route?.isPublic === false;
     const sent = comparesSubject && typeof issuer === 'string' ? { ...write, issuer } : write;
 
     const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation, skipsTasks } };

@@ -12,7 +12,7 @@ import {
   buildWriteArguments,
   type WriteAttempt,
 } from '../protocol/writes.js';
-import type { Write, CommittedWrite } from '../query/write.js';
+import type { DryRunWrite, Write, CommittedWrite } from '../query/write.js';
 import type { StoreCluster } from './reader.js';
 import type { ShardedWrites } from './sharded/sharded-writes.js';
 
@@ -58,9 +58,9 @@ export function createWriter(
   };
 }
 
-/** Sends a write with `dryRun` to the leader. Resolves to the reply, or to the error for a rejection. Rejects like a read. */
+/** Sends a dry run to the leader. Resolves to the reply, or to the error for a rejection. Rejects like a read. */
 export type DryRunSender = (
-  write: Write,
+  write: DryRunWrite,
   permissions: Permissions,
   options: ReplicaSetRequestOptions,
 ) => Promise<DryRunReply | Error>;

@@ -5,7 +5,7 @@ import type { Space } from '../../records/model/space.js';
 import { digestReadResult } from '../../records/protocol/repeated-reads.js';
 import type { RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
-import { createFirstRowsRead, type PlacedRead, type Read, type SeenRead } from '../../records/query/read.js';
+import { createFirstRowsRead, type Read, type SeenRead } from '../../records/query/read.js';
 import { getNewRowValues, maxSequenceSteps, type WriteStep } from '../../records/query/write.js';
 import { findBucketForRead, findBucketForStep } from '../../records/store/sharded/row-buckets.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
@@ -23,7 +23,7 @@ export interface RowWork extends KeyedRow {
 /** A quarter of what the rows of one write may have. */
 export const maxBatchBytes = 512 * 1024;
 
-const countParts = ({ steps, reads = [], enqueued }: TaskWork): number =>
+const countParts = ({ steps, reads, enqueued }: TaskWork): number =>
   steps.length + reads.length + enqueued.length;
 
 const listValues = (step: WriteStep) =>
@@ -123,12 +123,12 @@ export function joinWork(rows: readonly RowWork[], origin: BatchOrigin): TaskWor
 
   const steps: WriteStep[] = [];
   const readOfRows = joinReadsOfRows(rows, origin);
-  const reads: PlacedRead[] = readOfRows === null ? [] : [readOfRows];
+  const reads: SeenRead[] = readOfRows === null ? [] : [readOfRows];
   const idIssuers = new Map<number, string>();
   let nowMs: number | undefined;
   for (const { work } of rows) {
     const offset = steps.length;
-    const otherReads = work.reads?.slice(readOfRows === null ? 0 : 1) ?? [];
+    const otherReads = work.reads.slice(readOfRows === null ? 0 : 1);
     for (const read of otherReads) reads.push({ ...read, stepCount: offset + read.stepCount });
     for (const [index, issuer] of work.transaction?.idIssuers ?? []) idIssuers.set(offset + index, issuer);
     nowMs ??= work.transaction?.nowMs;

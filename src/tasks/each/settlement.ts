@@ -69,7 +69,7 @@ export class Settlement {
 
   /** Rejects like `flush`. */
   async addWork(row: RowWork): Promise<void> {
-    const { steps, enqueued, reads = [] } = row.work;
+    const { steps, enqueued, reads } = row.work;
     // A single read was true at its time, so without writes there is nothing to verify.
     const needsCommit = steps.length > 0 || enqueued.length > 0 || reads.length > 1;
     if (!needsCommit) return this.#scope.position.settle({ done: [row.key] });

@@ -57,7 +57,7 @@ export class EmployeeStore {
   }
 
   async #write(step: WriteStep, { idempotencyKey, deadlineAt }: WriteCall): Promise<WrittenEmployee> {
-    const write = { origin: { kind: 'row' }, spaces: [this.#space], steps: [step] } as const;
+    const write = { mode: 'client', origin: { kind: 'row' }, spaces: [this.#space], steps: [step] } as const;
     const { rows, bookmark } = await this.#open({ deadlineAt }).write(write, idempotencyKey, step.kind);
     const row = rows?.[0];
     if (row === undefined) throw new Error('The write returned no row');

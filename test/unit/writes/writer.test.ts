@@ -56,11 +56,10 @@ const callWith = (idempotencyKey: string, repeatableBy: string | null = null) =>
   permissions: { has: () => true },
   author: { subject: 'ann', operation: 'test' },
 });
-const writeOf = (origin: WriteOrigin, space: Space, steps: readonly WriteStep[]) => ({
-  origin,
-  spaces: [space],
-  steps,
-});
+function writeOf(origin: WriteOrigin, space: Space, steps: readonly WriteStep[]): Write {
+  if ('name' in origin) return { mode: 'code', origin, spaces: [space], steps, reads: [] };
+  return { mode: 'client', origin, spaces: [space], steps };
+}
 const add = (space: Space, ...rows: readonly WriteStep<'add'>['values'][]) =>
   writeOf(
     { kind: 'list' },

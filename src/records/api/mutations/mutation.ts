@@ -327,7 +327,7 @@ function buildMutationField(space: Space, spec: MutationSpec, spaces: readonly S
   const buildWrite = (stepLists: StepLists): Write => {
     const hasChildren = stepLists.length > 1;
     if (hasChildren) return createSequenceWrite(stepLists.map((steps) => ({ steps })));
-    return { origin, spaces: writtenSpaces, steps: stepLists[0] ?? [] };
+    return { mode: 'client', origin, spaces: writtenSpaces, steps: stepLists[0] ?? [] };
   };
 
   return {

@@ -6,7 +6,7 @@ import { BytesExceededError, ScanUnfinishedError, NodeLimitError } from '../../m
 import { getBatch, type ReadCall } from '../../protocol/read-calls.js';
 import type { BatchAnswer } from '../../protocol/read-replies.js';
 import { combineCallOptions } from '../batcher.js';
-import type { FallbackReader } from '../fallback-reader.js';
+import type { CustomCodeReader } from '../custom-code-reader.js';
 import { splitIntoChunks } from '../joins/substitution.js';
 import type { StoreOperation } from '../operation.js';
 import type { ReadStep } from '../read-step.js';
@@ -25,7 +25,7 @@ export interface BatchScope {
   readonly replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly clock: Clock;
   /** Takes the reads that a node refuses as a batch. */
-  readonly fallback: Pick<FallbackReader, 'read'>;
+  readonly fallback: Pick<CustomCodeReader, 'read'>;
 }
 
 /** Queues a lookup again, for another step. */

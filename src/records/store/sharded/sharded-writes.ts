@@ -17,7 +17,14 @@ import {
 } from '../../protocol/writes.js';
 import { leaderMode } from '../../query/read-mode.js';
 import type { RowReadable, PlacedRead } from '../../query/read.js';
-import { isComputed, type Write, hasReadsAfterSteps } from '../../query/write.js';
+import {
+  getCompletion,
+  getReads,
+  isComputed,
+  type Write,
+  type WriteAccess,
+  hasReadsAfterSteps,
+} from '../../query/write.js';
 import { Join, type JoinScope } from '../joins/join.js';
 import { NodeReach } from '../joins/reach.js';
 import type { StoreOperation } from '../operation.js';
@@ -76,7 +83,8 @@ export class ShardedWrites {
     const findings = needsLookups ? await this.#readFindings(write, options) : null;
     const prepared: WriteRequest = { ...request, findings };
 
-    const { reads = [], access } = write;
+    const { access } = write;
+    const reads = getReads(write);
     if (reads.length > 0) prepared.reads = reads.map((read) => this.#encodeReadWithBucket(read));
     if (access !== undefined && hasCrossShardRules(write, { spaces, reach: this.#reach }))
       prepared.access = await this.#encodeRulesForOneShard(access, write, options);
@@ -85,7 +93,7 @@ export class ShardedWrites {
     let reply = await sendTo(this.#chooseFirstBucket(request, write));
     // If the rows are on another shard than the first bucket, the node rejects with FORWARDED, and names the bucket of the rows.
     // A task must note that bucket before its write goes there, so its runner gets the rejection.
-    const isForwarded = isRejected(reply, 'FORWARDED') && write.completes === undefined;
+    const isForwarded = isRejected(reply, 'FORWARDED') && getCompletion(write) === undefined;
     if (isForwarded) reply = await sendTo(parseRejection(reply).bucket);
 
     if (!isRejected(reply, 'SEVERAL_SHARDS')) return reply;
@@ -137,11 +145,7 @@ export class ShardedWrites {
   }
 
   /** Encodes the row-level rules of a write, after replacing their relations to other shards by values. */
-  async #encodeRulesForOneShard(
-    access: NonNullable<Write['access']>,
-    { steps }: Write,
-    options: ReplicaSetRequestOptions,
-  ) {
+  async #encodeRulesForOneShard(access: WriteAccess, { steps }: Write, options: ReplicaSetRequestOptions) {
     const { spaces, openUnrestricted, judge } = this.#scope;
     const reach = this.#reach;
     const read: JoinScope['read'] = (requested, operation) => openUnrestricted(operation).read(requested);
@@ -166,9 +170,9 @@ export class ShardedWrites {
 
   /** Chooses a bucket that is the same for every attempt, so that a retry finds the stored outcome. */
   #chooseFirstBucket({ request_id: idempotencyKey }: WriteRequest, write: Write): number {
-    const { origin, spaces, steps, completes, dryRun } = write;
-    if (dryRun?.bucket !== undefined) return dryRun.bucket;
-    if (completes !== undefined) return completes.bucket;
+    const { origin, spaces, steps } = write;
+    const givenBucket = write.mode === 'dryRun' ? write.bucket : getCompletion(write)?.bucket;
+    if (givenBucket !== undefined) return givenBucket;
 
     const { bucketCount } = this.#router;
     if (spaces.every(({ shardingKey }) => shardingKey === null)) return homeBucket;
@@ -195,7 +199,7 @@ export class ShardedWrites {
       return await this.#router.callBucketOwner(request.bucket, options, (shard) => {
         for (const space of write.spaces) assertSameSharding(space, shard, this.#router.bucketCount);
         const args = buildWriteArguments(write, request, options.author);
-        if (write.dryRun !== undefined) return callDryRun(shard.replicaSet, args, options);
+        if (write.mode === 'dryRun') return callDryRun(shard.replicaSet, args, options);
         return shard.replicaSet.write('records.write', args, { ...options, onRetried });
       });
     } catch (error) {
@@ -208,7 +212,8 @@ export class ShardedWrites {
    * each read.
    */
   #createSeveralShardsError(buckets: readonly (number | null)[], write: Write): Error {
-    const { origin, steps, reads = [] } = write;
+    const { origin, steps } = write;
+    const reads = getReads(write);
     const stepBuckets = reads.length > 0 ? buckets.slice(0, steps.length) : buckets;
     const stepGroups = this.#groupIndexesByShard(stepBuckets);
 

@@ -19,7 +19,7 @@ import {
   type ReadResults,
   toPageRead,
 } from '../../query/read.js';
-import type { DryRun, InputPathResolver, Write, WriteStep } from '../../query/write.js';
+import type { CodeWrite, DryRun, DryRunWrite, StepLocator, WriteStep } from '../../query/write.js';
 import type { Access } from '../access.js';
 import { completeGroups } from '../groups.js';
 import { skipRows } from '../offsets.js';
@@ -45,15 +45,13 @@ import { ReadRows } from './read-rows.js';
  * For code that does not see its own writes, every read has its place before the first step.
  */
 
-export interface TransactionOptions {
+export interface TransactionOptions extends Required<StepLocator> {
   /** The spaces that the code can change. */
   readonly spaces: readonly Space[];
   readonly log: ReadLog;
   readonly isSerializable: boolean;
   readonly readsOwnWrites: boolean;
   readonly start: GrowingWrite['start'];
-  readonly inputAt: InputPathResolver;
-  readonly onRefusal: NonNullable<Write['onRefusal']>;
   /** Called if code that does not see its own writes reads rows that it has written. */
   readonly onStaleRead: (space: Space) => void;
 }
@@ -133,7 +131,7 @@ export class StoreTransaction {
   }
 
   /** Returns the parts of the write that commits this transaction. */
-  toWrite(): Pick<Write, 'spaces' | 'steps' | 'reads' | 'inputAt' | 'onRefusal' | 'transaction'> {
+  toWrite(): Pick<CodeWrite, 'spaces' | 'steps' | 'reads' | 'inputAt' | 'onRefusal' | 'transaction'> {
     const { spaces, log, inputAt, onRefusal, readsOwnWrites } = this.#options;
     // The lists are copies, because a failed function can still run.
     const reads = log.reads.toSorted((a, b) => a.stepCount - b.stepCount);
@@ -307,17 +305,17 @@ export class StoreTransaction {
     return { spaces, start, steps: this.steps, reads: log.reads };
   }
 
-  #sendDryRun({ newIds, reads, hasAllSteps, ...parts }: DryRun) {
+  #sendDryRun({ hasAllSteps, ...parts }: DryRun) {
     const { services, access, permissions, operation } = this.#scope;
     const { spaces, inputAt, onRefusal } = this.#options;
-    const write: Write = {
+    const write: DryRunWrite = {
+      mode: 'dryRun',
       ...parts,
       origin: { kind: 'operation', name: '', args: {}, hasFailed: false },
       spaces,
       inputAt,
       ...(hasAllSteps && { onRefusal }),
-      reads,
-      dryRun: { newIds, bucket: services.shardedWrites?.chooseBucket(this.#placement) },
+      bucket: services.shardedWrites?.chooseBucket(this.#placement),
     };
     return services.sendDryRun(access?.restrictWrite(write) ?? write, permissions, operation);
   }

@@ -10,7 +10,7 @@ local rejections = {}
 local MAX_MESSAGE_LENGTH = 400
 -- In one reply: `maxInputErrors` of the gateway.
 local MAX_REJECTIONS = 100
--- Like the transient ones, these errors say nothing about the row, or write/write.lua has a reply for them.
+-- Like the transient ones, these errors say nothing about the row, or write/attempts.lua has a reply for them.
 local IS_PASSED_ON = {}
 for name in ('TIMEOUT MEMORY_ISSUE TRANSACTION_TIMEOUT MEMTX_MAX_TUPLE_SIZE VINYL_MAX_TUPLE_SIZE'):gmatch('%S+') do
     IS_PASSED_ON[box.error[name] or name] = true

@@ -30,7 +30,7 @@ import { buildCountStepRequest, buildPageStepRequest, type ReadStep } from './re
 
 type PendingPage = PendingRead<SpaceRequest<NodePageRequest>, PageReply>;
 
-export interface FallbackOptions {
+export interface CustomCodeReaderOptions {
   readonly clock: Clock;
   /** Added to each request for rows by id. */
   readonly target: Pick<RequestTarget, 'buckets'>;
@@ -40,18 +40,18 @@ export interface FallbackOptions {
 const singlePageErrors = [NotAvailableError, NodeLimitError, NodeOutdatedError, BytesExceededError];
 
 /**
- * Reads from one shard with separate calls for rows by id, pages and counts. It takes the reads that `BatchReader`, which
- * puts all kinds into one call, cannot send:
+ * Sends the reads of serializable custom code to one shard, which ask for a hash of each row (digests). Rows by id, pages and counts have
+ * separate calls. It also takes the other reads that `BatchReader`, which puts all kinds into one call, cannot send:
  * - reads from older nodes, and all reads in select-only mode;
- * - LINEARIZABLE reads, and reads that ask for a hash of each row (digests);
+ * - LINEARIZABLE reads;
  * - requests that a node sort the keys of several shards (`merge`).
  *
  * Rows without derived fields are complete. An expensive list has a budget: a limit on the rows that the node may examine.
  * Equal requests share a result.
  */
-export class FallbackReader {
+export class CustomCodeReader {
   readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
-  readonly #options: FallbackOptions;
+  readonly #options: CustomCodeReaderOptions;
   readonly #rowBatchers = new Map<Space, Batcher<Id, RowReply>>();
   readonly #pageBatcher: Batcher<SpaceRequest<NodePageRequest>, PageReply>;
   /** Pages with a budget have their own calls, because an older node refuses a whole call that has a budget. */
@@ -59,7 +59,7 @@ export class FallbackReader {
   /** A call has only one count or aggregation, so this batcher just lets equal requests share a call. */
   readonly #countBatcher: Batcher<SpaceRequest<CountRequest>, RepliesByKind['groups']>;
 
-  constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: FallbackOptions) {
+  constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: CustomCodeReaderOptions) {
     this.#replicaSet = replicaSet;
     this.#options = options;
     this.#pageBatcher = new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call));

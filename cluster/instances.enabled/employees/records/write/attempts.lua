@@ -1,0 +1,187 @@
+-- Opens and ends the transaction around the work of a write (write/modes.lua), and repeats it while an unconfirmed write is in the way.
+local admission = require('replicaset.joins.admission')
+local clock = require('clock')
+local dry_runs = require('records.write.dry_runs')
+local fiber = require('fiber')
+local leadership = require('replicaset.leadership')
+local long_writes = require('records.storage.long_writes')
+local memory_limit = require('replicaset.memory_limit')
+local outcomes = require('records.storage.outcomes')
+local presets = require('records.write.presets')
+local recorder = require('records.changes.recorder')
+local senders = require('records.write.senders')
+local steps = require('records.write.steps')
+local transient_errors = require('replicaset.transient_errors')
+local vinyl_writes = require('records.write.vinyl_writes')
+
+local attempts = {}
+
+-- Seconds.
+local PENDING_PAUSE = 0.001
+
+local function not_applied(code, message)
+    return {status = 'not_applied', code = code, message = message}
+end
+
+local function unconfirmed(message)
+    return {status = 'unknown', code = 'QUORUM_UNCONFIRMED', message = message}
+end
+
+-- Returns the reply for a failed transaction, and true to retry it on this node. `stage` is 'request', 'row' or 'commit'.
+local function reply_to_error(err, stage)
+    local code, kind
+    if type(err) == 'cdata' then
+        code, kind = err.code, err.type
+    elseif type(err) == 'table' and err.status ~= nil then
+        return err, err == long_writes.DISTURBED
+    end
+    local reason = transient_errors[code] or 'NODE_FAILURE'
+    -- A duplicate key that get() did not find belongs to an unconfirmed transaction, which MVCC hides on Tarantool 3.
+    if code == box.error.TUPLE_FOUND and stage == 'request' then
+        return unconfirmed('An earlier attempt at this request is not confirmed yet'), true
+    elseif code == box.error.TUPLE_FOUND and stage == 'row' then
+        return not_applied('TRY_AGAIN', 'Another request for the same row is not confirmed yet'), true
+    elseif code == box.error.MEMTX_MAX_TUPLE_SIZE then
+        return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.memtx_max_tuple_size}, false
+    elseif code == box.error.VINYL_MAX_TUPLE_SIZE then
+        return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.vinyl_max_tuple_size}, false
+    elseif kind == 'OutOfMemory' or err == outcomes.NO_ROOM then
+        -- Matched by type: OutOfMemory is not a ClientError, so its code is 0 or missing.
+        return not_applied('OUT_OF_MEMORY', tostring(err)), false
+    elseif reason == 'NODE_FAILURE' and stage == 'commit' then
+        -- Mostly 216 (SYNC_QUORUM_TIMEOUT) and 217 (SYNC_ROLLBACK): the write is in the WAL, and a later leader can confirm it.
+        return unconfirmed(tostring(err)), false
+    end
+    return not_applied(reason, tostring(err)), false
+end
+
+-- Returns the reply that an earlier attempt stored, but only after a quorum has confirmed it. Nil if there is none.
+---@param write Write
+function attempts.find_stored_reply(write)
+    local stored = outcomes.find(write.id, write.bucket)
+    if stored == nil then
+        return nil
+    elseif not leadership.confirm_reads() then
+        return unconfirmed('The stored outcome is not confirmed yet')
+    end
+    local is_retry = stored.fingerprint == write.fingerprint or senders.is_own_retry(write, stored)
+    if not is_retry or presets.differ(stored.reply.presets, write.presets) then
+        return {status = 'rejected', code = 'IDEMPOTENCY_KEY_REUSED'}
+    end
+    return outcomes.reply_of(stored)
+end
+
+-- Applies the write and stores its outcome, in the open transaction. A rejection changes no rows, but is stored too.
+local function apply(write, applied_at)
+    local before = box.savepoint()
+    local reply = write.apply()
+    if reply.status ~= 'ok' then
+        box.rollback_to_savepoint(before)
+    end
+    reply.applied_at = applied_at
+    if not outcomes.store(write, reply) then
+        box.rollback_to_savepoint(before)
+        reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES, applied_at = applied_at}
+        outcomes.store(write, reply)
+    end
+    return reply
+end
+
+-- Returns the reply, and true if an unconfirmed transaction is in the way, so that a retry can succeed soon.
+local function attempt(write)
+    local stored = attempts.find_stored_reply(write)
+    if stored ~= nil then
+        return stored, false
+    end
+    if outcomes.is_full() then
+        return not_applied('OUT_OF_MEMORY', outcomes.NO_ROOM), false
+    elseif memory_limit.is_exceeded() and not steps.only_removes(write.step) then
+        return not_applied('OUT_OF_MEMORY', 'memtx.memory is full'), false
+    end
+    local applied_at = outcomes.next_applied_at()
+    local time_left = math.max(0, write.expires_at - clock.monotonic())
+    local stage = 'request'
+    local transaction = recorder.begin(write.author)
+    local done, reply = pcall(function()
+        -- Inserted first, so that a concurrent attempt at the same request fails here.
+        outcomes.reserve(write, applied_at, time_left)
+        stage = 'row'
+        local outcome = long_writes.apply(write, apply, applied_at)
+        stage = 'commit'
+        if outcome.status == 'ok' then
+            recorder.commit(transaction, time_left)
+        else
+            leadership.commit(time_left)
+        end
+        return outcome
+    end)
+    if done then
+        return reply, false
+    end
+    box.rollback()
+    return reply_to_error(reply, stage)
+end
+
+-- Like attempt(), in the two transactions of write/vinyl_writes.lua.
+local function attempt_in_vinyl(write)
+    local stage, err = vinyl_writes.apply(write)
+    if stage == nil then
+        return attempts.find_stored_reply(write), false
+    elseif stage == 'request' or stage == 'outcome' then
+        -- A duplicate outcome is the sweeper's copy, which is not confirmed yet.
+        return unconfirmed(tostring(err)), stage == 'request' or type(err) == 'cdata' and err.code == box.error.TUPLE_FOUND
+    end
+    local reply = reply_to_error(err, stage)
+    return reply, reply.code == 'TRY_AGAIN'
+end
+
+-- Like attempt(), for write/dry_runs.lua.
+local function attempt_dry_run(write)
+    local done, reply = dry_runs.roll_back_after(write)
+    if done then
+        return reply, false
+    end
+    return reply_to_error(reply, 'row')
+end
+
+--- Waits while a join or a long write holds up other writes.
+function attempts.wait_for_turn()
+    admission.wait()
+    long_writes.wait()
+end
+
+local function repeat_while_pending(attempt_once, write)
+    local reply, is_pending
+    repeat
+        reply, is_pending = attempt_once(write)
+        if is_pending then
+            fiber.sleep(PENDING_PAUSE)
+            attempts.wait_for_turn()
+        end
+    until not is_pending or clock.monotonic() > write.expires_at or not leadership.may_write()
+    return reply
+end
+
+--- Returns the stored reply, or applies the write and commits it with its reply.
+---@param write Write
+function attempts.commit(write)
+    return repeat_while_pending(write.is_vinyl and attempt_in_vinyl or attempt, write)
+end
+
+--- Applies the write in a transaction that is rolled back, and returns its reply.
+---@param write Write
+function attempts.roll_back(write)
+    return repeat_while_pending(attempt_dry_run, write)
+end
+
+--- For a write whose steps only check their rows. Needs no transaction, and stores no outcome.
+---@param write Write
+function attempts.check(write)
+    local done, reply = pcall(write.apply)
+    if not done then
+        return (reply_to_error(reply, 'row'))
+    end
+    return reply
+end
+
+return attempts

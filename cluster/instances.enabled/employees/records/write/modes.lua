@@ -1,0 +1,132 @@
+-- The modes of records.write, as in src/records/query/write.ts. Each has a function for its work, which returns the reply.
+local attempts = require('records.write.attempts')
+local dry_runs = require('records.write.dry_runs')
+local given_ids = require('records.write.given_ids')
+local repeated_reads = require('records.write.repeated_reads')
+local senders = require('records.write.senders')
+local steps = require('records.write.steps')
+local tasks_in_write = require('records.tasks.in_write')
+local transactions = require('records.write.transactions')
+
+local modes = {}
+
+---@class Write: SentWrite
+---@field step table The parsed request (write/steps.lua).
+---@field extras table What older nodes ignore.
+---@field fingerprint string?
+---@field presets table<string, string>?
+---@field expires_at number On the monotonic clock.
+---@field is_vinyl boolean
+---@field given_ids table write/given_ids.lua.
+---@field apply fun(): table Does the work of the mode.
+---@field bucket integer? Set by write/placement.lua.
+
+---@class WriteMode
+---@field apply fun(write: Write): table
+---@field run fun(write: Write): table Calls `write.apply`, and decides what becomes of its changes.
+
+-- Evaluates the relations of the caller's rules. Returns a rejection, or a false value.
+local function authorize(write)
+    return write.step.authorize and write.step.authorize()
+end
+
+local function new_read_scope(write)
+    return repeated_reads.new_scope(write.step.catalog, write.is_vinyl)
+end
+
+local function new_read_verifier(write)
+    return repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write))
+end
+
+-- Adds what a retry is compared with, besides the fingerprint. Returns `reply`.
+local function to_outcome(write, reply)
+    reply.presets = write.presets
+    reply.sender = senders.mark(write)
+    return reply
+end
+
+local function apply_client_write(write)
+    return to_outcome(write, authorize(write) or steps.apply(write.step, {}))
+end
+
+local function apply_code_write(write)
+    local verify_reads = new_read_verifier(write)
+    local rejection = verify_reads(0) or authorize(write)
+    if not rejection and write.request.tasks ~= nil then
+        rejection = tasks_in_write.apply(write.request.tasks, write.bucket)
+    end
+    if rejection then
+        return to_outcome(write, rejection)
+    end
+
+    local reply
+    if write.step.transaction then
+        reply = transactions.apply(write.step.transaction, verify_reads)
+    else
+        reply = steps.apply(write.step, {})
+    end
+    if reply.status == 'ok' then
+        reply.response = write.request.response
+    end
+    return to_outcome(write, reply)
+end
+
+-- Runs only if no outcome is stored. Verifies the reads, and raises its reply, so that the reply is not stored.
+local function apply_probe(write)
+    local verify_reads = new_read_verifier(write)
+    verify_reads(0)
+    if write.step.transaction and not authorize(write) then
+        transactions.apply_steps(write.step.transaction, verify_reads)
+    end
+    error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
+end
+
+local function apply_dry_run(write)
+    return authorize(write) or dry_runs.apply(write.request, write.step.transaction, new_read_scope(write))
+end
+
+local function apply_import(write)
+    local reply = authorize(write) or steps.apply(write.step, {omits_rows = true})
+    if reply.status == 'ok' then
+        -- The rows of an import would push the outcomes of other clients out of memory.
+        reply.rows = {}
+        if write.extras.advances_ids then
+            given_ids.advance_sequences(write.given_ids)
+        end
+    end
+    return to_outcome(write, reply)
+end
+
+local function apply_trial(write)
+    local reply = authorize(write) or steps.apply(write.step, {omits_rows = true})
+    if reply.status == 'ok' then
+        return {status = 'rejected', code = 'TRIAL_PASSED'}
+    end
+    return reply
+end
+
+local CLIENT = {apply = apply_client_write, run = attempts.commit}
+local CODE = {apply = apply_code_write, run = attempts.commit}
+local PROBE = {apply = apply_probe, run = attempts.commit}
+local DRY_RUN = {apply = apply_dry_run, run = attempts.roll_back}
+local IMPORT = {apply = apply_import, run = attempts.commit}
+local TRIAL = {apply = apply_trial, run = attempts.check}
+
+---@param request table
+---@return WriteMode
+function modes.choose(request)
+    if request.dry_run ~= nil then
+        return DRY_RUN
+    elseif request.is_trial then
+        return TRIAL
+    elseif request.is_probe then
+        return PROBE
+    elseif request.omits_rows then
+        return IMPORT
+    elseif request.reads ~= nil or request.transaction ~= nil or request.tasks ~= nil or request.response ~= nil then
+        return CODE
+    end
+    return CLIENT
+end
+
+return modes
