@@ -1,6 +1,7 @@
 import { GraphQLError } from 'graphql';
 import type { Identity } from '../auth/identity.js';
 import { runWithTimeout, type Clock } from '../base/clock.js';
+import type { ObservedConflict } from '../observability/operation-observer.js';
 import type { RecordContext } from '../records/context.js';
 import { OperationError, type Caller } from './api.js';
 import type { CustomOperation, NamedCode } from './declaration.js';
@@ -13,8 +14,7 @@ import { copyAsJson } from './values.js';
 export interface CustomOperationContext extends RecordContext {
   readonly identity: Identity;
   readonly clock: Clock;
-  /** Counts, for a metric, how often a serializable mutation must run again because the rows that it has read have changed. */
-  readonly tracker: { reportRepetition(name: string): void };
+  readonly tracker: { reportConflict(conflict: ObservedConflict): void };
 }
 
 /** The context of one call of a custom operation. */

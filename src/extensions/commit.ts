@@ -12,8 +12,8 @@ import {
 import { OperationDeadlineError, type CustomCallContext } from './call.js';
 import { type QueuedWork, UnitOfWork } from './database/database.js';
 import type { DatabaseUser } from './declaration.js';
-import { runSerializable } from './serializable.js';
-import type { TurnQueue } from './turns.js';
+import { runSerializable, type FinishedRun } from './contention/serializable.js';
+import type { Contention } from './contention/contention.js';
 
 /*
  * Turns a call of a custom mutation or a route into one transaction. The project's function queues writes, and the leader applies them.
@@ -33,6 +33,8 @@ const transientErrors = [
   UnconfirmedWriteError,
   OperationDeadlineError,
 ];
+
+export const isTransient = (error: unknown): boolean => transientErrors.some((kind) => error instanceof kind);
 
 /** A call of a function that can write. */
 export interface WritingCall<Value> {
@@ -55,32 +57,41 @@ export interface Attempt<Value> {
 
 /**
  * Runs the function, and resolves to what `apply` makes of its write. A serializable call makes further attempts while the leader
- * finds that the rows which it has read have changed. In `turns`, such calls wait for each other.
+ * finds that the rows which it has read have changed. In `contention`, such calls wait for each other.
  *
  * `apply` is called even if the function has written nothing or has failed, because only the leader knows whether this call is a
  * retry. In a retry, the function sees the writes of the first request, and can act differently or fail because of them. The client
  * must still get the outcome of the first request.
  */
-export function commitCall<Value, Outcome>(
+export async function commitCall<Value, Outcome>(
   call: WritingCall<Value>,
-  turns: TurnQueue,
+  contention: Contention,
   apply: (attempt: Attempt<Value>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const attemptCommit = async (log: ReadLog) => apply(await runAttempt(call, log));
-  const { name, isolation, readOwnWrites } = call.operation;
-  const canConflict = isolation === 'serializable' || readOwnWrites === true;
-  if (!canConflict) return attemptCommit(createReadLog());
+  const { operation, args, context, idempotencyKey } = call;
+  async function run(log: ReadLog): Promise<FinishedRun<Outcome>> {
+    const work = new UnitOfWork(operation, args, { ...context, commit: { log, start: { idempotencyKey } } });
+    const attempt = await runAttempt(call, work);
+    return { toClaim: (seen) => work.toClaim(seen), commit: () => apply(attempt) };
+  }
 
-  const { clock, deadlineAt, tracker } = call.context;
-  const onRepetition = () => tracker.reportRepetition(name);
-  return runSerializable(attemptCommit, { name, turns, clock, deadlineAt, onRepetition });
+  const { name, isolation, readOwnWrites } = operation;
+  const canConflict = isolation === 'serializable' || readOwnWrites === true;
+  if (!canConflict) return (await run(createReadLog())).commit();
+
+  const { clock, deadlineAt, tracker } = context;
+  return runSerializable(run, {
+    name,
+    contention,
+    clock,
+    deadlineAt,
+    onConflict: (conflict) => tracker.reportConflict(conflict),
+  });
 }
 
-/** The write asks the leader to check that the reads in `log` are unchanged. Rejects only with a transient error. */
-async function runAttempt<Value>(call: WritingCall<Value>, log: ReadLog): Promise<Attempt<Value>> {
-  const { operation, args, context, idempotencyKey } = call;
-  const work = new UnitOfWork(operation, args, { ...context, commit: { log, start: { idempotencyKey } } });
-
+/** Rejects only with a transient error. */
+async function runAttempt<Value>(call: WritingCall<Value>, work: UnitOfWork): Promise<Attempt<Value>> {
+  const { operation, args } = call;
   let result: Attempt<Value>['result'];
   let queued: QueuedWork | null = null;
   try {
@@ -89,7 +100,7 @@ async function runAttempt<Value>(call: WritingCall<Value>, log: ReadLog): Promis
     if (call.isFailure?.(value) !== true) queued = finished;
     result = { value };
   } catch (error) {
-    if (transientErrors.some((errorClass) => error instanceof errorClass)) throw error;
+    if (isTransient(error)) throw error;
     result = { error };
   }
 

@@ -14,11 +14,11 @@ import {
   type CustomCallContext,
   type CustomOperationContext,
 } from './call.js';
-import { commitCall, type Attempt } from './commit.js';
+import { commitCall, isTransient, type Attempt } from './commit.js';
 import { UnitOfWork } from './database/database.js';
 import type { CustomOperation } from './declaration.js';
 import { encodeStoredResult, parseStoredResult } from './stored-results.js';
-import type { TurnQueue } from './turns.js';
+import type { Contention } from './contention/contention.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
 
 /*
@@ -39,10 +39,10 @@ interface Commit {
   readonly bookmark: string;
 }
 
-/** Creates the resolver of a query or a mutation. In `turns`, serializable mutations that conflict wait for each other. */
+/** Creates the resolver of a query or a mutation. In `contention`, serializable mutations that conflict wait for each other. */
 export function createOperationResolver(
   operation: CustomOperation,
-  turns: TurnQueue,
+  contention: Contention,
 ): GraphQLFieldResolver<unknown, CustomOperationContext, Input> {
   const { root, name, place, returns } = operation;
   const path = `${place}: the result of ${name}`;
@@ -66,8 +66,8 @@ export function createOperationResolver(
     }
 
     if (operation.result === undefined)
-      return executeWithStoredResult(call, mutation, { turns, path, requestContext });
-    const value = await executeWithResultFunction(call, mutation, turns);
+      return executeWithStoredResult(call, mutation, { contention, path, requestContext });
+    const value = await executeWithResultFunction(call, mutation, contention);
     // In the schema, the result of every mutation is nullable.
     return parseOperationResult({ kind: 'nullable', of: returns }, value, {
       ...resultOptions,
@@ -85,7 +85,7 @@ function callRunFunction({ operation, args, context }: OperationCall, db: object
 }
 
 interface ExecutionScope {
-  readonly turns: TurnQueue;
+  readonly contention: Contention;
   /** Names the result in errors. */
   readonly path: string;
   /** The store of this context applies the caller's rules, even if the mutation has `rows: 'all'`. */
@@ -96,7 +96,7 @@ interface ExecutionScope {
 function executeWithStoredResult(
   call: OperationCall,
   mutation: MutationCall,
-  { turns, path, requestContext }: ExecutionScope,
+  { contention, path, requestContext }: ExecutionScope,
 ): Promise<unknown> {
   const { returns } = call.operation;
   const { plainRows } = call.context;
@@ -106,20 +106,21 @@ function executeWithStoredResult(
     return { checked, json: encodeStoredResult(returns, checked, requestContext.store) };
   }
 
-  return commitCall(
-    { ...call, idempotencyKey: mutation.idempotencyKey, run },
-    turns,
-    async ({ result, write }) => {
-      const own = 'value' in result ? result.value : undefined;
-      const commit = await applyAttempt(
-        { result, write: { ...write, replay: { kind: 'result', encoded: own?.json } } },
-        mutation,
-      );
-      // The first call was made when the mutation still had two functions.
-      if (commit.result === undefined) throw new ResultOutdatedError();
-      if (commit.result === own?.json) return own.checked;
-      return parseStoredResult(returns, commit.result, { store: requestContext.store, path });
-    },
+  function parseResult({ result }: Commit): unknown {
+    // The first call was made when the mutation still had two functions.
+    if (result === undefined) throw new ResultOutdatedError();
+    return parseStoredResult(returns, result, { store: requestContext.store, path });
+  }
+
+  const { idempotencyKey } = mutation;
+  const committing = commitCall({ ...call, idempotencyKey, run }, contention, async ({ result, write }) => {
+    const own = 'value' in result ? result.value : undefined;
+    const replay = { kind: 'result', encoded: own?.json } as const;
+    const commit = await applyAttempt({ result, write: { ...write, replay } }, mutation);
+    return own !== undefined && commit.result === own.json ? own.checked : parseResult(commit);
+  });
+  return committing.catch(async (error: unknown) =>
+    parseResult(await findEarlierCommit(error, call, mutation)),
   );
 }
 
@@ -127,13 +128,17 @@ function executeWithStoredResult(
 async function executeWithResultFunction(
   call: OperationCall,
   mutation: MutationCall,
-  turns: TurnQueue,
+  contention: Contention,
 ): Promise<unknown> {
   const { operation, context } = call;
   const { idempotencyKey } = mutation;
   const run = (db: object) => callRunFunction(call, db);
   const apply = (attempt: Attempt<unknown>) => applyAttempt(attempt, mutation);
-  const { rows, bookmark, result } = await commitCall({ ...call, idempotencyKey, run }, turns, apply);
+  const { rows, bookmark, result } = await commitCall(
+    { ...call, idempotencyKey, run },
+    contention,
+    apply,
+  ).catch((error: unknown) => findEarlierCommit(error, call, mutation));
   // The first call was made when the mutation had one function, and has stored no rows.
   if (result !== undefined) throw new ResultOutdatedError();
 
@@ -164,6 +169,26 @@ async function applyAttempt(
   // If `run` has succeeded this time, that failure belongs to an earlier call, so the client needs a new key.
   if ('error' in result) throw result.error;
   throw new FirstAttemptFailedError(idempotencyKey);
+}
+
+/** For a call that gives up: resolves to the commit of an earlier request with its key, or else rejects with `error`. */
+async function findEarlierCommit(
+  error: unknown,
+  { operation, args }: OperationCall,
+  mutation: MutationCall,
+): Promise<Commit> {
+  if (!isTransient(error)) throw error;
+  const hasOneFunction = operation.result === undefined;
+  const stored = await mutation.findStored({
+    mode: 'probe',
+    origin: { kind: 'operation', name: operation.name, args, hasFailed: true },
+    spaces: operation.writes,
+    steps: [],
+    reads: [],
+    ...(hasOneFunction && { replay: { kind: 'result', encoded: undefined } }),
+  });
+  if (stored?.rows == null) throw error;
+  return { ...stored, rows: stored.rows };
 }
 
 /** The second argument of a mutation's `result`. `db` and `caller` are created on demand: most functions need neither. */

@@ -12,7 +12,7 @@ import {
   type TypeShape,
 } from './declaration.js';
 import { createOperationResolver } from './resolver.js';
-import { TurnQueue } from './turns.js';
+import { Contention } from './contention/contention.js';
 import { printOperationTypeDefs, listOperationShapes } from './type-defs.js';
 import { parseOperationArguments } from './values.js';
 
@@ -61,9 +61,9 @@ function buildMembersByCoordinate(
 ): Record<string, SchemaMember> {
   const members: Record<string, SchemaMember> = {};
   // Different mutations can conflict over the same rows, so all of them wait in one queue.
-  const turns = new TurnQueue();
+  const contention = new Contention();
   for (const operation of operations) {
-    members[getOperationCoordinate(operation)] = buildOperationMember(operation, turns);
+    members[getOperationCoordinate(operation)] = buildOperationMember(operation, contention);
   }
 
   for (const shape of shapes) {
@@ -76,14 +76,14 @@ function buildMembersByCoordinate(
   return members;
 }
 
-function buildOperationMember(operation: CustomOperation, turns: TurnQueue): SchemaMember {
+function buildOperationMember(operation: CustomOperation, contention: Contention): SchemaMember {
   const { root, space, args, returns, permissions } = operation;
   return {
     requires: permissions,
     cost: buildFieldCost(returns, estimateWork(operation)),
     resolve: space
       ? createComputedFieldResolver(operation, space)
-      : createOperationResolver(operation, turns),
+      : createOperationResolver(operation, contention),
     checkArguments: (given) => parseOperationArguments(args, given),
     // The value can depend on who the caller is, so live queries and subscriptions of different users must not share it.
     // The result of a mutation is never shared.

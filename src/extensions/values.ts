@@ -28,7 +28,15 @@ export const toPlainValue = (value: unknown): unknown =>
 /** Converts a row to a plain object. A stored value that does not fit its field throws only when its property is read. */
 export function toPlainRow(space: Space, row: Row, derived: readonly SpaceField[] = []): Input {
   const fields = derived.length === 0 ? space.fields : [...space.fields, ...derived];
-  const plain: Record<string, unknown> = { id: row.id };
+  return copyPlainValues({ id: row.id }, row, fields);
+}
+
+/** Sets these fields of a row in `plain`. Returns `plain`. */
+export function copyPlainValues(
+  plain: Record<string, unknown>,
+  row: Row,
+  fields: readonly SpaceField[],
+): Input {
   for (const field of fields) {
     try {
       plain[field.graphqlName] = readPlainValue(row, field);
@@ -44,7 +52,7 @@ export function toPlainRow(space: Space, row: Row, derived: readonly SpaceField[
   return plain;
 }
 
-function readPlainValue(row: Row, field: SpaceField): unknown {
+export function readPlainValue(row: Row, field: SpaceField): unknown {
   const value = readOutputValue(row, field);
   // The database sends small values of a BigInt field as numbers, but a plain row always has them as strings.
   if (typeof value === 'number' && getFieldType(field).scalar === bigIntScalar) return String(value);

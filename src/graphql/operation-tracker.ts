@@ -2,6 +2,7 @@ import { performance } from 'node:perf_hooks';
 import { OperationTypeNode, type GraphQLFormattedError, type OperationDefinitionNode } from 'graphql';
 import type { Clock } from '../base/clock.js';
 import type {
+  ObservedConflict,
   ObservedOperation,
   ObservedRead,
   ObservedRoute,
@@ -78,9 +79,8 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
     for (const observer of this.#observers) observer.started?.(this);
   }
 
-  /** Reports that the custom mutation with this name is run again. */
-  reportRepetition(name: string): void {
-    for (const observer of this.#observers) observer.repeated?.(name);
+  reportConflict(conflict: ObservedConflict): void {
+    for (const observer of this.#observers) observer.conflicted?.(this, conflict);
   }
 
   /** Reports the number of rows that a read has examined in a Tarantool space. */

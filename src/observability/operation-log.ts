@@ -54,6 +54,12 @@ export function logOperations({ logger, clock, slowMs }: OperationLogOptions): O
       logRead('info', buildDetails, 'Expensive read');
     },
 
+    conflicted(operation, { name, space, outcome }) {
+      if (outcome !== 'failed') return;
+      const buildDetails = () => ({ ...describeOperation(operation), customOperation: name, space });
+      logOperation('warn', buildDetails, 'Other writes kept changing the rows that custom code reads');
+    },
+
     eventSent(operation, codes) {
       if (!hasServiceError(codes)) return;
       logOperation('warn', () => ({ ...describeOperation(operation), codes }), 'Subscription event failed');

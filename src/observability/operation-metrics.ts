@@ -18,7 +18,8 @@ export interface OperationMetrics extends OperationObserver {
  * The counters of `errorCodes` are exported as 0 from the start. Otherwise an alert on an increase would miss the first error.
  */
 export function observeOperations(registry: Registry, errorCodes: readonly string[]): OperationMetrics {
-  const { operations, durations, subscriptions, errors, mutations, repetitions } = registerMetrics(registry);
+  const { operations, durations, subscriptions, errors, mutations, repetitions, conflicts } =
+    registerMetrics(registry);
   const routeResponses = registerRouteResponses(registry);
   const countExaminedRows = registerExaminedRowsCounter(registry);
   const operationSeries = new SeriesCache((transport: string, kind: KindLabel) =>
@@ -48,7 +49,10 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     },
     eventSent: (_operation, codes) => countErrors(codes),
     examined: countExaminedRows,
-    repeated: (mutationName) => repetitions.inc({ operation: mutationName }),
+    conflicted(_operation, { name: operation, space, outcome }) {
+      conflicts.inc({ operation, space, outcome });
+      if (outcome === 'repeated') repetitions.inc({ operation });
+    },
     requestRejected: (code) => errors.inc({ code }),
     completed({ transport, definition, route, isAdmitted }, { codes, durationMs }) {
       let kind: KindLabel = definition === null ? 'unknown' : getOperationKind(definition);
@@ -109,7 +113,13 @@ function registerMetrics(registry: Registry) {
     labelNames: ['operation'],
     registers: [registry],
   });
-  return { operations, durations, subscriptions, errors, mutations, repetitions };
+  const conflicts = new Counter({
+    name: `${metricPrefix}conflicts_total`,
+    help: 'Conflicts of custom code, which has repeated its run or failed with CONFLICT',
+    labelNames: ['operation', 'space', 'outcome'],
+    registers: [registry],
+  });
+  return { operations, durations, subscriptions, errors, mutations, repetitions, conflicts };
 }
 
 function registerRouteResponses(registry: Registry): Counter<'route' | 'status'> {

@@ -77,8 +77,7 @@ export interface OperationObserver {
   readonly started?: (operation: ObservedOperation) => void;
   /** Called when a subscription sends an event, with the codes of its errors. */
   readonly eventSent?: (operation: ObservedOperation, codes: readonly string[]) => void;
-  /** Called when the custom mutation of this name runs again, because the rows that it has read have changed. */
-  readonly repeated?: (name: string) => void;
+  readonly conflicted?: (operation: ObservedOperation, conflict: ObservedConflict) => void;
   /** Called for each reply of a node to a read, with the number of rows that the node has examined. */
   readonly examined?: (space: string, rows: number) => void;
   /**
@@ -90,4 +89,13 @@ export interface OperationObserver {
   readonly completed?: (operation: ObservedOperation, result: OperationResult) => void;
   /** Called when a request or a WebSocket was rejected with this code before it became an operation. */
   readonly requestRejected?: (code: string) => void;
+}
+
+/** Other writes have changed the rows that custom code has read. */
+export interface ObservedConflict {
+  /** The name of the custom operation or route. */
+  readonly name: string;
+  readonly space: string;
+  /** The code runs again, or its client gets CONFLICT. */
+  readonly outcome: 'repeated' | 'failed';
 }

@@ -7,7 +7,7 @@ import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.
 import { formatId } from '../../records/model/ids.js';
 import { findSpace, hasSerialIds, type Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
-import { createReadLog } from '../../records/query/read.js';
+import { createReadLog, type SeenRead } from '../../records/query/read.js';
 import type { NewTask } from '../../records/query/tasks.js';
 import {
   linkToParent,
@@ -16,6 +16,7 @@ import {
   type WriteStep,
 } from '../../records/query/write.js';
 import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
+import type { Claim } from '../contention/claims.js';
 import type { DatabaseUser, ProjectFunction } from '../declaration.js';
 import { CallSite } from './call-site.js';
 import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
@@ -137,6 +138,12 @@ export class UnitOfWork {
   discard(): QueuedWork {
     const write = this.#transaction.toWrite();
     return { ...write, steps: this.#readsOwnWrites ? write.steps : [], enqueued: [] };
+  }
+
+  /** Returns what the code has done so far with the rows of one of its reads. */
+  toClaim(seen: SeenRead): Claim {
+    const changes = this.#transaction.findChangedFields(seen);
+    return { space: seen.read.space.name, uses: seen.use?.fields ?? 'all', changes };
   }
 
   /** The methods of a space are created at its first use. Creating those of all spaces takes longer than a simple run. */

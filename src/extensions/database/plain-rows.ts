@@ -2,12 +2,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../../records/model/space.js';
 import type { Row } from '../../records/model/row.js';
+import { findFieldUse } from '../../records/query/field-use.js';
 import type { Input } from '../../records/query/inputs.js';
-import type { MaskedRow } from '../../records/store/masks.js';
+import { unmaskRow, type MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { fromPlainRow, toPlainRow } from '../values.js';
 import { createAbsentFieldGuard, type FormerFieldSource } from './absent-fields.js';
 import { recordDerivedValues } from './derived-values.js';
+import { createOverwritingSetter, toObservedPlainRow } from './observed-rows.js';
 
 /*
  * A project's custom operations work with rows as plain objects. The gateway works with masked rows, which hide the fields that access
@@ -34,7 +36,9 @@ export function createRowConverter(
 ): (row: Row) => Input {
   const guard = createAbsentFieldGuard(space, store);
   return (row) => {
-    const plain = recordDerivedValues(toPlainRow(space, row, derived), derived);
+    const use = findFieldUse(unmaskRow(row));
+    const values = use ? toObservedPlainRow(space, row, { use, derived }) : toPlainRow(space, row, derived);
+    const plain = recordDerivedValues(values, derived);
     return guard(addFormerProperties(space, plain));
   };
 }
@@ -99,8 +103,11 @@ export function addFormerProperties(space: Space, plain: Input): Input {
   // Descriptors are copied instead of values, because an invalid stored value is a getter that throws.
   const descriptors = Object.getOwnPropertyDescriptors(plain);
   const valuesAsRead: unknown = Object.defineProperties({}, descriptors);
-  for (const [former, present] of renamings)
-    Object.defineProperty(plain, former, { ...descriptors[present] });
+  for (const [former, present] of renamings) {
+    const descriptor = { ...descriptors[present] };
+    if ('set' in descriptor) descriptor.set = createOverwritingSetter(former);
+    Object.defineProperty(plain, former, descriptor);
+  }
   return Object.assign(plain, { [valuesAsReadKey]: valuesAsRead });
 }
 

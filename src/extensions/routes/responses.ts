@@ -67,7 +67,7 @@ async function readBody({ body }: Response, signal: AbortSignal): Promise<Buffer
 }
 
 function createTooLargeError(): GraphQLError {
-  const message = `A response may have ${maxResponseBytes / 2 ** 20} MiB at most; nothing was applied`;
+  const message = `A response may have ${maxResponseBytes / 2 ** 20} MiB at most; this attempt was not applied`;
   const extensions = { code: 'LIMIT_EXCEEDED', limit: 'responseBytes', max: maxResponseBytes };
   return new GraphQLError(message, { extensions });
 }

@@ -74,7 +74,7 @@ export function formatError(formatted: GraphQLFormattedError, error: unknown): G
 
 /** Corrects the message of an error that came after the commit, for example from reading the mutation's result. */
 function rewordAsApplied(message: string): string {
-  return `${message.replace('; nothing was applied', '')} (the writes were applied)`;
+  return `${message.replace('; this attempt was not applied', '')} (the writes were applied)`;
 }
 
 export function isRetryable(error: unknown): boolean {
@@ -150,24 +150,24 @@ function convertClusterError(error: unknown): PublicError | null {
     const { node, message } = error;
     return {
       code: 'NODE_OUTDATED',
-      message: `${message}; nothing was applied. "employee-gateway check" shows the difference`,
+      message: `${message}; this attempt was not applied. "employee-gateway check" shows the difference`,
       details: { node },
     };
   }
   if (error instanceof StoppingError) {
-    return { code: 'CLUSTER_UNAVAILABLE', message: 'This gateway is stopping; nothing was applied' };
+    return { code: 'CLUSTER_UNAVAILABLE', message: 'This gateway is stopping; this attempt was not applied' };
   }
   if (error instanceof CancelledError) {
-    return { code: 'CLUSTER_UNAVAILABLE', message: 'The client disconnected; nothing was applied' };
+    return { code: 'CLUSTER_UNAVAILABLE', message: 'The client disconnected; this attempt was not applied' };
   }
   if (error instanceof ShareExceededError) return { code: 'OVERLOADED', message: error.message };
   if (error instanceof OverloadedError) {
-    return { code: 'OVERLOADED', message: 'The request queue is full; nothing was applied' };
+    return { code: 'OVERLOADED', message: 'The request queue is full; this attempt was not applied' };
   }
   if (error instanceof OutOfMemoryError) {
     const advice =
       'Removals need memory too. The operator can release a higher memtx.memory, without a restart';
-    return { code: 'OVERLOADED', message: `${error.message}; nothing was applied. ${advice}` };
+    return { code: 'OVERLOADED', message: `${error.message}; this attempt was not applied. ${advice}` };
   }
   if (error instanceof TransferRefusedError) {
     const { reason, leader, message } = error;
@@ -185,7 +185,7 @@ function convertClusterUnavailable(error: ClusterUnavailableError): PublicError 
   const waitedMs = Math.round(error.waitedMs);
   return {
     code: 'CLUSTER_UNAVAILABLE',
-    message: `${message}; nothing was applied`,
+    message: `${message}; this attempt was not applied`,
     details: { term, lastLeader, waitedMs },
   };
 }

@@ -114,7 +114,11 @@ async function serve(
   let response: RouteResponse;
   try {
     admit(route, request.method, context);
-    response = await callRoute(match, routeRequest, { context, turns: routes.turns, decideErrorStatus });
+    response = await callRoute(match, routeRequest, {
+      context,
+      contention: routes.contention,
+      decideErrorStatus,
+    });
   } catch (error) {
     const failure = formatFailure(error, { pipeline, context, route });
     observed.status = decideErrorStatus(error);

@@ -74,7 +74,11 @@ export class EventStreams {
     const { origins, api } = this.#options;
     if (origins.refuses(request.headers)) throw origins.reportRefusal(request.headers);
     if (this.#isStopping) {
-      throw new HttpRequestError(503, 'CLUSTER_UNAVAILABLE', 'This gateway is stopping; nothing was applied');
+      throw new HttpRequestError(
+        503,
+        'CLUSTER_UNAVAILABLE',
+        'This gateway is stopping; this attempt was not applied',
+      );
     }
     if (request.method === 'PUT') return this.#reserve(request.identity, reply);
 

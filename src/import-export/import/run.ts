@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { IdempotencyKeyReusedError, StoreError } from '../../records/model/errors.js';
 import { KeyUnusedError, type CodeWrite, type Write } from '../../records/query/write.js';
-import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow } from '../read/row-file.js';
 import type { LinesByLabel } from './labels/unresolved-lines.js';
@@ -96,7 +95,7 @@ export async function findRun(job: FileJob, id: string, digest: string): Promise
     origin,
     spaces: [],
     steps: [],
-    presets: collectCallerPresets(job),
+    presets: job.context.store.collectPresets([job.space]),
   };
   const idempotencyKey = `${id}:import`;
 
@@ -130,13 +129,4 @@ export async function findRun(job: FileJob, id: string, digest: string): Promise
     if (error instanceof KeyUnusedError) return { ...run, hasBegun: false };
     throw error;
   }
-}
-
-/** Returns the values of the presets, by the names of their claims. */
-function collectCallerPresets({ space, context }: FileJob): ReadonlyMap<string, StoredValue> {
-  const presets = new Map<string, StoredValue>();
-  for (const field of space.fields) {
-    if (field.preset !== null) presets.set(field.preset, context.store.presetOf(field));
-  }
-  return presets;
 }

@@ -112,7 +112,7 @@ export class ResultOutdatedError extends StoreError {
 /** The result of a custom mutation is too large to be stored for retries. Nothing was applied. */
 export class ResultTooLargeError extends StoreError {
   constructor(max: number) {
-    const message = `The result of a mutation is stored for retries, and may have ${formatByteLimit(max)} at most; nothing was applied. Return less, such as ids, and read the rest with a query`;
+    const message = `The result of a mutation is stored for retries, and may have ${formatByteLimit(max)} at most; this attempt was not applied. Return less, such as ids, and read the rest with a query`;
     super('LIMIT_EXCEEDED', message, { limit: 'mutationBytes', max });
   }
 }
@@ -134,7 +134,7 @@ export class RejectedMutationError extends Error {
 export class TransactionAbortedError extends StoreError {
   constructor(failedResponseKeys: Iterable<string>) {
     const [failed] = failedResponseKeys;
-    super('TRANSACTION_ABORTED', `Nothing was applied, because ${failed} has failed`, { failed });
+    super('TRANSACTION_ABORTED', `This attempt was not applied, because ${failed} has failed`, { failed });
   }
 }
 
@@ -150,14 +150,18 @@ export class TooManyDependentsError extends StoreError {
 /** The rows that a custom mutation reads have changed during each of its attempts. Nothing was applied. */
 export class ConflictError extends StoreError {
   constructor(name: string) {
-    super('CONFLICT', `Other writes kept changing the rows that ${name} reads; nothing was applied`, {});
+    super(
+      'CONFLICT',
+      `Other writes kept changing the rows that ${name} reads; this attempt was not applied`,
+      {},
+    );
   }
 }
 
 /** A serializable mutation has waited until its deadline for a write that no majority confirmed. Nothing was applied. */
 export class UnconfirmedWriteError extends StoreError {
   constructor(name: string) {
-    const message = `The leader has not confirmed an earlier write to the rows that ${name} reads; nothing was applied`;
+    const message = `The leader has not confirmed an earlier write to the rows that ${name} reads; this attempt was not applied`;
     super('CLUSTER_UNAVAILABLE', message, {});
   }
 }
@@ -351,7 +355,7 @@ const formatByteLimit = (max: number): string =>
 const byteLimitMessages = {
   rowBytes: (max: string) => `A row may have ${max} at most`,
   mutationBytes: (max: string) =>
-    `The rows of a mutation may have ${max} at most; nothing was applied. Write or remove fewer rows at once`,
+    `The rows of a mutation may have ${max} at most; this attempt was not applied. Write or remove fewer rows at once`,
   replyBytes: (max: string) => `The rows of a list that is read with LINEARIZABLE may have ${max} at most`,
   responseBytes: (max: string) =>
     `The rows that an operation reads may have ${max} at most: select fewer rows`,

@@ -1,8 +1,10 @@
+import { createHash } from 'node:crypto';
 import { parseRows, Row, type StoredColumnNumbers, createPartialRowParser } from '../model/row.js';
 import { findField, type Space } from '../model/space.js';
+import { FieldUse } from '../query/field-use.js';
 import { everyRow } from '../query/filter.js';
 import { toPageRead, type ReadResults, type PlacedRead, type Read, type SeenRead } from '../query/read.js';
-import { buildCountRequest, buildPageRequest, buildRequestTarget } from './reads.js';
+import { buildCountRequest, buildDerivedKeys, buildPageRequest, buildRequestTarget } from './reads.js';
 
 /*
  * A serializable mutation first reads, and then sends its reads along with its write. The node repeats these reads in the
@@ -30,6 +32,14 @@ export function parseRowsAndRecordDigests(
       : parseRows(space, reply.rows, reply.columns);
   reply.digests?.forEach((digest, index) => rows[index] && digestsByRow.set(rows[index], digest));
   return rows;
+}
+
+/** Begins to record the use of rows. The observed copies keep their digests. */
+export function observeRows(space: Space, rows: readonly Row[]): FieldUse {
+  const use = new FieldUse(space, rows);
+  for (const [index, copy] of use.observedRows.entries())
+    digestsByRow.set(copy, String(digestReadResult(rows[index] ?? null)));
+  return use;
 }
 
 /**
@@ -64,4 +74,26 @@ function encodeKindAndRequest(read: Read) {
   if (read.kind === 'row' && isUnrestricted && read.viewpoint === undefined)
     return { kind: read.kind, request: { ...buildRequestTarget(read.space), ids: [read.id] } };
   return { kind: 'page', request: buildPageRequest(read.kind === 'row' ? toPageRead(read) : read) };
+}
+
+/** A longer string is sent as its hash, so that a commit does not grow with the texts that were read. */
+const maxUsedStringLength = 64;
+
+function encodeUsedValue(value: unknown): unknown {
+  if (typeof value !== 'string' || value.length <= maxUsedStringLength) return value;
+  return { sha1: createHash('sha1').update(value).digest('base64') };
+}
+
+/** Encodes the values that the node compares if a digest differs: write/used_fields.lua. Null if the digest says it all. */
+export function encodeUsedFields({ read, use }: SeenRead) {
+  const indexes = use?.fields ?? 'all';
+  if (use === undefined || indexes === 'all') return null;
+  const { space } = read;
+  const selected = buildDerivedKeys(read).select?.map((name) => findField(name, space)) ?? space.fields;
+  const used = selected.filter(({ index }) => indexes.has(index));
+  if (used.length === selected.length) return null;
+  return {
+    positions: used.map((field) => selected.indexOf(field) + 1),
+    rows: use.rows.map((row) => used.map((field) => encodeUsedValue(Row.raw(row, field)))),
+  };
 }

@@ -23,7 +23,7 @@ import {
   type WriteTransaction,
 } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { encodeRepeatedRead } from './repeated-reads.js';
+import { encodeRepeatedRead, encodeUsedFields } from './repeated-reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 import { encodeWriteTasks } from './task-calls.js';
 import {
@@ -204,7 +204,9 @@ function encodeExtras(write: Write): object {
   const hashesByClaim = Array.from(presets, ([claim, value]) => [claim, hashPreset(value)]);
   // The issuer is compared like a preset. In the fingerprint, it would make a retry differ from an attempt through version 0.7.0.
   if (write.issuer !== undefined) hashesByClaim.push(['$issuer', hashPreset(write.issuer)]);
+  const verifiesReads = (write.mode === 'code' || write.mode === 'probe') && write.reads.length > 0;
   return {
+    ...(verifiesReads && { used_fields: write.reads.map(encodeUsedFields) }),
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
     ...(write.mode === 'import' && encodeImportExtras(write)),
     ...(write.mode === 'trial' && write.skipsTransitions && { skips_transitions: true }),

@@ -29,10 +29,17 @@ export class IdempotencyKeys {
   /** The key of the whole operation. If the client has sent no key, this is null until one is generated. */
   #operationKey: string | null;
   #isOperationKeyUsed = false;
+  #hasClientKey: boolean;
 
   /** @param header the value of the HTTP header `Idempotency-Key`, or null */
   constructor(header: string | null) {
     this.#operationKey = header;
+    this.#hasClientKey = header !== null;
+  }
+
+  /** True if the client has chosen the key of the operation, so that the operation can be a retry. */
+  get hasClientKey(): boolean {
+    return this.#hasClientKey;
   }
 
   /** The key for a retry of the whole operation. Null if every mutation so far had its own key. */
@@ -63,6 +70,7 @@ export class IdempotencyKeys {
       );
     }
     this.#operationKey = key;
+    this.#hasClientKey = sent !== null;
   }
 
   /**

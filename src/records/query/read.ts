@@ -3,6 +3,7 @@ import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { Viewpoint } from './derived-definitions.js';
+import type { FieldUse } from './field-use.js';
 import { everyRow, matchesNothing, noRow, createIdFilter, type RowFilter } from './filter.js';
 import type { RowGroup, RowGrouping } from './grouping.js';
 import { getPrimaryKeyOrder, type RowSortKey, type Order } from './order.js';
@@ -146,6 +147,8 @@ export interface PlacedRead {
 /** A completed read from the leader, with its result: a count, or the digest of its rows or groups. */
 export interface SeenRead extends PlacedRead {
   readonly result: number | string;
+  /** Without this, any change of the result is a conflict. */
+  readonly use?: FieldUse;
 }
 
 /** A read that a write depends on now has another result. Nothing was applied, and the idempotency key is still unused. */
@@ -174,7 +177,7 @@ export const createReadLog = (): ReadLog => ({ reads: [], before: () => undefine
  */
 export function toReadRowsKey(read: Read): string {
   const rowsKey = read.kind === 'row' ? toCanonicalIdKey(read.space, read.id) : JSON.stringify(read.filter);
-  return `${read.space.name} ${rowsKey}`;
+  return `${read.space.renamedTo ?? read.space.name} ${rowsKey}`;
 }
 
 /** True if the filter or the rule plainly matches no row, so that no node needs to be asked. */

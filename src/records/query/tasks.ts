@@ -51,9 +51,13 @@ export interface TaskCompletion {
 /** A kind of task has reached its limit. Nothing was applied, and the request can be repeated. */
 export class TaskQueueFullError extends StoreError {
   constructor(task: string) {
-    super('TASK_QUEUE_FULL', `Too many tasks of ${task} are waiting; nothing was applied. Try again later`, {
-      task,
-    });
+    super(
+      'TASK_QUEUE_FULL',
+      `Too many tasks of ${task} are waiting; this attempt was not applied. Try again later`,
+      {
+        task,
+      },
+    );
   }
 }
 

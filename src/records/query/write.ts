@@ -18,6 +18,9 @@ export const maxSteps = 100;
 /** The higher limit for custom operations, and for a write that joins several lists of up to `maxSteps` steps (the origin `sequence`). */
 export const maxSequenceSteps = 1000;
 
+/** How long a mutation that gives up waits for a stored outcome, even after its deadline. Below the grace in graphql/apollo.ts. */
+export const lastProbeMs = 500;
+
 /** Values by the declared names of their fields. */
 export type FieldValues = Readonly<Record<string, StoredValue>>;
 

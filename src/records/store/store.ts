@@ -19,7 +19,14 @@ import {
 import { withOrderFields } from '../query/projection.js';
 import { leaderMode, type ReadMode } from '../query/read-mode.js';
 import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
-import { getReplay, type WriteStep, type Write, type CommittedWrite } from '../query/write.js';
+import {
+  getReplay,
+  lastProbeMs,
+  type ProbeWrite,
+  type WriteStep,
+  type Write,
+  type CommittedWrite,
+} from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { Access, type StoreCaller } from './access.js';
 import { CallerView } from './changes/caller-view.js';
@@ -306,6 +313,14 @@ export class Store {
     return this.#access?.getPreset(field, field.graphqlName) ?? null;
   }
 
+  /** Returns the values of all presets of these spaces, by their claims. Throws like `presetOf`. */
+  collectPresets(spaces: readonly Space[]): ReadonlyMap<string, StoredValue> {
+    const fields = spaces.flatMap((space) => space.fields);
+    return new Map(
+      fields.flatMap((field) => (field.preset === null ? [] : [[field.preset, this.presetOf(field)]])),
+    );
+  }
+
   /** Lists the filters of all row-level rules that can apply to a step. */
   listRulesOfStep(step: WriteStep): readonly RowFilter[] {
     return this.#access?.listStepFilters(step) ?? [];
@@ -349,6 +364,27 @@ export class Store {
     const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation, skipsTasks } };
     const writing = writer(sent, attempt, this.#operation);
     return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
+  }
+
+  /** For a mutation that gives up: resolves to the outcome of an earlier attempt, or to null if no reachable leader returns one. */
+  async findStored(
+    probe: ProbeWrite,
+    idempotencyKey: string,
+    operation: string,
+  ): Promise<MaskedWritten | null> {
+    const { cluster, clock } = this.#services;
+    if (cluster.router === null && cluster.home.view.leader === null) return null;
+    const store = this.during({ ...this.#operation, deadlineAt: clock.now() + lastProbeMs });
+    try {
+      return await store.write(
+        { ...probe, presets: this.collectPresets(probe.spaces) },
+        idempotencyKey,
+        operation,
+      );
+    } catch {
+      // The mutation reports why it has given up.
+      return null;
+    }
   }
 
   #maskWritten(written: CommittedWrite): CommittedWrite {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createRowConverter } from '../../extensions/database/plain-rows.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
-import { digestReadResult } from '../../records/protocol/repeated-reads.js';
+import { digestReadResult, observeRows } from '../../records/protocol/repeated-reads.js';
 import type { RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type Read, type ReadLog } from '../../records/query/read.js';
@@ -44,14 +44,18 @@ export async function callForRow(
 ): Promise<TaskWork> {
   const { space, args, derived, plannedCheck } = source;
   const log: ReadLog = { reads: [], before: beforeRead };
+  let givenRow = row;
   if (context.kind.isolation === 'serializable') {
     const read = source.completeRead(createReadOfRow(space, row));
-    log.reads.push({ read, stepCount: 0, result: digestReadResult(row) });
+    const use = observeRows(space, [row]);
+    use.add(source.testedFields);
+    log.reads.push({ read, stepCount: 0, result: digestReadResult(row), use });
+    givenRow = use.observedRows[0] ?? row;
   }
 
   const buildInput = (store: Store) => {
     const convert = createRowConverter(space, { store, derived });
-    return { row: convert(row), args };
+    return { row: convert(givenRow), args };
   };
   const work = await callTask(context, { buildInput, run, log });
   if (plannedCheck === null) return work;

@@ -22,6 +22,8 @@ import {
 } from '../../records/query/order.js';
 import { parseFilter } from '../../records/query/parse-filter.js';
 import type { Projection } from '../../records/query/projection.js';
+import { hasDerivedFields } from '../../records/query/derived-reads.js';
+import { listNeededFields } from '../../records/store/tested-fields.js';
 import { leaderMode, repeatableMode } from '../../records/query/read-mode.js';
 import { createFirstRowsRead, type Read } from '../../records/query/read.js';
 import type { Store } from '../../records/store/store.js';
@@ -75,6 +77,8 @@ export class RowSource {
   readonly derived: readonly SpaceField[];
   /** The read from which filter checks are made. Null if commits need none. */
   readonly plannedCheck: Read | null;
+  /** The stored fields of a row that decide whether it matches. */
+  readonly testedFields: readonly SpaceField[];
   readonly #fields: Projection;
   readonly #context: AttemptContext;
   readonly #filter: RowFilter;
@@ -97,6 +101,11 @@ export class RowSource {
     this.#filter = parseFilter(space, checkFilter(space, given, context.spaces), context.spaces);
     const viewpoint = createTaskViewpoint(context.spaces);
     this.plannedCheck = planFilterChecks(this.#filter, { kind: context.kind, space, viewpoint });
+    const hasDerived = hasDerivedFields(
+      { kind: 'count', space, filter: this.#filter, mode: leaderMode },
+      context.spaces,
+    );
+    this.testedFields = hasDerived ? space.fields : listNeededFields(space, this.#filter);
   }
 
   /** Adds the rule and the derived fields to a read that passes no store, such as the read by which a commit verifies a row. */

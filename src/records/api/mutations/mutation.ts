@@ -20,6 +20,7 @@ import {
   maxSteps,
   listRuleKinds,
   createSequenceWrite,
+  type ProbeWrite,
   type WriteStep,
   type StepKind,
   type Write,
@@ -69,6 +70,8 @@ export interface MutationCall {
   readonly idempotencyKey: string;
   /** Applies the write under the idempotency key. Rejects with the errors of `Store.write`. */
   readonly apply: (write: Write) => Promise<MaskedWritten>;
+  /** Like `Store.findStored`. */
+  readonly findStored: (probe: ProbeWrite) => Promise<MaskedWritten | null>;
 }
 
 /**
@@ -88,17 +91,19 @@ export function beginMutation(
 
   const clientKey = typeof args.idempotencyKey === 'string' ? args.idempotencyKey : null;
   const key = idempotencyKeys.next(clientKey, path.key, errorPath);
+  const canBeRetry = clientKey !== null || idempotencyKeys.hasClientKey;
+
+  /** Lets a later error of this mutation, for example in a field of its payload, tell the client that the write was applied. */
+  function noteIfApplied<Written extends MaskedWritten | null>(written: Written): Written {
+    // A custom operation that fails stores its failure under the key, as a write whose `rows` are null.
+    if (written?.rows != null) idempotencyKeys.applied.add(path.key);
+    return written;
+  }
   return {
     idempotencyKey: key,
-    async apply(write) {
-      const written = await store.write(write, key, fieldName);
-      // A custom operation that fails stores its failure under the key, as a write whose `rows` are null.
-      const wasApplied = written.rows !== null;
-      // If a later error occurs in this mutation, for example in a field of its payload, the error tells the client that the write
-      // was applied. The error handler looks the mutation up in this set.
-      if (wasApplied) idempotencyKeys.applied.add(path.key);
-      return written;
-    },
+    apply: async (write) => noteIfApplied(await store.write(write, key, fieldName)),
+    findStored: async (probe) =>
+      canBeRetry ? noteIfApplied(await store.findStored(probe, key, fieldName)) : null,
   };
 }
 

@@ -21,6 +21,7 @@ import {
   getCompletion,
   getReads,
   isComputed,
+  lastProbeMs,
   type Write,
   type WriteAccess,
   hasReadsAfterSteps,
@@ -77,6 +78,29 @@ export class ShardedWrites {
    * like a read, or with SeveralShardsError.
    */
   async send(request: WriteRequest, write: Write, options: SendOptions): Promise<Reply> {
+    let prepared: WriteRequest;
+    try {
+      prepared = await this.#prepare(request, write, options);
+    } catch (error) {
+      const stored = write.mode === 'client' ? await this.#findStoredReply(request, write, options) : null;
+      if (stored?.status !== 'ok') throw error;
+      return stored;
+    }
+    return this.#sendPrepared(prepared, write, options);
+  }
+
+  /** A retry needs nothing from other shards if the first attempt was applied. Null if its own shard cannot tell. */
+  async #findStoredReply(request: WriteRequest, write: Write, options: SendOptions): Promise<Reply | null> {
+    const owner = this.#router.map.findOwner(this.#chooseFirstBucket(request, write));
+    if (owner?.replicaSet.view.leader == null) return null;
+    const probe = { ...request, findings: null, is_probe: true } as const;
+    return this.#sendPrepared(probe, write, {
+      ...options,
+      deadlineAt: options.deadlineAt + lastProbeMs,
+    }).catch(() => null);
+  }
+
+  async #prepare(request: WriteRequest, write: Write, options: SendOptions): Promise<WriteRequest> {
     const { spaces } = this.#scope;
     // Findings are facts that the writing node needs from other shards, such as whether a referenced row exists.
     const needsLookups = write.steps.some((step) => needsFindings(step, spaces));
@@ -88,9 +112,12 @@ export class ShardedWrites {
     if (reads.length > 0) prepared.reads = reads.map((read) => this.#encodeReadWithBucket(read));
     if (access !== undefined && hasCrossShardRules(write, { spaces, reach: this.#reach }))
       prepared.access = await this.#encodeRulesForOneShard(access, write, options);
+    return prepared;
+  }
 
+  async #sendPrepared(prepared: WriteRequest, write: Write, options: SendOptions): Promise<Reply> {
     const sendTo = (bucket: number) => this.#sendToBucket({ ...prepared, bucket }, write, options);
-    let reply = await sendTo(this.#chooseFirstBucket(request, write));
+    let reply = await sendTo(this.#chooseFirstBucket(prepared, write));
     // If the rows are on another shard than the first bucket, the node rejects with FORWARDED, and names the bucket of the rows.
     // A task must note that bucket before its write goes there, so its runner gets the rejection.
     const isForwarded = isRejected(reply, 'FORWARDED') && getCompletion(write) === undefined;

@@ -3,6 +3,7 @@ import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import { toEqualityKey } from '../../model/values.js';
 import { listCascadeSpaces } from '../../query/cascades.js';
 import { toDependencyFilter } from '../../query/derived-reads.js';
+import type { FieldSet } from '../../query/field-use.js';
 import { everyRow, listRelationFilters, type RowFilter } from '../../query/filter.js';
 import { listGroupingFields } from '../../query/grouping.js';
 import type { Read } from '../../query/read.js';
@@ -130,6 +131,23 @@ export class PendingSteps {
       if (step.kind === 'update') return fields.some((field) => isChangedBy(step, field));
       return !isExcludedBy(read.filter, step);
     });
+  }
+
+  /** Returns what all steps can change in the result of a read, whose rows have these ids. */
+  findChangedFields(read: Read, ids: readonly Id[]): FieldSet {
+    const count = this.#steps.length;
+    if (read.kind !== 'row' && this.canChangeList(read, count)) return 'all';
+
+    const changed = new Set<number>();
+    for (const id of ids) {
+      const choice = this.chooseForRow(read.space, id, count) ?? [];
+      if (choice === 'all') return 'all';
+      for (const step of choice.map((index) => this.at(index))) {
+        if (step.kind !== 'update') return 'all';
+        for (const field of step.space.fields) if (isChangedBy(step, field)) changed.add(field.index);
+      }
+    }
+    return changed;
   }
 
   /** Lists the spaces that the filter, the rule and the derived fields of a read reach by relations. */

@@ -1,10 +1,11 @@
 import { ReadNotRepeatableError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import { listPermissionsToReveal, toReadPermission, type Permissions } from '../../model/permissions.js';
-import { readRowId, type Row } from '../../model/row.js';
+import { readRowId, Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import { buildDerivedKeys } from '../../protocol/reads.js';
-import { digestReadResult, parseRowsAndRecordDigests } from '../../protocol/repeated-reads.js';
+import { digestReadResult, observeRows, parseRowsAndRecordDigests } from '../../protocol/repeated-reads.js';
+import type { FieldSet } from '../../query/field-use.js';
 import { createIdFilter, everyRow, intersectFilters } from '../../query/filter.js';
 import { leaderMode, repeatableMode } from '../../query/read-mode.js';
 import {
@@ -17,6 +18,7 @@ import {
   type ReadKind,
   type ReadLog,
   type ReadResults,
+  type SeenRead,
   toPageRead,
 } from '../../query/read.js';
 import type { CodeWrite, DryRun, DryRunWrite, StepLocator, WriteStep } from '../../query/write.js';
@@ -128,6 +130,12 @@ export class StoreTransaction {
       ...listPermissionsToReveal(fields),
     ]);
     return needed.every((permission) => this.#scope.permissions.has(permission));
+  }
+
+  /** Returns what the steps so far can change in the result of a read. */
+  findChangedFields({ read, use }: SeenRead): FieldSet {
+    const ids = read.kind === 'row' ? [read.id] : (use?.rows ?? []).map((row) => readRowId(read.space, row));
+    return this.#pending.findChangedFields(read, ids);
   }
 
   /** Returns the parts of the write that commits this transaction. */
@@ -255,9 +263,21 @@ export class StoreTransaction {
     placed: PlacedRead,
     result: Result,
   ): Result {
-    if (this.#options.isSerializable)
-      this.#options.log.reads.push({ ...placed, result: digestReadResult(result) });
-    return result;
+    if (!this.#options.isSerializable) return result;
+    return this.#log({ ...placed, result: digestReadResult(result) }, result);
+  }
+
+  /** Logs a read for the commit. Returns its result, with rows that record the use of their fields. */
+  #log<Result extends ReadResults['row' | 'page' | 'count']>(seen: SeenRead, result: Result): Result;
+  #log(seen: SeenRead, result: ReadResults['row' | 'page' | 'count']): ReadResults[ReadKind] {
+    const { reads } = this.#options.log;
+    if (result === null || typeof result === 'number') {
+      reads.push(seen);
+      return result;
+    }
+    const use = observeRows(seen.read.space, result instanceof Row ? [result] : result.rows);
+    reads.push({ ...seen, use });
+    return result instanceof Row ? (use.observedRows[0] ?? null) : { ...result, rows: use.observedRows };
   }
 
   #readInDryRun<Kind extends ReadKind>(
@@ -268,16 +288,21 @@ export class StoreTransaction {
     const { read } = placed;
     const { operation } = this.#scope;
     const answer = await this.#dryRuns.read(placed, choice);
-    this.#options.log.reads.push({ ...placed, result: answer.result });
     operation.observer?.reportExamined(read.space.name, answer.examined);
     const sizeError = chargeResponseBytes(operation, answer.bytes);
     if (sizeError !== null) throw sizeError;
 
-    if (read.kind === 'count') return Number(answer.result);
-    if (read.kind === 'groups')
+    const seen = { ...placed, result: answer.result };
+    if (read.kind === 'count') return this.#log(seen, Number(answer.result));
+    if (read.kind === 'groups') {
+      this.#options.log.reads.push(seen);
       return completeGroups(read.grouping, answer.groups, beginAggregation(operation));
+    }
     const rows = parseRowsAndRecordDigests(read.space, answer, buildDerivedKeys(read).select);
-    return read.kind === 'row' ? (rows[0] ?? null) : { rows, answeredBy: null, position: null };
+    return this.#log(
+      seen,
+      read.kind === 'row' ? (rows[0] ?? null) : { rows, answeredBy: null, position: null },
+    );
   }
 
   /** Resolves to the id of the row that an upsert will update, or to null. With any isolation, the commit checks that this still holds. */

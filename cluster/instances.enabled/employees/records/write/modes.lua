@@ -35,7 +35,7 @@ local function new_read_scope(write)
 end
 
 local function new_read_verifier(write)
-    return repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write))
+    return repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write), write.extras.used_fields or {})
 end
 
 -- Adds what a retry is compared with, besides the fingerprint. Returns `reply`.

@@ -4,6 +4,7 @@
 -- A read is {kind, request, result, bucket, step_count}: `request` is for read/single_reads.lua, and `result` is the count, or the digest
 -- of the rows or groups, that the gateway has got. The read is repeated after `step_count` steps; by default before the first.
 local single_reads = require('records.read.single_reads')
+local used_fields = require('records.write.used_fields')
 local validation = require('records.values.validation')
 local yield_points = require('records.values.yield_points')
 
@@ -50,6 +51,18 @@ function repeated_reads.answer(read, scope)
     return answer, nil
 end
 
+---@param used UsedFields?
+local function has_same_result(read, answer, used)
+    if answer.result == read.result then
+        return true
+    elseif used == nil then
+        return false
+    elseif read.request.select ~= nil then
+        return used_fields.are_unchanged(used, answer.rows, nil)
+    end
+    return used_fields.are_unchanged(used, answer.rows, answer.columns)
+end
+
 --- Repeats the reads that follow a number of steps. Returns nil if all results are the same, or the rejection of an impossible read.
 --- If a result differs, READS_CHANGED is raised, not returned. A returned rejection would be stored as the reply to all retries, but
 --- the gateway will compute the write again, and send it with the same request id.
@@ -57,15 +70,16 @@ end
 
 ---@param reads table[] In the order of their `step_count`.
 ---@param scope ReadScope
+---@param uses UsedFields[] For each read; null if any change of its rows counts.
 ---@return ReadVerifier
-function repeated_reads.new_verifier(reads, scope)
+function repeated_reads.new_verifier(reads, scope, uses)
     local position = 1
     return function(step_count)
         while position <= #reads and (reads[position].step_count or 0) <= step_count do
             local answer, rejection = repeated_reads.answer(reads[position], scope)
             if rejection ~= nil then
                 return rejection
-            elseif answer.result ~= reads[position].result then
+            elseif not has_same_result(reads[position], answer, uses[position]) then
                 error({status = 'rejected', code = 'READS_CHANGED', place = position - 1}, 0)
             end
             position = position + 1

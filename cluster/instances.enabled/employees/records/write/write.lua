@@ -98,7 +98,7 @@ end
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
 -- `author` is {subject, operation, depth of a task}: an argument, because older nodes ignore those, and refuse unknown keys. So is
--- `extras`: {presets, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references}, which
+-- `extras`: {presets, used_fields, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references}, which
 -- src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
     extras = extras or {}

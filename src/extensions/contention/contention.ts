@@ -1,0 +1,34 @@
+import { TurnQueue } from './turns.js';
+
+/** The median of this many durations ignores two outliers, such as turns during a failover. */
+const keptDurations = 5;
+/** If no call has committed or seen another write for this long after a usual turn, the cluster is blamed, and not contention. */
+const stallMs = 1_000;
+
+/** What the serializable calls of a gateway know about each other. */
+export class Contention {
+  readonly turns = new TurnQueue();
+  readonly #durationsByOperation = new Map<string, readonly number[]>();
+  #progressAt = -Infinity;
+
+  /** Notes that a call has committed, or has seen another write. */
+  noteProgress(now: number): void {
+    this.#progressAt = now;
+  }
+
+  isStalled(now: number): boolean {
+    const usualDurations = Array.from(this.#durationsByOperation.keys(), (name) => this.estimateTurnMs(name));
+    return now - this.#progressAt > stallMs + Math.max(0, ...usualDurations);
+  }
+
+  noteTurn(operation: string, durationMs: number): void {
+    const earlier = this.#durationsByOperation.get(operation) ?? [];
+    this.#durationsByOperation.set(operation, [...earlier, durationMs].slice(-keptDurations));
+  }
+
+  /** Returns how long a call of this operation usually needs once it has its turn, or 0 if that is unknown. */
+  estimateTurnMs(operation: string): number {
+    const sorted = this.#durationsByOperation.get(operation)?.toSorted((a, b) => a - b) ?? [];
+    return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
+  }
+}

@@ -1,0 +1,267 @@
+import { runWithTimeout, type Clock } from '../../base/clock.js';
+import type { ObservedConflict } from '../../observability/operation-observer.js';
+import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../../records/model/errors.js';
+import {
+  toReadRowsKey,
+  ReadsChangedError,
+  type Read,
+  type ReadLog,
+  type SeenRead,
+} from '../../records/query/read.js';
+import { ClusterUnavailableError } from '../../replicaset/errors.js';
+import { OperationDeadlineError } from '../call.js';
+import { isExclusive, uniteClaims, type Claim, type Claims } from './claims.js';
+import type { Contention } from './contention.js';
+import type { Turn } from './turns.js';
+
+/*
+ * Optimistic concurrency for serializable code. A run logs its reads, and sends them with its writes to the leader. If a read now has
+ * another result in the fields that were used, the leader refuses the commit, and the code runs again. That alone makes it serializable.
+ *
+ * "Turns" only keep the calls of this gateway from wasting runs and from starving each other. A call waits for a turn in three cases:
+ *
+ * 1. After a refusal, for the read that has changed. Its run has shown which fields it uses and changes there: its "claim".
+ * 2. Before a commit that would invalidate the turn of another call.
+ * 3. Before a read for which other calls of its operation wait one by one. It guesses that it will do the same as they.
+ */
+
+/**
+ * The number of conflicts after which a call gives up. The limit is rarely reached, because a call that holds its turn
+ * conflicts only with writers that do not wait for the turn, such as other gateways.
+ */
+const maxConflicts = 100;
+/** The limit for the random pause between two attempts, which grows by 1 ms with each attempt. */
+const maxPauseMs = 20;
+/** A delayed call does not commit this close to its deadline, so that it ends with CONFLICT, and not with an unknown outcome. */
+const deadlineReserveMs = 50;
+/** A turn is given up unless this multiple of its usual duration is left. With 1, every second late turn would be wasted. */
+const turnMarginFactor = 1.25;
+
+const timeoutErrors = [OperationDeadlineError, ClusterUnavailableError, ScanUnfinishedError];
+
+/** The code has returned or failed, and its commit has not been sent. */
+export interface FinishedRun<T> {
+  readonly toClaim: (seen: SeenRead) => Claim;
+  /** Rejects with ReadsChangedError if the code must run again. */
+  readonly commit: () => Promise<T>;
+}
+
+interface SerializableOptions {
+  /** The name of the operation. */
+  readonly name: string;
+  readonly contention: Contention;
+  readonly clock: Clock;
+  readonly deadlineAt: number;
+  readonly onConflict: (conflict: ObservedConflict) => void;
+}
+
+/**
+ * Runs and commits code until the leader finds its reads unchanged. Rejects with any other error of a run or a commit, with
+ * ConflictError, or with UnconfirmedWriteError.
+ */
+export function runSerializable<T>(
+  run: (log: ReadLog) => Promise<FinishedRun<T>>,
+  options: SerializableOptions,
+): Promise<T> {
+  return new SerializableCall(run, options).complete();
+}
+
+/** The state of one call, across its attempts. */
+class SerializableCall<T> {
+  readonly #run: (log: ReadLog) => Promise<FinishedRun<T>>;
+  readonly #options: SerializableOptions;
+  readonly #ticket: number;
+  readonly #calledAt: number;
+  /** The start of the current attempt, or the end of its wait for a turn. */
+  #resumedAt: number;
+  /** The turn that this call holds or waits for. Undefined until the call meets contention. */
+  #turn: Turn | undefined;
+  /** Resolves when the turn begins, or rejects when the time is up. */
+  #turnBegun: Promise<void> | undefined;
+  /** The space in which the call has last met contention. */
+  #contendedSpace = '';
+  #conflictCount = 0;
+  #reads: SeenRead[] = [];
+  #previousReads: readonly SeenRead[] = [];
+  #finishedRun: FinishedRun<T> | undefined;
+  #hasEnded = false;
+
+  constructor(run: (log: ReadLog) => Promise<FinishedRun<T>>, options: SerializableOptions) {
+    this.#run = run;
+    this.#options = options;
+    this.#ticket = options.contention.turns.drawTicket();
+    this.#calledAt = options.clock.now();
+    this.#resumedAt = this.#calledAt;
+  }
+
+  async complete(): Promise<T> {
+    try {
+      return await this.#attemptUntilCommitted();
+    } catch (thrown) {
+      const error = this.#isTimeoutByContention(thrown) ? this.#createConflictError() : thrown;
+      if (error instanceof ConflictError) this.#reportConflict('failed');
+      throw error;
+    } finally {
+      this.#hasEnded = true;
+      if (this.#turn !== undefined) this.#options.contention.turns.end(this.#turn);
+    }
+  }
+
+  async #attemptUntilCommitted(): Promise<T> {
+    for (let attemptIndex = 0; ; attemptIndex++) {
+      try {
+        return await this.#attempt();
+      } catch (error) {
+        if (!(error instanceof ReadsChangedError)) throw error;
+        await this.#prepareRepetition(error.read, attemptIndex);
+      }
+    }
+  }
+
+  async #attempt(): Promise<T> {
+    this.#previousReads = this.#reads;
+    this.#reads = [];
+    this.#finishedRun = undefined;
+    this.#resumedAt = this.#options.clock.now();
+
+    const finishedRun = await this.#run({ reads: this.#reads, before: (read) => this.#queueByGuess(read) });
+    this.#finishedRun = finishedRun;
+    if (this.#turn !== undefined || !this.#options.contention.turns.isEmpty) await this.#waitToCommit();
+    const result = await finishedRun.commit();
+    this.#noteProgress();
+    return result;
+  }
+
+  /** Runs before each read. Returns the promise that the read must wait for, if any. */
+  #queueByGuess(read: Read): Promise<unknown> | undefined {
+    const { name, contention } = this.#options;
+    // Code that has missed its deadline can still read, and nothing would end its turn.
+    if (this.#turn === undefined && !this.#hasEnded && !contention.turns.isEmpty) {
+      const key = toReadRowsKey(read);
+      const claim = contention.turns.findExclusiveClaim(name, key);
+      if (claim === undefined) return undefined;
+      this.#contendedSpace = claim.space;
+      this.#replaceTurn({ claims: new Map([[key, claim]]), isGuess: true });
+    }
+    return this.#turnBegun;
+  }
+
+  async #waitToCommit(): Promise<void> {
+    // The code can have caught the error of this wait.
+    await this.#turnBegun;
+    const { turns } = this.#options.contention;
+    const turn = this.#turn;
+    const claims = [...this.#collectClaims((key) => turns.has(key))];
+    const held = claims.filter(([key]) => turn?.claims.has(key));
+    const isWrongGuess = turn?.isGuess === true && !held.some(([, claim]) => isExclusive(claim));
+    if (isWrongGuess) turns.dismissGuess(turn);
+
+    const contended = claims.filter(([key, claim]) => turns.wouldInvalidate(key, claim, turn));
+    if (contended[0] !== undefined) {
+      const [, { space }] = contended[0];
+      this.#contendedSpace = space;
+      this.#replaceTurn({ claims: new Map([...held, ...contended]), isGuess: false });
+      await this.#turnBegun;
+    }
+    if (this.#turn !== undefined && this.#getTimeLeftMs() <= 0) throw this.#createDeadlineError();
+  }
+
+  async #prepareRepetition(changedRead: Read, attemptIndex: number): Promise<void> {
+    this.#contendedSpace = changedRead.space.name;
+    // Equal results mean that the leader has refused the commit because of a write that no majority has confirmed yet, which reads do
+    // not show. That is no conflict: the call is only waiting for a slow leader, or for its successor.
+    if (!haveSameResults(this.#reads, this.#previousReads)) {
+      this.#conflictCount += 1;
+      this.#noteProgress();
+    }
+    if (this.#conflictCount > maxConflicts) throw this.#createConflictError();
+    if (this.#getTimeLeftMs() <= 0) throw this.#createDeadlineError();
+    this.#reportConflict('repeated');
+
+    const changedKey = toReadRowsKey(changedRead);
+    const isHeld = (key: string) => this.#turn?.claims.has(key) === true;
+    // The other writer has not waited for this turn. A pause gives its write time to be confirmed.
+    if (isHeld(changedKey)) await sleep(Math.random() * Math.min(attemptIndex, maxPauseMs));
+    const claims = this.#collectClaims((key) => key === changedKey || isHeld(key));
+    this.#replaceTurn({ claims, isGuess: false });
+    await this.#turnBegun;
+  }
+
+  /** Returns the claims of the finished run on the reads with the wanted keys. */
+  #collectClaims(isWanted: (key: string) => boolean): Claims {
+    const claims = new Map<string, Claim>();
+    if (this.#finishedRun === undefined) return claims;
+    for (const seen of this.#reads) {
+      const key = toReadRowsKey(seen.read);
+      if (!isWanted(key)) continue;
+      const claim = this.#finishedRun.toClaim(seen);
+      const earlier = claims.get(key);
+      claims.set(key, earlier === undefined ? claim : uniteClaims(earlier, claim));
+    }
+    return claims;
+  }
+
+  #replaceTurn(wanted: Pick<Turn, 'claims' | 'isGuess'>): void {
+    const { name: operation, contention } = this.#options;
+    const previous = this.#turn;
+    let begin!: () => void;
+    const begun = new Promise<void>((resolve) => {
+      begin = resolve;
+    });
+    this.#turn = { ...wanted, operation, ticket: this.#ticket, begin };
+    contention.turns.enqueue(this.#turn, previous);
+    this.#turnBegun = contention.turns.isRunning(this.#turn) ? begun : this.#waitForTurn(begun);
+  }
+
+  /** Rejects if the turn comes too late to finish. A call that used it anyway would make the calls behind it late, too. */
+  async #waitForTurn(begun: Promise<void>): Promise<void> {
+    const { name, contention, clock } = this.#options;
+    await runWithTimeout(
+      () => begun,
+      this.#getTimeLeftMs(),
+      () => this.#createDeadlineError(),
+    );
+    if (this.#getTimeLeftMs() < turnMarginFactor * contention.estimateTurnMs(name))
+      throw this.#createDeadlineError();
+    this.#resumedAt = clock.now();
+  }
+
+  #noteProgress(): void {
+    const { name, contention, clock } = this.#options;
+    const now = clock.now();
+    contention.noteProgress(now);
+    if (this.#turn !== undefined) contention.noteTurn(name, now - this.#resumedAt);
+  }
+
+  /** True if the deadline has ended an attempt that got less time than the waits and the attempts before it. */
+  #isTimeoutByContention(error: unknown): boolean {
+    const { contention, clock } = this.#options;
+    const isTimeout = this.#getTimeLeftMs() <= 0 && timeoutErrors.some((kind) => error instanceof kind);
+    if (!isTimeout || this.#turn === undefined) return false;
+    if (error instanceof ClusterUnavailableError && contention.isStalled(clock.now())) return false;
+    return clock.now() - this.#resumedAt < this.#resumedAt - this.#calledAt;
+  }
+
+  #getTimeLeftMs(): number {
+    const { clock, deadlineAt } = this.#options;
+    return deadlineAt - deadlineReserveMs - clock.now();
+  }
+
+  #reportConflict(outcome: ObservedConflict['outcome']): void {
+    this.#options.onConflict({ name: this.#options.name, space: this.#contendedSpace, outcome });
+  }
+
+  #createConflictError(): Error {
+    return new ConflictError(this.#options.name);
+  }
+
+  #createDeadlineError(): Error {
+    const { name, contention, clock } = this.#options;
+    return contention.isStalled(clock.now()) ? new UnconfirmedWriteError(name) : this.#createConflictError();
+  }
+}
+
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+const haveSameResults = (reads: readonly SeenRead[], others: readonly SeenRead[]): boolean =>
+  reads.length === others.length && reads.every(({ result }, index) => result === others[index]?.result);

@@ -1,0 +1,142 @@
+import { excludeEachOther, invalidates, isExclusive, type Claim, type Claims } from './claims.js';
+
+/** A lock on some reads, held or still waited for. */
+export interface Turn {
+  readonly operation: string;
+  /** The number of the call. It stays the same if the call needs another turn, so that the call keeps its place. */
+  readonly ticket: number;
+  readonly claims: Claims;
+  /** True if the claims are those of another call, because this call has not completed a run yet. */
+  readonly isGuess: boolean;
+  /** Called once, when the call may go on. */
+  readonly begin: () => void;
+}
+
+/** The turns that claim one read. */
+interface ReadQueue {
+  readonly running: Set<Turn>;
+  /** In the order of their tickets. */
+  readonly waiting: Turn[];
+}
+
+/**
+ * Locks on reads, within this process. A turn begins when its claims exclude neither a running turn nor a waiting turn of an older call.
+ * So readers run together, and a writer waits only for the readers before it. A turn gets all its reads at once, which rules out deadlocks.
+ */
+export class TurnQueue {
+  readonly #queues = new Map<string, ReadQueue>();
+  #lastTicket = 0;
+
+  get isEmpty(): boolean {
+    return this.#queues.size === 0;
+  }
+
+  drawTicket(): number {
+    this.#lastTicket += 1;
+    return this.#lastTicket;
+  }
+
+  /** True if a turn holds this read, or waits for it. */
+  has(key: string): boolean {
+    return this.#queues.has(key);
+  }
+
+  isRunning(turn: Turn): boolean {
+    return [...turn.claims.keys()].some((key) => this.#queues.get(key)?.running.has(turn));
+  }
+
+  /** Returns the claim with which calls of an operation queue for a read, if they exclude each other. */
+  findExclusiveClaim(operation: string, key: string): Claim | undefined {
+    const { running = [], waiting = [] } = this.#queues.get(key) ?? {};
+    const isOfOperation = (turn: Turn) => turn.operation === operation;
+    const latest = waiting.findLast(isOfOperation) ?? [...running].findLast(isOfOperation);
+    const claim = latest?.claims.get(key);
+    return claim !== undefined && isExclusive(claim) ? claim : undefined;
+  }
+
+  /** True if a commit with this claim would make a running turn other than `own` run again. */
+  wouldInvalidate(key: string, claim: Claim, own: Turn | undefined): boolean {
+    for (const turn of this.#queues.get(key)?.running ?? []) {
+      const held = turn.claims.get(key);
+      if (turn !== own && held !== undefined && invalidates(claim, held)) return true;
+    }
+    return false;
+  }
+
+  /** Queues a turn, in place of the `previous` turn of its call. Each turn must be ended or replaced. */
+  enqueue(turn: Turn, previous?: Turn): void {
+    if (previous !== undefined) this.#remove(previous);
+    for (const key of turn.claims.keys()) {
+      const queue = this.#queues.get(key) ?? { running: new Set(), waiting: [] };
+      this.#queues.set(key, queue);
+      const position = queue.waiting.findLastIndex(({ ticket }) => ticket < turn.ticket) + 1;
+      queue.waiting.splice(position, 0, turn);
+    }
+    this.#beginIfFree(turn);
+    if (previous !== undefined) this.#beginSuccessors(previous);
+  }
+
+  /** Ends a turn, or gives up waiting for it. Idempotent. */
+  end(turn: Turn): void {
+    this.#remove(turn);
+    this.#beginSuccessors(turn);
+  }
+
+  /** Ends a turn whose guess was wrong, and lets the calls that wait because of the same guess go on without a turn. */
+  dismissGuess(wrong: Turn): void {
+    for (const turn of this.#listWaitingRivals(wrong)) {
+      if (!turn.isGuess || turn.operation !== wrong.operation) continue;
+      this.#remove(turn);
+      turn.begin();
+    }
+    this.end(wrong);
+  }
+
+  #remove(turn: Turn): void {
+    for (const key of turn.claims.keys()) {
+      const queue = this.#queues.get(key);
+      if (queue === undefined) continue;
+      queue.running.delete(turn);
+      removeItem(queue.waiting, turn);
+      if (queue.running.size === 0 && queue.waiting.length === 0) this.#queues.delete(key);
+    }
+  }
+
+  #listWaitingRivals({ claims }: Turn): ReadonlySet<Turn> {
+    return new Set([...claims.keys()].flatMap((key) => this.#queues.get(key)?.waiting ?? []));
+  }
+
+  #beginSuccessors(ended: Turn): void {
+    for (const turn of this.#listWaitingRivals(ended)) this.#beginIfFree(turn);
+  }
+
+  #beginIfFree(turn: Turn): void {
+    for (const [key, claim] of turn.claims) {
+      for (const other of this.#iterateTurnsBefore(turn, key)) {
+        const otherClaim = other.claims.get(key);
+        if (otherClaim !== undefined && excludeEachOther(claim, otherClaim)) return;
+      }
+    }
+    for (const key of turn.claims.keys()) {
+      const queue = this.#queues.get(key);
+      if (queue === undefined) continue;
+      removeItem(queue.waiting, turn);
+      queue.running.add(turn);
+    }
+    turn.begin();
+  }
+
+  *#iterateTurnsBefore(turn: Turn, key: string): Generator<Turn> {
+    const { running = [], waiting = [] } = this.#queues.get(key) ?? {};
+    yield* running;
+    for (const other of waiting) {
+      if (other === turn) return;
+      yield other;
+    }
+  }
+}
+
+function removeItem<T>(list: T[], item: T): void {
+  const index = list.indexOf(item);
+  if (index >= 0) list.splice(index, 1);
+}

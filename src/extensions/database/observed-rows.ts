@@ -1,0 +1,85 @@
+import { inspect } from 'node:util';
+import type { Row } from '../../records/model/row.js';
+import type { Space, SpaceField } from '../../records/model/space.js';
+import type { FieldUse } from '../../records/query/field-use.js';
+import type { Input } from '../../records/query/inputs.js';
+import { copyPlainValues, readPlainValue } from '../values.js';
+
+/*
+ * A plain row that reads each stored field only when the code does, so that its `FieldUse` knows which fields matter. The properties are
+ * enumerable accessors of the row itself. Unlike a Proxy, such a row works with `structuredClone`, as it does with spread and JSON.
+ */
+
+const sourceKey = Symbol('the source of the values');
+
+interface ObservedRow {
+  readonly [sourceKey]: {
+    readonly row: Row;
+    readonly use: FieldUse;
+    /** The values that were read, by position. Code can change a JSON value in place, so it must get the same object again. */
+    readonly values: unknown[];
+  };
+}
+
+/** Returns a setter that replaces its accessor by the assigned value. */
+export function createOverwritingSetter(name: string): (value: unknown) => void {
+  return function overwrite(this: object, value) {
+    Object.defineProperty(this, name, { value, configurable: true, enumerable: true, writable: true });
+  };
+}
+
+function createAccessor(name: string, position: number, read: (row: Row) => unknown): PropertyDescriptor {
+  return {
+    configurable: true,
+    enumerable: true,
+    get(this: ObservedRow) {
+      const { row, use, values } = this[sourceKey];
+      use.isLock = false;
+      values[position] ??= read(row);
+      return values[position];
+    },
+    set: createOverwritingSetter(name),
+  };
+}
+
+/** Lets `console.log` show values in place of accessors. */
+function copyValues(this: ObservedRow): object {
+  const entries = Object.keys(this).map((name) => {
+    try {
+      return [name, Reflect.get(this, name)];
+    } catch (invalidValue) {
+      return [name, String(invalidValue)];
+    }
+  });
+  return Object.fromEntries(entries);
+}
+
+/** All rows of a space share their accessors, and so their hidden class. */
+const propertiesBySpace = new WeakMap<Space, PropertyDescriptorMap>();
+
+function createProperties({ fields }: Space): PropertyDescriptorMap {
+  const properties: PropertyDescriptorMap = {
+    id: createAccessor('id', fields.length, (row) => row.id),
+    [inspect.custom]: { value: copyValues, configurable: true },
+  };
+  for (const field of fields) {
+    const name = field.graphqlName;
+    properties[name] = createAccessor(name, field.index, (row) => readPlainValue(row, field));
+  }
+  return properties;
+}
+
+/** Like `toPlainRow`. The `derived` fields count as used, because the code has asked for them. */
+export function toObservedPlainRow(
+  space: Space,
+  row: Row,
+  { use, derived }: { readonly use: FieldUse; readonly derived: readonly SpaceField[] },
+): Input {
+  const properties = propertiesBySpace.get(space) ?? createProperties(space);
+  propertiesBySpace.set(space, properties);
+  use.isLock = derived.length === 0;
+
+  const plain = Object.defineProperties({}, properties);
+  Object.defineProperty(plain, sourceKey, { value: { row, use, values: [] }, configurable: true });
+  return copyPlainValues(plain, row, derived);
+}

@@ -1,0 +1,146 @@
+import { inspect } from 'node:util';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { writeOperations } from '../../../../tools/testkit/private-config.js';
+import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
+import { useCluster, withSettings } from '../../../support/cluster.js';
+import { fieldsOf } from '../../../support/existing-spaces.js';
+import { alsoOnTarantool2 } from '../../../support/needs.js';
+import {
+  buildOperations,
+  runScript,
+  type Id,
+  type Script,
+  type ScriptOptions,
+  type Table,
+  type Values,
+} from './scripts.js';
+
+const spaces = {
+  shops: {
+    fields: fieldsOf(
+      'id:unsigned tax:decimal views:unsigned terms:string style:any level:unsigned code:string? name:string',
+      {
+        code: { read: { level: { gt: 0 } } },
+        name: { renamed_from: 'title' },
+      },
+    ),
+    derived: { score: { multiply: ['level', 2] } },
+  },
+};
+const longText = 'é'.repeat(100);
+const newShop = {
+  tax: '1.5',
+  views: 0,
+  terms: longText,
+  style: { colors: ['red'] },
+  level: 1,
+  code: 'c',
+  name: 'A',
+};
+
+type Use = (shops: Table, id: Id) => Promise<unknown>;
+
+describe('custom code beside other writers', alsoOnTarantool2, () => {
+  const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces }) });
+  let gateway: GatewayWithTokens;
+  let caller: Caller;
+  const run = (script: Script<'shops'>, options?: ScriptOptions) => runScript(caller, script, options);
+  const addShop = async () => Number(await run((db) => db.shops.add(newShop)));
+  const update = (id: Id, changes: Values) => run((db) => db.shops.update(id, changes));
+
+  beforeAll(async () => {
+    const asRow = `export const asRow = mutation({ ...declaration, returns: t.row('shops') }, run);`;
+    await writeOperations(cluster().definition.path, buildOperations(spaces) + asRow);
+    gateway = await startWithTokens(cluster());
+    caller = await gateway.as({ sub: 'ann' });
+  });
+  afterAll(() => gateway?.stop());
+
+  /** Counts the runs of code whose row is changed between its first run and its commit. */
+  async function countRuns(use: Use, changes: Values, options?: ScriptOptions): Promise<number> {
+    const id = await addShop();
+    let runs = 0;
+    const result = await run(async (db) => {
+      const value = await use(db.shops, id);
+      runs += 1;
+      if (runs === 1) expect(await update(id, changes)).toBeNull();
+      return value;
+    }, options);
+    expect(JSON.stringify(result)).not.toMatch(/^"[A-Z_]+: /);
+    return runs;
+  }
+
+  const getField =
+    (name: string, options?: Values): Use =>
+    async (shops, id) =>
+      (await shops.get(id, options))?.[name];
+  const findTaxes: Use = async (shops, id) => {
+    const found = await shops.find({ filter: { id: { eq: id }, name: { eq: 'A' } } });
+    return found.map(({ tax }) => tax);
+  };
+  const getAfterWrite: Use = async (shops, id) => {
+    await shops.update(id, {}, { increment: { views: 1 } });
+    return getField('tax')(shops, id);
+  };
+
+  test.each<[string, Use, Values]>([
+    ['a decimal', getField('tax'), { tax: '2' }],
+    ['a long string', getField('terms'), { terms: `${longText}!` }],
+    ['JSON', getField('style'), { style: { colors: [] } }],
+    ['a former name', getField('title'), { name: 'B' }],
+    ['the rule of a field', getField('code'), { level: 0 }],
+    ['a derived field', getField('score', { derived: ['score'] }), { level: 2 }],
+    ['a field in a list', findTaxes, { tax: '2' }],
+    ['a filter', findTaxes, { name: 'B' }],
+    ['a field after its own write', getAfterWrite, { tax: '2' }],
+  ])('code that uses %s runs again for that, but not for a counter', async (_name, use, changes) => {
+    expect(await countRuns(use, { views: 7 })).toBe(1);
+    expect(await countRuns(use, changes)).toBe(2);
+  });
+
+  test.each<[string, Use, ScriptOptions?]>([
+    ['is read as a lock', async (shops, id) => (await shops.get(id)) !== null],
+    ['is cloned', async (shops, id) => structuredClone(await shops.get(id))?.id],
+    ['is returned as JSON', (shops, id) => shops.get(id)],
+    ['is returned as a row', (shops, id) => shops.get(id), { mutation: 'asRow', selection: '{ id }' }],
+  ])('any change counts if the row %s', async (_name, use, options) => {
+    expect(await countRuns(use, { views: 7 }, options)).toBe(2);
+  });
+
+  test('an observed row behaves like a plain object', async () => {
+    const id = await addShop();
+    const script: Script<'shops'> = async (db) => {
+      const row = Object(await db.shops.get(id));
+      row.style.colors.push('blue');
+      row.title = 'B';
+      row.views += 1;
+      delete row.terms;
+      await db.shops.update(id, row);
+      const printed = inspect(Object.freeze(row));
+      return [
+        { ...row },
+        structuredClone(row),
+        Object.keys(row),
+        printed.includes("tax: '1.5'"),
+        await db.shops.get(id),
+      ];
+    };
+    const observed = await run(script);
+    await update(id, newShop);
+    expect(observed).toHaveLength(5);
+    expect(observed).toEqual(await run(script, { mutation: 'unisolated' }));
+  });
+
+  test('a retry that misses its deadline gets the stored result, and other users do not', async () => {
+    const key = crypto.randomUUID();
+    const id = await run((db) => db.shops.add(newShop), { key });
+    const hurried = await startWithTokens(cluster(), { REQUEST_TIMEOUT_MS: '1000' });
+    onTestFinished(() => hurried.stop());
+    const retryAs = async (sub: string) =>
+      runScript(await hurried.as({ sub }), () => new Promise(() => {}), { key });
+    expect(await Promise.all([retryAs('ann'), retryAs('bob')])).toEqual([
+      id,
+      expect.stringMatching(/^DEADLINE_EXCEEDED/),
+    ]);
+  });
+});

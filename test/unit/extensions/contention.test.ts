@@ -1,0 +1,132 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Contention } from '../../../src/extensions/contention/contention.js';
+import { runSerializable } from '../../../src/extensions/contention/serializable.js';
+import type { ObservedConflict } from '../../../src/observability/operation-observer.js';
+import { findSpace } from '../../../src/records/model/space.js';
+import { leaderMode } from '../../../src/records/query/read-mode.js';
+import { createRowRead, ReadsChangedError, type ReadLog } from '../../../src/records/query/read.js';
+import { declare } from '../../support/spaces.js';
+
+/* Calls that contend for one row of counters, in simulated time. */
+
+const [tax, views] = [0, 1];
+const timeoutMs = 10_000;
+const spaces = declare({
+  employees: {
+    fields: [
+      { name: 'id', type: 'unsigned' },
+      { name: 'tax', type: 'unsigned' },
+    ],
+  },
+});
+const read = createRowRead(findSpace('employees', spaces), 1, leaderMode);
+const clock = { now: () => Date.now(), date: () => new Date() };
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+let row: number[];
+let contention: Contention;
+let conflicts: ObservedConflict[];
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  row = [0, 0];
+  contention = new Contention();
+  conflicts = [];
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+interface Code {
+  readonly name: string;
+  readonly field: number;
+  readonly increments: boolean;
+  readonly durationMs: number;
+}
+
+/** Resolves to the latency of a call that arrives after `delayMs`, or to the code of its error. */
+async function call(delayMs: number, { name, field, increments, durationMs }: Code): Promise<unknown> {
+  async function run(log: ReadLog) {
+    await log.before(read);
+    const seen = Number(row[field]);
+    log.reads.push({ read, stepCount: 0, result: seen });
+    await sleep(durationMs);
+    return {
+      toClaim: () => ({
+        space: 'employees',
+        uses: new Set([field]),
+        changes: new Set(increments ? [field] : []),
+      }),
+      async commit() {
+        if (row[field] !== seen) throw new ReadsChangedError(read);
+        if (increments) row[field] = seen + 1;
+      },
+    };
+  }
+  await sleep(delayMs);
+  const calledAt = clock.now();
+  const deadlineAt = calledAt + timeoutMs;
+  return runSerializable(run, {
+    name,
+    contention,
+    clock,
+    deadlineAt,
+    onConflict: (conflict) => conflicts.push(conflict),
+  }).then(
+    () => clock.now() - calledAt,
+    (error) => error.code,
+  );
+}
+
+/** Makes 200 calls, which do not wait for each other's results. */
+const callEvery = (intervalMs: number, code: Code) =>
+  Promise.all(Array.from({ length: 200 }, (_, index) => call(index * intervalMs, code)));
+
+const findSlowest = (latencies: readonly unknown[]) => Math.max(...latencies.map(Number));
+
+const reader = { name: 'sell', field: tax, increments: false, durationMs: 300 };
+const writer = { name: 'raise', field: tax, increments: true, durationMs: 10 };
+
+test('after one update, readers run twice at most, and do not wait for each other', async () => {
+  const readers = callEvery(100, reader);
+  void call(1_000, writer);
+  await vi.runAllTimersAsync();
+  expect(findSlowest(await readers)).toBe(600);
+  expect(contention.turns.isEmpty).toBe(true);
+});
+
+test('readers do not form a queue behind writers of their own operation', async () => {
+  const readers = callEvery(100, reader);
+  const writers = Promise.all(
+    [1_001, 1_002].map((delayMs) => call(delayMs, { ...reader, increments: true })),
+  );
+  await vi.runAllTimersAsync();
+  expect(findSlowest([...(await writers), ...(await readers)])).toBeLessThan(1_500);
+  expect(findSlowest((await readers).slice(30))).toBe(300);
+});
+
+test('slow readers and frequent writers do not starve each other', async () => {
+  const calls = Promise.all([callEvery(100, reader), callEvery(100, writer)]);
+  await vi.runAllTimersAsync();
+  expect(findSlowest((await calls).flat())).toBeLessThan(1_500);
+  expect(row[tax]).toBe(200);
+});
+
+test('a queue for one field does not hold up the writers of another', async () => {
+  void callEvery(1, writer);
+  const others = callEvery(20, { ...writer, name: 'view', field: views });
+  await vi.runAllTimersAsync();
+  expect(findSlowest(await others)).toBe(10);
+  expect(row).toEqual([200, 200]);
+});
+
+test('calls that cannot finish give up their turns, and end as conflicts', async () => {
+  const calls = callEvery(100, { ...writer, durationMs: 300 });
+  await vi.runAllTimersAsync();
+  const failures = (await calls).filter((result) => typeof result !== 'number');
+  expect(new Set(failures)).toEqual(new Set(['CONFLICT']));
+  // The 30 s until the last deadline have room for 100 turns.
+  expect(row[tax]).toBeGreaterThan(95);
+  expect(conflicts).toContainEqual({ name: 'raise', space: 'employees', outcome: 'failed' });
+  expect(contention.turns.isEmpty).toBe(true);
+});
