@@ -156,10 +156,16 @@ test('a removed row comes back with its author', async () => {
   expect(await readAuthor()).toBe('eve');
 });
 
-test('undo clears the author', async () => {
-  await joe.post(update('text: "mistake"'));
-  await runCommand('undo', 'notes', '--since', startedAt, '--subject', 'joe', '--apply');
-  expect(await readAuthor()).toBeNull();
+test.each([
+  ['restores the former author', 50, 'eve', 'eve'],
+  ['clears a former author that is invalid', 51, 'e'.repeat(5000), null],
+])('undo of an update %s', async (_name, id, former, expected) => {
+  await cluster().evaluate('n1', 'box.space.notes:insert(...)', [id, 'a', null, former]);
+  expect(
+    await joe.codesOf(`mutation { updateNote(input: { id: ${id}, text: "mistake" }) { bookmark } }`),
+  ).toEqual([]);
+  await runCommand('undo', 'notes', `${id}`, '--since', startedAt, '--subject', 'joe', '--apply');
+  expect(await readAuthor(id)).toBe(expected);
 });
 
 test('a gateway with the former file stores the author after the field is renamed', async () => {

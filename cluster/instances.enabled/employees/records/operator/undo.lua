@@ -49,6 +49,7 @@ local IN_MEMTX = false
 ---@field interim table? The row before its newest change.
 ---@field first integer As in RequestedRow.
 ---@field skips_transitions true An undo must be able to take a value back.
+---@field clears_authors boolean? True if the row was refused with its former authors.
 ---@field known table? {field -> the referenced row, true or false}, for the references that were checked before the transaction.
 ---@field is_referenced string|false The name of a space that refers to the row to remove, if found before the transaction.
 ---@field stored table? The row that the transaction has found.
@@ -100,14 +101,20 @@ end
 ---@field rejection table? Why its values cannot be written.
 ---@field is_due boolean? True if it expires when the pause of expiry ends.
 
--- `stored` is nil if the row was removed.
+---@param item {stored: table?, wanted: table, clears_authors: boolean?} `stored` is nil if the row was removed.
 ---@return RestoredRow
-local function build_restored_row(space, stored, wanted)
-    local row = wanted
+local function build_restored_row(space, item)
+    local row = item.wanted
     local changes
-    if stored then
-        changes = undo_rows.find_changes(space, stored, wanted)
-        row = spaces.change(stored, authors.stamp(space, changes, nil))
+    if item.stored then
+        changes = undo_rows.find_changes(space, item.stored, item.wanted)
+        if not item.clears_authors then
+            undo_rows.add_authors(space, changes, item.wanted)
+        end
+        row = spaces.change(item.stored, changes)
+    end
+    if item.clears_authors then
+        row = spaces.change(row, authors.stamp(space, {}, nil))
     end
     row = spaces.change(row, stamps.advance(space, row, {}))
     row = undo_rows.migrate(space, row)
@@ -126,7 +133,7 @@ end
 
 -- Stores the wanted values, and sets `item.written`. Returns the written row, or nil and a rejection.
 local function write_wanted_row(space, item)
-    local restored = build_restored_row(space, item.stored, item.wanted)
+    local restored = build_restored_row(space, item)
     local row = restored.row
     local rejection = restored.rejection or constraints.check_indexes(space, row, item.stored)
     if rejection ~= nil then
@@ -247,19 +254,34 @@ local function try_transaction(items, author)
     return is_valid
 end
 
+-- A former author can be invalid by now, or refer to a removed row. So a refused row gets a second attempt without its authors.
+local function readmit_without_authors(items)
+    for _, item in ipairs(items) do
+        if item.rejection ~= nil and not item.clears_authors then
+            item.rejection = nil
+            item.clears_authors = true
+        end
+    end
+end
+
 local function restore_rows(request, hold_bucket)
     local items = {}
+    local items_with_authors = {}
     for i, requested in ipairs(request.rows) do
         -- Waits while the schema of the space is being changed. That can replace the catalog, so it is looked up again.
         local stored_name = spaces.catalog(request.hash).stored_names[requested.space]
         write_pause.wait(stored_name)
         items[i] = prepare_item(requested, spaces.catalog(request.hash), hold_bucket)
+        if items[i].rejection == nil and #items[i].space.author_fields > 0 then
+            table.insert(items_with_authors, items[i])
+        end
     end
 
     -- The change log shows the first two as the subject and the operation of each change.
     local author = {box.session.user(), 'undo', request.skips_tasks and change_tasks.SKIPPED_DEPTH or nil}
-    -- The loop ends, because each failed transaction rejects at least one more item.
+    -- The loop ends, because each failed transaction rejects at least one more item, and no item is readmitted twice.
     while not try_transaction(items, author) do
+        readmit_without_authors(items_with_authors)
         fiber.yield()
     end
 
@@ -304,7 +326,7 @@ local function check_row(requested, catalog)
         return {is_due = false}
     end
     local stored = indexes.get(space.name, space.key_definition:extract_key(first.previous))
-    local restored = build_restored_row(space, stored, first.previous)
+    local restored = build_restored_row(space, {stored = stored, wanted = first.previous, clears_authors = true})
     return {rejection = restored.rejection, is_due = restored.is_due}
 end
 

@@ -66,6 +66,18 @@ function undo_rows.find_changes(space, stored, logged)
     return changes
 end
 
+-- Adds the authors of a logged row to `changes`.
+function undo_rows.add_authors(space, changes, logged)
+    for _, field in ipairs(space.author_fields) do
+        local author = logged[field.number]
+        if author == nil then
+            changes[field.number] = box.NULL
+        else
+            changes[field.number] = values.for_index(field, author)
+        end
+    end
+end
+
 -- Returns the changes that free the unique values which a stored row gives up for those of `wanted`. A required field takes its value
 -- from `interim`, an earlier version of the row: the swap that is undone has needed such a value, too.
 function undo_rows.free_unique_values(space, stored, wanted, interim)
