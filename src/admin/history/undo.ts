@@ -7,6 +7,7 @@ import type { ObservedShards } from '../../shards/observed-shards.js';
 import { getFirstShard } from '../../shards/shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { UndoRejection } from '../steps/step-results.js';
+import { findSwaps } from './swaps.js';
 import { backupAdvice, type Reversal } from './undo-plan.js';
 
 /*
@@ -32,18 +33,28 @@ export async function applyUndo(
   cluster: ClusterAccess,
 ): Promise<ReadonlyMap<Reversal, string>> {
   const refused = new Map<Reversal, string>();
-  for (const batch of splitIntoBatches(reversals)) {
+  async function applyBatch(batch: readonly Reversal[]): Promise<void> {
     const rejections = await sendBatch(batch, cluster);
     for (const [index, reversal] of batch.entries()) {
       const rejection = rejections[index];
-      if (rejection != null) refused.set(reversal, explainRejection(rejection));
+      if (rejection == null) refused.delete(reversal);
+      else refused.set(reversal, explainRejection(rejection));
     }
   }
+
+  for (const batch of splitIntoBatches(reversals)) await applyBatch(batch);
+  // The rows of a swap can have been in different batches.
+  for (const swap of findSwaps([...refused.keys()]).filter(fitsOneBatch)) await applyBatch(swap);
 
   // The refused reversals are tried again, because a later batch can have restored a row that they refer to, or freed a unique value.
   // This repeats until a round restores no row: all of its reversals were refused, or there were no reversals left.
   const hasMadeProgress = refused.size < reversals.length;
   return hasMadeProgress ? applyUndo([...refused.keys()], cluster) : refused;
+}
+
+function fitsOneBatch(reversals: readonly Reversal[]): boolean {
+  const bytes = reversals.reduce((sum, { first }) => sum + first.bytes, 0);
+  return reversals.length <= maxBatchRows && bytes <= maxBatchBytes;
 }
 
 /** Yields batches that each have rows of only one shard. */

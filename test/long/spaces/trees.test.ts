@@ -23,6 +23,7 @@ const { cluster, command, gateway, lua, plan, release, send } = useProject(
         place: { unique: true },
       }),
     },
+    seats: { fields: fieldsOf('id:unsigned place:unsigned?', { place: { unique: true } }) },
     drawers: existing(treeFields('drawers')),
     teams: {
       fields: treeFields('teams', false),
@@ -157,6 +158,17 @@ test('undo reverts a swap of unique values', async () => {
     [1, 401, 1],
     [2, 402, 2],
   ]);
+});
+
+test('undo reverts a rotation of unique values among more rows than a batch has', async () => {
+  const rows = Array.from({ length: 250 }, (_, index) => [index + 1, index + 1]);
+  await lua(`box.atomic(function() for id = 1, ${rows.length} do box.space.seats:insert({id, id}) end end)`);
+  await write('update', 'seats', { id: 1, changes: { place: null } });
+  for (let id = 2; id <= rows.length; id++)
+    await write('update', 'seats', { id, changes: { place: id - 1 } });
+  await write('update', 'seats', { id: 1, changes: { place: rows.length } });
+  expect(await command('undo seats --since 1h --kind updated --apply')).toMatchObject({ code: 0 });
+  expect(await lua('return box.space.seats:select()')).toEqual(rows);
 });
 
 test('undo does not put a row back below its present descendant', async () => {
