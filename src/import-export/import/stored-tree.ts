@@ -1,6 +1,9 @@
+import { listPermissionsToReveal } from '../../records/model/permissions.js';
 import { Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { findTreeViolations, maxAncestors } from '../../records/model/tree.js';
+import { everyRow } from '../../records/query/filter.js';
+import type { Store } from '../../records/store/store.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow, RowSequence } from '../read/row-file.js';
@@ -38,20 +41,34 @@ export class StoredTreeCheck {
   /** The lines that add a row or move it. Only they can be refused. */
   readonly #placingLines = new Set<number>();
   readonly #openLinks: OpenLink[] = [];
+  /** True if the walk passes through rows that are hidden from the caller, as `ancestors` does. */
+  readonly #passesHiddenRows: boolean;
 
   constructor(plan: ImportPlan, options: TreeOptions) {
     this.#plan = plan;
     this.#options = options;
     this.#normalizeId = createKeyNormalizer(plan.space.key[0]);
+
+    const { job } = options;
+    const hasHiddenRows = job.context.store.ruleOf(plan.space) !== everyRow;
+    const { permissions } = job.context.identity;
+    const seesReferences = listPermissionsToReveal([options.reference]).every((name) =>
+      permissions.has(name),
+    );
+    this.#passesHiddenRows = hasHiddenRows && seesReferences;
   }
 
-  /** Resolves to the lines that would violate the tree. It sees only the rows that the caller may read. Rejects if a read fails. */
+  /** Resolves to the lines that would violate the tree. Rejects if a read fails. */
   async findViolations(file: RowSequence): Promise<readonly number[]> {
     const { job } = this.#options;
     for await (const rows of readBatches(file)) {
       const store = await job.beginBatch(batchTimeoutMs);
       const targets = await findUpdateTargets(this.#plan, rows, { job, store });
-      for (const [index, row] of rows.entries()) this.#addLine(row, targets[index] ?? null);
+      const skippedLines = await this.#findLinesWithHiddenIds(rows, targets, store);
+      for (const [index, row] of rows.entries()) {
+        if (skippedLines.has(row.line)) this.#parents[row.line] = undefined;
+        else this.#addLine(row, targets[index] ?? null);
+      }
     }
     if (this.#placingLines.size === 0) return [];
 
@@ -60,6 +77,29 @@ export class StoredTreeCheck {
       while (unreadIds.length > 0) await this.#addStoredRows(unreadIds.splice(-idsPerRead));
     }
     return [...findTreeViolations(this.#parents)].filter((line) => this.#placingLines.has(line));
+  }
+
+  /** Finds the lines that add a hidden row, or place a row below one. A cycle through such a line would tell where the hidden row is. */
+  async #findLinesWithHiddenIds(
+    rows: readonly FileRow[],
+    targets: readonly (UpdateTarget | null)[],
+    store: Store,
+  ): Promise<ReadonlySet<number>> {
+    if (!this.#passesHiddenRows) return new Set();
+    const { space } = this.#plan;
+    const { reference } = this.#options;
+    const givenIds = rows.flatMap((row, index) => {
+      const target = targets[index] ?? null;
+      if (target !== null && !changesStoredValue(row, target, reference)) return [];
+      const fields = target === null ? [space.key[0], reference] : [reference];
+      return fields.map((field) => ({ line: row.line, id: row.values[field.index] ?? null }));
+    });
+
+    const lookups = givenIds.map(({ id }) => (id === null ? null : [id]));
+    const visibleRows = await new StoredRows(store, space).find(space.key, lookups);
+    const allRows = await new StoredRows(store.withAllRows(), space).find(space.key, lookups);
+    const hiddenIds = givenIds.filter((_, index) => visibleRows[index] === null && allRows[index] !== null);
+    return new Set(hiddenIds.map(({ line }) => line));
   }
 
   #addLine(row: FileRow, target: UpdateTarget | null): void {
@@ -95,7 +135,8 @@ export class StoredTreeCheck {
   async #addStoredRows(ids: readonly StoredValue[]): Promise<void> {
     const { job, reference } = this.#options;
     const { space } = this.#plan;
-    const store = await job.beginBatch(batchTimeoutMs);
+    const callerStore = await job.beginBatch(batchTimeoutMs);
+    const store = this.#passesHiddenRows ? callerStore.withAllRows() : callerStore;
     const lookups = ids.map((id) => [id]);
     for (const row of await new StoredRows(store, space).find(space.key, lookups)) {
       if (row === null) continue;

@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
+import { placesOf, upload } from '../../cluster/import-export/imports.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
@@ -20,6 +21,11 @@ const treeOf = (space: string) => ({ parent_id: { references: space, tree: true,
 const treeFields = 'id:unsigned parent_id:unsigned? login:string';
 const spaces = {
   workers: { read: { or: [own, { ancestors: own }] }, fields: fieldsOf(treeFields, treeOf('workers')) },
+  folders: { read: own, fields: fieldsOf(treeFields, treeOf('folders')) },
+  topics: {
+    read: { not: { descendants: own } },
+    fields: fieldsOf(treeFields, { ...treeOf('topics'), login: { index: true } }),
+  },
   slips: {
     read: { worker: 'readable' },
     fields: fieldsOf('id:unsigned worker_id:unsigned', {
@@ -237,4 +243,35 @@ test('an overlong walk also denies under not, and downwards', async () => {
     { above: 1, apart: null },
   ]);
   expect(units.groups).toEqual([{ sum: { above: '1000', apart: '1000' } }]);
+});
+
+test('not of descendants denies the rows above a match at any distance', async () => {
+  await storeChain('topics', 'bob');
+  await store('topics', [2199, 2198, 'ann']);
+  expect(await query('{ topic(id: 1000) { id } topics { totalCount nodes { id } } }')).toEqual({
+    topic: null,
+    topics: { totalCount: 1, nodes: [{ id: '2199' }] },
+  });
+  expect(await ann.codesOf('mutation { updateTopic(input: { id: 1000, login: "y" }) { bookmark } }')).toEqual(
+    ['TOPIC_NOT_FOUND'],
+  );
+});
+
+test('not of descendants needs no walk through a large subtree without a match', async () => {
+  const children = Array.from({ length: 21_000 }, (_, index) => [3001 + index, 3000, 'bob']);
+  await store('topics', [2199], [3000, null, 'bob'], ...children);
+  expect(await ann.codesOf('mutation { updateTopic(input: { id: 3000, login: "y" }) { bookmark } }')).toEqual(
+    [],
+  );
+});
+
+test('an import finds a cycle through hidden rows, but does not tell where a hidden row is', async () => {
+  await store('folders', [1, null, 'ann'], [2, 1, 'bob'], [3, 2, 'bob'], [4, 3, 'ann']);
+  await store('folders', [5, null, 'ann'], [6, 5, 'bob'], [7, 6, 'ann']);
+  const importLines = async (lines: string) =>
+    placesOf(await upload(ann, 'folders.csv?upsert', `id,parentId,login\n${lines}`));
+  const cycle = expect.stringContaining('below itself');
+  expect(await importLines('1,7,ann\n5,4,ann')).toEqual([cycle, cycle]);
+  expect(await query('{ folder(id: 1) { parentId } }')).toEqual({ folder: { parentId: null } });
+  expect(await importLines('1,6,ann\n5,4,ann')).not.toContainEqual(cycle);
 });

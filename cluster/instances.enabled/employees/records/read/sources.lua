@@ -358,7 +358,8 @@ end
 
 ---@return RelatedValues?
 local function list_all_levels(relation, max, meter)
-    -- A row with too many ancestors would belong in the list, but no walk from a matching row leads there.
+    -- A row with too many ancestors would belong in the list, but no walk from a matching row leads there. For descendants, a complete
+    -- list proves that no row below has a match, at any depth. Only a walk through the whole subtree could tell that it is too deep.
     if relation.limit ~= nil and relation.limit.matches_beyond and not relation.is_list then
         return nil
     end
