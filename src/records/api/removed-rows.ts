@@ -7,7 +7,14 @@ import type { ReadMode } from '../query/read-mode.js';
 import { createRowRead } from '../query/read.js';
 import type { MaskedRow } from '../store/masks.js';
 import type { Store } from '../store/store.js';
-import { addExact, formatExact, multiplyExact, parseExact, subtractExact } from '../values/exact-sum.js';
+import {
+  addExact,
+  formatExact,
+  multiplyExact,
+  parseExact,
+  roundToDigits,
+  subtractExact,
+} from '../values/exact-sum.js';
 import { getFieldType } from '../values/field-types.js';
 import { isAcceptedBy } from '../values/scalars.js';
 
@@ -67,6 +74,9 @@ async function lookUp(
     : computeFromValues(target, { ...read, space, field: operand });
 }
 
+/** MAX_DIGITS of values/arithmetic.lua. */
+const maxDigits = 37;
+
 const operators = {
   add: { exact: addExact, float: (a: number, b: number) => a + b },
   subtract: { exact: subtractExact, float: (a: number, b: number) => a - b },
@@ -81,7 +91,7 @@ function calculate(field: SpaceField, operator: Operator, terms: readonly unknow
 
   const numbers = terms.map((term) => parseExact(String(term)));
   if (!numbers.every((number) => number !== null)) throw new InvalidStoredValueError(field);
-  return formatExact(numbers.reduce(operator.exact));
+  return formatExact(numbers.reduce((a, b) => roundToDigits(operator.exact(a, b), maxDigits)));
 }
 
 /** Returns the value under the keys, or null if it does not have the type of the field. */

@@ -7,11 +7,7 @@ import {
   type Formula,
 } from '../model/derived.js';
 import { camelCase, snakeCase } from '../model/names.js';
-import {
-  listPermissionsToFollow,
-  listPermissionsToSelect,
-  listRelationPermissions,
-} from '../model/permissions.js';
+import { listPermissionsToFollow, listPermissionsToSelect } from '../model/permissions.js';
 import type { Rule } from '../model/rule.js';
 import { isId, isNumeric, lookUpSpace, type Space, type SpaceField } from '../model/space.js';
 import { listRelationKeys, type RelationKey } from '../query/filter-keys.js';
@@ -189,7 +185,7 @@ function parseTotal(take: 'count' | 'sum' | 'min' | 'max', keys: Keys, context: 
       `${operand.name} must be a number, a string, a date or a time, and neither an id nor an enum`,
     );
 
-  const sumType = { type: widenNumberTypes([operand.type]), isNullable: false };
+  const sumType = { type: widenNumberTypes([operand.type]), scale: operand.scale, isNullable: false };
   const valueType = take === 'sum' ? sumType : copyValueType(operand, relation.space);
   return { valueType, derivation: { ...derivation, operand, permissions } };
 }
@@ -214,9 +210,10 @@ function listFilterPermissions(filter: Rule, context: FormulaContext): readonly 
 
   const related = enterSpace(filter.space, context);
   const field = requireField(filter.by, filter.isList ? related : context);
-  // The walk of a filter cannot stop at a hidden reference.
-  const listPermissions = filter.isRecursive ? listRelationPermissions : listPermissionsToFollow;
-  return [...listPermissions({ space: filter.space, field }), ...listFilterPermissions(filter.rule, related)];
+  return [
+    ...listPermissionsToFollow({ space: filter.space, field }),
+    ...listFilterPermissions(filter.rule, related),
+  ];
 }
 
 function parseArithmetic(
@@ -228,10 +225,26 @@ function parseArithmetic(
     throw createError(context, `${kind} must be a list of 2 to ${maxTerms} fields and numbers`);
   const terms = given.map((term) => parseTerm(term, context));
   const permissions = terms.filter((term) => typeof term === 'object').flatMap(listPermissionsToSelect);
+  const type = widenNumberTypes(terms.map(getTermType));
   return {
-    valueType: { type: widenNumberTypes(terms.map(getTermType)) },
+    valueType: { type, scale: type === 'decimal' ? combineScales(kind, terms) : null },
     derivation: { kind, terms, permissions },
   };
+}
+
+/** Returns the decimal places of a result whose terms are padded to their scales. Null if no term has a scale. */
+function combineScales(
+  kind: 'add' | 'subtract' | 'multiply',
+  terms: readonly (SpaceField | string)[],
+): number | null {
+  if (terms.every((term) => typeof term === 'string' || term.scale === null)) return null;
+  const places = terms.map(countDecimalPlaces);
+  return kind === 'multiply' ? places.reduce((sum, count) => sum + count) : Math.max(...places);
+}
+
+function countDecimalPlaces(term: SpaceField | string): number {
+  if (typeof term === 'object') return term.scale ?? 0;
+  return /\.(\d+)/.exec(term)?.[1]?.length ?? 0;
 }
 
 /** Returns a field, or a constant as a string. */

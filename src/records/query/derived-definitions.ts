@@ -57,8 +57,6 @@ export interface Viewpoint {
   readonly spaces: readonly Space[];
   /** Returns the filter for the rule at a path of config.yaml. */
   getRuleFilter(space: Space, path: string | null): RowFilter;
-  /** Throws FORBIDDEN if a rule can hide one of the fields. */
-  assertVisible(space: Space, fields: readonly SpaceField[]): void;
   /** Returns the field itself, or its masked field if a rule can hide it. Throws FORBIDDEN if no node can evaluate that rule. */
   maskField(space: Space, field: SpaceField): SpaceField;
 }
@@ -170,8 +168,26 @@ export class DerivedDefinitions {
     return this.#translateRelatedFilter(filter, space);
   }
 
+  /** Defines the number of matches in a tree, and returns its name. Unlike a filter, a count can stop at a hidden reference. */
+  #addMatchCount(walk: RelationRule, rule: RowFilter): string {
+    const relation = this.#translateRelation(walk);
+    const name = `matches ${this.list.length}`;
+    this.list.push({
+      kind: 'related',
+      take: 'count',
+      relation,
+      rule,
+      space: walk.space,
+      name,
+      type: 'integer',
+    });
+    return name;
+  }
+
   #translateRelatedFilter(rule: RelationRule, space: Space): RowFilter {
-    if (rule.isRecursive) this.#viewpoint.assertVisible(space, [findField(rule.by, space)]);
+    const referenceRule = rule.isRecursive ? this.#getReferenceRule(rule) : everyRow;
+    if (referenceRule !== everyRow) return { [this.#addMatchCount(rule, referenceRule)]: { gt: 0 } };
+
     const hasMatch = createCompoundFilter({ $related: [this.#translateRelation(rule)] });
     if (rule.isList) return hasMatch;
 

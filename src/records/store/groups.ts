@@ -23,6 +23,7 @@ import {
   type ExactDecimal,
 } from '../values/exact-sum.js';
 import { isFloat } from '../values/field-types.js';
+import { padToScale } from '../values/scale.js';
 import type { GroupBudget } from './group-budget.js';
 import { forEachReply, type ListPart } from './lists.js';
 
@@ -135,7 +136,8 @@ class SumAccumulator {
 
   get total(): string | number | null {
     if (this.#count === 0) return null;
-    return isFloat(this.#field.type) ? this.#float : formatExact(this.#exact);
+    if (isFloat(this.#field.type)) return this.#float;
+    return padToScale(formatExact(this.#exact), this.#field.scale ?? 0);
   }
 
   get average(): string | number | null {

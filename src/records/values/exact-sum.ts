@@ -51,6 +51,21 @@ export const multiplyExact = (a: ExactDecimal, b: ExactDecimal): ExactDecimal =>
   exponent: a.exponent + b.exponent,
 });
 
+/** Rounds away the decimal places beyond `maxDigits` digits, half away from zero. The whole part stays exact. */
+export function roundToDigits(number: ExactDecimal, maxDigits: number): ExactDecimal {
+  const sign = number.amount < 0n ? -1n : 1n;
+  const magnitude = sign * number.amount;
+  const places = -number.exponent;
+  const digits = Math.max(String(magnitude).length, places);
+  const excess = Math.min(digits - maxDigits, places);
+  if (excess <= 0) return number;
+
+  const unit = 10n ** BigInt(excess);
+  const amount = sign * ((magnitude + unit / 2n) / unit);
+  // Rounding up can add a digit.
+  return roundToDigits({ amount, exponent: number.exponent + excess }, maxDigits);
+}
+
 /** Formats a number without an exponent, such as `-0.50`. */
 export function formatExact({ amount, exponent }: ExactDecimal): string {
   if (exponent >= 0) return String(amount * 10n ** BigInt(exponent));

@@ -66,7 +66,6 @@ const isTooExpensive = (error: unknown): boolean =>
 const createTaskViewpoint = (spaces: readonly Space[]): Viewpoint => ({
   spaces,
   getRuleFilter: () => everyRow,
-  assertVisible: () => {},
   maskField: (_space, field) => field,
 });
 

@@ -110,6 +110,9 @@ spaces:
       square: { multiply: [amount, amount] }
       inner: { count: coffers }
       nested: { count: coffers, filter: { coffers: {} } }
+      rooted: { count: coffers, filter: { ancestors: { id: { eq: 1 } } } }
+      forks: { count: coffers, filter: { descendants: {} } }
+      tops: { count: ancestors, filter: { not: { ancestors: {} }, descendants: { id: { eq: 5 } } } }
       placed: { count: ancestors, filter: { parent: {} } }
       size: { count: descendants }
       level: { count: ancestors }
@@ -363,6 +366,16 @@ cases:
           - { inner: 0, nested: 0, placed: 0, size: 0, level: 1 }
           - { inner: 2, nested: 0, placed: 0, size: 2, level: 0 }
           - { inner: 0, nested: 0, placed: 0, size: 0, level: 1 }
+  a walk in the filter of a derived field stops at a hidden reference:
+    claims: *ann
+    request: '{ coffers(filter: { id: { in: [1, 2, 4, 5] } }) { nodes { rooted forks tops } } }'
+    data:
+      coffers:
+        nodes:
+          - { rooted: 2, forks: 0, tops: 0 }
+          - { rooted: 0, forks: 0, tops: 0 }
+          - { rooted: 0, forks: 0, tops: 0 }
+          - { rooted: 0, forks: 0, tops: 1 }
   the result of a mutation has derived fields:
     claims: { sub: cid }
     request: 'mutation { addCube(input: { id: 9, owner: "cid", side: 2 }) { cube { volume } } }'

@@ -280,6 +280,7 @@ test.each([
   },
   { amount: '0.00', units: -1, extra: { room: { floor: '4' }, tip: 'none', at: {} } },
   { units: 0 },
+  { amount: '1e-37', units: 100 },
 ])('a removal returns the derived values that the row had: %j', async (fee) => {
   const feeId = Number(await run((db) => db.fees.add(fee)));
   const selection = '{ yearly net square rough floor tip paidAt teamTitle pay below }';

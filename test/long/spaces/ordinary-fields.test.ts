@@ -20,6 +20,17 @@ const { cluster, command, gateway, lua, plan, release, send } = useProject(
   {
     offers: { fields: offerFields, rows: [[1], [2, null, null, null], { id: 3, note: null }] },
     copies: { fields: offerFields, mutations: false },
+    costs: {
+      fields: fieldsOf('id:unsigned amount:decimal parent_id:unsigned?', {
+        amount: { scale: 2 },
+        parent_id: { references: 'costs' },
+      }),
+      derived: {
+        total: { sum: 'costs.amount' },
+        gross: { multiply: ['amount', '1.1'] },
+        whole: { add: ['amount', 'total'] },
+      },
+    },
     bills: {
       ...bills(),
       rows: [
@@ -80,6 +91,22 @@ test('a release names the rows beyond a new scale, and reads pad the other value
     { total: '0.125', note: null },
     { total: '1.50', note: null },
     { total: '1.00', note: '' },
+  ]);
+});
+
+test('totals and formulas of values from before a scale are padded too', async () => {
+  await lua(`local amount = require('decimal').new('1.5')
+    box.space.costs:insert({1, amount})
+    box.space.costs:insert({2, amount, 1})`);
+  const { costs } = await send(
+    '{ costs { nodes { total gross whole } groups(by: [AMOUNT]) { by { amount } sum { amount } max { amount } } } }',
+  );
+  expect(costs.nodes).toEqual([
+    { total: '1.50', gross: '1.650', whole: '3.00' },
+    { total: '0.00', gross: '1.650', whole: '1.50' },
+  ]);
+  expect(costs.groups).toEqual([
+    { by: { amount: '1.50' }, sum: { amount: '3.00' }, max: { amount: '1.50' } },
   ]);
 });
 
