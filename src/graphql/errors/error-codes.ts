@@ -94,7 +94,8 @@ export const errorCodeGroups = {
       retryable: false,
     },
     IDEMPOTENCY_KEY_REUSED: {
-      cause: 'The key was already used with other arguments, or [by another user](writes.md#retries).',
+      cause:
+        'The key was used with other arguments, [by another user](writes.md#retries), or before the mutation changed.',
       remedy: 'Use a new key for each action.',
       retryable: false,
     },

@@ -76,9 +76,13 @@ export const recordErrorKinds = {
 export const listRecordErrorCodes = ({ names }: Space): readonly string[] =>
   Object.keys(recordErrorKinds).map((suffix) => names.code + suffix);
 
-/** The idempotency key was already used with another operation or other arguments. Nothing was applied now. */
+/** A node stores only a hash of the first request, so it cannot tell these causes apart. */
+const keyReusedMessage =
+  'This idempotency key was used for another request, or before a release changed the mutation or its rules. If this is a retry, its first attempt may have been applied: check that before you use a new key';
+
+/** The idempotency key was already used with another fingerprint. Nothing was applied now. */
 export class IdempotencyKeyReusedError extends StoreError {
-  constructor(idempotencyKey: string, message = 'This idempotency key was used for another request') {
+  constructor(idempotencyKey: string, message = keyReusedMessage) {
     super('IDEMPOTENCY_KEY_REUSED', message, { idempotencyKey });
   }
 }

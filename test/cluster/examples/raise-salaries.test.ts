@@ -102,7 +102,7 @@ test('a repetition gets the first result, and changes nothing, although the empl
   );
   expect(await ask(raise('Developer', 10, 'once'))).toEqual(first);
   expect(await salaryOf(2)).toEqual({ employee: { salary: 9000 } });
-  const reused = [['IDEMPOTENCY_KEY_REUSED', 'This idempotency key was used for another request']];
+  const reused = [['IDEMPOTENCY_KEY_REUSED', expect.stringContaining('was used for another request')]];
   expect(await ask(raise('Developer', 20, 'once'))).toEqual(reused);
   expect(await ask(raise('Developer', 10, 'once'), 'another clerk')).toEqual(reused);
 });

@@ -27,20 +27,30 @@ beforeAll(async () => {
   before = await startWithResults({
     grown: `t.object('Receipt', { total: t.int })`,
     retyped: 't.string',
+    newArgs: 't.int',
+    optionalArgs: 't.int',
+    newWrites: 't.int',
     shortened: 't.list(t.int)',
   });
   after = await startWithResults({
     grown: `t.object('Receipt', { total: t.int, currency: t.string })`,
     retyped: 't.int',
+    newArgs: 't.int, args: { script: t.string, note: t.nullable(t.string) }',
+    optionalArgs: 't.int, args: { script: t.string, note: t.optional(t.string) }',
+    newWrites: `t.int, writes: ['notes']`,
     shortened: 't.list(t.int, { max: 1 })',
   });
 });
 afterAll(() => Promise.all([before?.stop(), after?.stop()]));
 
-describe('after a change of the result type, a retry', () => {
+describe('after a change of its mutation, a retry', () => {
   const outdated = expect.stringMatching(/^RESULT_ERASED: .*declares another result.*were applied/);
+  const changed = expect.stringMatching(/^IDEMPOTENCY_KEY_REUSED: .*before a release.*may have been applied/);
 
   test.each([
+    ['gets its result despite a new optional argument', 'optionalArgs', 1, '', 1],
+    ['with other args is told that it may have been applied', 'newArgs', 1, '', changed],
+    ['with other writes is told that it may have been applied', 'newWrites', 1, '', changed],
     ['gets the fields that were stored', 'grown', { total: 1 }, '{ total }', { total: 1 }],
     ['is told that a new field was not stored', 'grown', { total: 1 }, '{ currency }', outdated],
     ['is told that the result has another type', 'retyped', 'one', '', outdated],
