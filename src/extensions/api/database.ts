@@ -98,7 +98,8 @@ interface GetWithDerived<Name extends SpaceName> {
     id: Id<Name>,
     options: DerivedOption<Derived>,
   ): Promise<Row<Name, NoInfer<Derived>> | null>;
-  // This overload must be the last, so that `ids.map(db.users.get)` has its type.
+  // This overload must be the last, so that `ids.map(db.users.get)` has its type. With a type parameter here, the compiler would
+  // infer `id` in a fake, but `db[name].get(1)` would not compile for several names.
   /** Resolves to the row with this id, or to null if no such row exists. */
   get(id: Id<Name>): Promise<Row<Name> | null>;
 }

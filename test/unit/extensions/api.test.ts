@@ -86,6 +86,8 @@ mutation(hire, () => {}, (written) => written.teams.length);
 declare const member: Row<'members'>;
 export const fake: Database['users'] = { get: async (id) => ({ ...member, id }), find: async () => [member], count: async () => 1, groups: async () => [] };
 export const fakeWithDerived: Pick<Database['members'], 'get'> = { get: async (id: number) => ({ ...member, id }) };
+declare const fullMember: Row<'members', 'twice'>;
+export const wholeFake: Database['members'] = { ...fakeWithDerived, find: async () => [fullMember], count: async () => 1, groups: async () => [] };
 export const getAny = <Name extends 'users' | 'members'>(name: Name) => none[name].get(1).then((row) => row?.name);
 export const getFrom = <Name extends 'users' | 'members'>(table: Database[Name]) => table.get(1);
 export const getTwice = <Name extends 'members'>(name: Name) => none[name].get(1, { derived: ['twice'] }).then((row) => row?.twice);
