@@ -15,7 +15,7 @@ export const userChanged: Result = {
   errors: [
     {
       message: 'The user has changed since this operation began: start it again as the current user',
-      extensions: { code: 'UNAUTHENTICATED', userChanged: true },
+      extensions: { code: 'UNAUTHENTICATED' },
     },
   ],
 };
