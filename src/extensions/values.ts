@@ -1,4 +1,5 @@
 import { GraphQLID } from 'graphql';
+import { claimFirstOccurrence } from '../base/first-occurrence.js';
 import { BadInputError, parseEach } from '../base/errors.js';
 import { asObject } from '../base/json.js';
 import { markAsCustomRow } from '../records/api/custom-rows.js';
@@ -189,15 +190,12 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
 
 type ListShape = Extract<TypeShape, { kind: 'list' }>;
 
-const warnedLists = new WeakSet<ListShape>();
-
 /** Warns once of a list beyond its `max`. Refuses it only before a commit: a client would repeat a mutation that seems to have failed. */
 function reportLongList(shape: ListShape, length: number, { path, isCommitted }: ResultOptions): void {
   const { max } = shape;
   const fix = 'return fewer items, or raise max';
-  if (!warnedLists.has(shape))
+  if (claimFirstOccurrence(shape, 'long list'))
     process.emitWarning(`${path} has ${length} items, but its t.list has max: ${max}; ${fix}`);
-  warnedLists.add(shape);
   if (isCommitted) return;
   throw createReadLimitError(
     `A list in the result exceeds its max of ${max} items: ${fix}`,

@@ -1,4 +1,5 @@
 import { randomInt, randomUUID } from 'node:crypto';
+import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { BadInputError } from '../../base/errors.js';
 import { LazyPromise } from '../../base/lazy-promise.js';
 import { waitForMicrotasks } from '../../base/microtasks.js';
@@ -17,7 +18,7 @@ import {
 } from '../../records/query/write.js';
 import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
 import type { Claim } from '../contention/claims.js';
-import type { DatabaseUser, ProjectFunction } from '../declaration.js';
+import type { DatabaseUser } from '../declaration.js';
 import { CallSite } from './call-site.js';
 import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments, type Method } from './extra-arguments.js';
@@ -265,12 +266,8 @@ export class UnitOfWork {
   }
 }
 
-/** The functions of the project that have had the warning. */
-const staleReaders = new WeakSet<ProjectFunction>();
-
 function warnOfStaleRead({ root, run, place, name }: DatabaseUser, space: Space): void {
-  if (staleReaders.has(run)) return;
-  staleReaders.add(run);
+  if (!claimFirstOccurrence(run, 'stale read')) return;
   const fix =
     root === 'Mutation'
       ? 'Return the result from the first function, and remove the second'

@@ -1,3 +1,4 @@
+import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { BadInputError } from '../../base/errors.js';
 import { resolveConnection } from '../../records/api/connection.js';
 import { parsePageRequest } from '../../records/api/page.js';
@@ -112,19 +113,16 @@ export function createReadMethods(
   };
 }
 
-const warnedOperations = new WeakSet<DatabaseUser>();
-
 /**
  * Warns once if an operation counts a space with a row-level read rule, and does not declare the option `rows`. The count
  * then covers only the rows that the caller may read, so a check such as "at most 10 bookings" misses the bookings of
  * other users. A developer who tests without a token sees all rows, and would not notice.
  */
 function warnOfPartialCount(operation: DatabaseUser, space: Space): void {
-  if (operation.rows !== undefined || warnedOperations.has(operation)) return;
+  if (operation.rows !== undefined) return;
   const hasReadRule = findRulePath(space, 'read') !== null;
-  if (!hasReadRule) return;
+  if (!hasReadRule || !claimFirstOccurrence(operation, 'partial count')) return;
 
-  warnedOperations.add(operation);
   process.emitWarning(
     `${operation.place}: ${operation.name} counts only the ${space.name} that its caller may read. Declare rows: 'all' to count all of them, or rows: 'visible' to keep that`,
   );

@@ -1,5 +1,6 @@
+import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { StoreError } from '../../records/model/errors.js';
-import type { DatabaseUser, ProjectFunction } from '../declaration.js';
+import type { DatabaseUser } from '../declaration.js';
 import type { CallSite } from './call-site.js';
 import type { PassedRow } from './input-paths.js';
 
@@ -32,8 +33,6 @@ export interface WriteCall {
   readonly site: CallSite | undefined;
 }
 
-const warnedRefusals = new WeakMap<ProjectFunction, Set<string>>();
-
 /**
  * Logs the line of a refused write, which a client must not get. Most refusals are ordinary, so each line is logged once for each
  * error code. The message of the error is left out, because it can have personal data.
@@ -45,11 +44,7 @@ export function warnOfRefusedWrite(
 ): void {
   const place = site?.format() ?? operation.place;
   const code = error instanceof StoreError ? error.code : 'BAD_USER_INPUT';
-  const refusal = `${place} ${code}`;
-  const warned = warnedRefusals.get(operation.run) ?? new Set();
-  if (warned.has(refusal)) return;
-  warned.add(refusal);
-  warnedRefusals.set(operation.run, warned);
+  if (!claimFirstOccurrence(operation.run, `refused write ${place} ${code}`)) return;
   process.emitWarning(
     `${place}: write ${position} of ${operation.name}, to ${row.space.name}, was refused with ${code}`,
   );

@@ -1,3 +1,4 @@
+import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
 import { ReadNotRepeatableError } from '../../records/model/errors.js';
 import { findSpace, type Space } from '../../records/model/space.js';
@@ -100,12 +101,9 @@ const obstacleTexts: Readonly<Record<Obstacle, string>> = {
   engine: 'read both memtx and vinyl',
 };
 
-const warnedKinds = new WeakSet<TaskKind>();
-
 /** Warns once for each kind. */
 export function warnOfUncheckedFilter(kind: TaskKind, obstacle: Obstacle): void {
-  if (warnedKinds.has(kind)) return;
-  warnedKinds.add(kind);
+  if (!claimFirstOccurrence(kind, 'unchecked filter')) return;
   process.emitWarning(
     `${kind.place}: ${kind.name} can write a row that no longer matches each.filter, because a commit cannot ${obstacleTexts[obstacle]} to check it. To rule that out, filter by stored fields of the row`,
   );

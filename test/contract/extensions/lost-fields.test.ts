@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { route } from '../../../src/extensions/api.js';
 import { warnOfDoubledFields } from '../../../src/extensions/database/plain-rows.js';
@@ -23,6 +24,10 @@ const declared = route(
     const { workers } = Object(db);
     const row = await workers.get(1);
     const [group] = await workers.groups({ sum: ['pay'] });
+    if (source === 'presence') {
+      const isEqual = isDeepStrictEqual(row, await workers.get(1));
+      return Response.json({ isIn: name in row, isOwn: Object.hasOwn(row, name), isEqual });
+    }
     workers.update(1, row);
     if (source === 'assigned') row[name] = 1;
     const value = source === 'group' ? group.sum[name] : row[name];
@@ -76,6 +81,10 @@ test('a row with lost fields can be awaited, copied, written and extended', asyn
   expect(await (await read('row/wage')).json()).toEqual({ value: 5, row });
   expect(await (await read('row/color')).json()).toEqual({ row });
   expect(await (await read('assigned/salary')).json()).toEqual({ value: 1, row: { ...row, salary: 1 } });
+});
+
+test('a lost field is not in its row', async () => {
+  expect(await (await read('presence/salary')).json()).toEqual({ isIn: false, isOwn: false, isEqual: true });
 });
 
 test('a field that rows have under two names gets a warning', () => {
