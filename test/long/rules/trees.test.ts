@@ -265,11 +265,12 @@ test('not of descendants needs no walk through a large subtree without a match',
   );
 });
 
+const importLines = async (lines: string) =>
+  placesOf(await upload(ann, 'folders.csv?upsert', `id,parentId,login\n${lines}`));
+
 test('an import finds a cycle through hidden rows, but does not tell where a hidden row is', async () => {
   await store('folders', [1, null, 'ann'], [2, 1, 'bob'], [3, 2, 'bob'], [4, 3, 'ann']);
   await store('folders', [5, null, 'ann'], [6, 5, 'bob'], [7, 6, 'ann']);
-  const importLines = async (lines: string) =>
-    placesOf(await upload(ann, 'folders.csv?upsert', `id,parentId,login\n${lines}`));
   const cycle = expect.stringContaining('below itself');
   expect(await importLines('1,7,ann\n5,4,ann')).toEqual([cycle, cycle]);
   expect(await query('{ folder(id: 1) { parentId } }')).toEqual({ folder: { parentId: null } });
