@@ -171,6 +171,26 @@ put_gateway_passwords() {
   print_password GATEWAY_NEXT_PASSWORD | put_secret "$1" /etc/employees/gateway.next-password
 }
 
+# True if the host $1 responds, and has no file $2 with content. If ssh itself fails, its status is 255.
+lacks_file() {
+  status=0
+  on "$1" test -s "$2" </dev/null || status=$?
+  [ "$status" -eq 1 ]
+}
+
+# Fails if a proxy on the given hosts could not start. install.sh would notice that only after other hosts have changed.
+require_proxy_files() (
+  # A file of the project reaches the host later.
+  certificate=$(sed -n '\| crt /opt/employees/|d; s|^ *bind .* crt \(/[^ ]*\).*|\1|p' "$files/haproxy.cfg" | head -n 1)
+  for host in "$@"; do
+    has_unit "$host" employee-proxy || continue
+    if [ -n "$certificate" ] && lacks_file "$host" "$certificate"; then
+      fail "Nothing was changed: on $host, $certificate must have the certificate chain and the private key"
+    fi
+    if lacks_file "$host" /usr/sbin/haproxy; then fail "Nothing was changed: install HAProxy as /usr/sbin/haproxy on $host"; fi
+  done
+)
+
 install_host() {
   echo "Installing $1"
   copy_project "$1" /opt/employees
@@ -291,6 +311,7 @@ install() {
     fi
   done
   hosts=${named_hosts:-$(list_hosts employee-)}
+  require_proxy_files $hosts
   admit_nodes "$founders" $hosts
   for host in $hosts; do install_host "$host"; done
   # With only some hosts, the cluster can still be incomplete.
@@ -305,6 +326,7 @@ install() {
 }
 
 release() {
+  require_proxy_files $(list_hosts employee-proxy)
   plan
   admit_nodes new-nodes $(list_hosts employee-)
   for host in $(list_hosts employee-); do install_host "$host"; done

@@ -40,7 +40,14 @@ search() {
 
 # A short password can be an ordinary word.
 sed -n 's/^[A-Za-z0-9_]*PASSWORD=\(.\{16,\}\)$/\1/p' "$files/passwords.env" >"$scratch/passwords"
-if [ -s "$scratch/passwords" ]; then search "$scratch/readable" -f "$scratch/passwords" >>"$scratch/secrets"; fi
+grep -iE '\.(tar|t?gz|t?bz2?|t?xz|t?zst|lz4|zip|7z|rar)$' "$scratch/readable" >"$scratch/archives" || true
+if [ -s "$scratch/passwords" ]; then
+  search "$scratch/readable" -f "$scratch/passwords" >>"$scratch/secrets"
+  # Every system has gzip. Archives of other formats are only reported.
+  while IFS= read -r path; do
+    if gzip -dc -- "$path" 2>/dev/null | grep -qF -f "$scratch/passwords"; then printf '%s\n' "$path"; fi
+  done <"$scratch/archives" >>"$scratch/secrets"
+fi
 git -c core.quotePath=false check-ignore --stdin <"$scratch/readable" >"$scratch/ignored" 2>/dev/null || true
 search "$scratch/ignored" -e 'PRIVATE KEY-----' >>"$scratch/secrets"
 
@@ -58,6 +65,8 @@ fi
 report 'Not copied, because only the owner can read them, or they have a secret:' <"$scratch/secrets"
 grep -vxF -f "$scratch/secrets" "$scratch/ignored" |
   report "Copied, although git ignores them. Exclude any secret in $files/rsync-filter:"
+grep -vxF -f "$scratch/secrets" "$scratch/archives" |
+  report "Copied, although archives can hide secrets. Exclude any secret in $files/rsync-filter:"
 
 # H also removes an earlier copy from a host. ? stands for a character that the listing escapes, or that is special in a pattern.
 sed -e 's/\\#[0-7]\{3\}/?/g' -e 's/[[*\\]/?/g' -e 's|^|H /|' "$scratch/secrets"

@@ -131,6 +131,16 @@ const deploymentCommands: CommandDefinitions = {
         description: 'Serve HTTPS with this PEM file, which is on the hosts of the proxies',
         default: 'none',
       },
+      '--expose': {
+        placeholder: 'path',
+        description: 'Forward this path besides /graphql and /routes, or / for all. Repeatable',
+        default: 'none',
+      },
+      '--staff': {
+        placeholder: 'network',
+        description: 'Forward all paths for this network. Repeatable',
+        default: 'none',
+      },
       '--platform': {
         placeholder: 'name',
         description: 'systemd, compose or kubernetes',

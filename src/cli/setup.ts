@@ -19,6 +19,7 @@ export async function runSetupCommand(args: CommandArguments): Promise<number> {
   const isQuiet = args.has('--quiet');
   printLines(describeFiles(result, { listsKeptFiles: !isQuiet }));
   if (!isQuiet && plan.deployment.notes.length > 0) printLines(['', ...plan.deployment.notes]);
+  for (const warning of plan.warnings) process.stderr.write(`${warning}\n`);
   if (result.problems.length > 0) throw new OperatorError('deploy/ is not up to date', result.problems);
 
   if (!isQuiet) printLines(['', ...describeNextSteps(plan)]);
@@ -36,6 +37,7 @@ function parseChoices(args: CommandArguments): SetupChoices {
       archive: args.getValue('--archive'),
       certificate: args.getValue('--certificate'),
     },
+    exposure: { paths: args.getValues('--expose'), staff: args.getValues('--staff') },
     allowsNewPasswords: args.has('--new-passwords'),
   };
 }
@@ -61,6 +63,7 @@ function describeNextSteps({
   lacksAuthentication,
   gatewaySettings,
   deployment,
+  exposures,
   previous,
   platform,
 }: SetupPlan): readonly string[] {
@@ -68,7 +71,10 @@ function describeNextSteps({
     return [`Next: set up authentication in ${gatewaySettings.path}`, `Then: ${deployment.nextStep}`];
   const isFirstRun = previous?.platform !== platform;
   const hasOtherHosts = platform === 'systemd' && !isDeepStrictEqual(deployment.hosts, previous?.hosts);
-  return [isFirstRun || hasOtherHosts ? `Next: ${deployment.nextStep}` : 'deploy/ is up to date'];
+  const hasOtherPaths = !isDeepStrictEqual(exposures, previous?.exposures);
+  if (hasOtherPaths && !isFirstRun && platform === 'compose')
+    return ['Next: restart the service balancer, if it runs'];
+  return [isFirstRun || hasOtherHosts || hasOtherPaths ? `Next: ${deployment.nextStep}` : 'deploy/ is up to date'];
 }
 
 function printLines(lines: readonly string[]): void {

@@ -1,5 +1,6 @@
 /* What differs between systemd, Docker Compose and Kubernetes: the addresses of the nodes, and the files. */
 import { ConfigError } from '../../base/errors.js';
+import { describeExposure, type Exposure, restrictProxy } from './exposure.js';
 import { parseGatewayPort } from './gateway-settings.js';
 import { decideHosts, hasLoopbackNode, type HostChoices, type Hosts, loopbackAddress } from './hosts.js';
 import type { ProductionConfig } from './production-config.js';
@@ -14,6 +15,7 @@ interface PlatformInput {
   readonly choices: HostChoices;
   readonly previousHosts: Hosts | undefined;
   readonly gatewaySettings: GeneratedFile;
+  readonly exposure: Exposure | undefined;
 }
 
 export interface Deployment {
@@ -29,7 +31,6 @@ export interface Deployment {
 }
 
 const imageFiles = ['Dockerfile', 'Dockerfile.dockerignore'];
-const composeFiles = ['compose/compose.yaml', 'compose/haproxy.cfg'];
 const kubernetesFiles = [
   'kubernetes/kustomization.yaml',
   'kubernetes/namespace.yaml',
@@ -53,7 +54,7 @@ export const deploymentPlanners: Readonly<Record<Platform, (input: PlatformInput
   kubernetes: planKubernetes,
 };
 
-async function planSystemd({ config, choices, previousHosts, gatewaySettings }: PlatformInput) {
+async function planSystemd({ config, choices, previousHosts, gatewaySettings, exposure }: PlatformInput) {
   const declared = { names: config.listNodeNames(), replicaSetCount: config.countReplicaSets() };
   const hosts = decideHosts(declared, choices, previousHosts);
   config.keepNodes(Object.keys(hosts.nodes));
@@ -69,12 +70,14 @@ async function planSystemd({ config, choices, previousHosts, gatewaySettings }: 
     configPath: 'deploy/config.yaml',
     files: await buildSystemdFiles(hosts, {
       gatewayPort: parseGatewayPort(gatewaySettings),
+      exposure,
       hasOwnDirectories: config.namesDataDirectories(),
       isNodeOnLoopback,
     }),
     hosts,
     notes: [
       ...describeHosts(hosts, previousHosts),
+      ...describeExposure(exposure),
       ...describeSingleServer(hosts, { isNodeOnLoopback, memoryLimitBytes: config.findMemoryLimit() }),
       ...describeGrowth(hosts, previousHosts),
     ],
@@ -82,7 +85,7 @@ async function planSystemd({ config, choices, previousHosts, gatewaySettings }: 
   };
 }
 
-async function planCompose({ config, choices }: PlatformInput): Promise<Deployment> {
+async function planCompose({ config, choices, exposure }: PlatformInput): Promise<Deployment> {
   assertNoHosts(choices);
   config.advertise((node) => node);
   const nodes = config.listNodeNames().join(', ');
@@ -90,10 +93,12 @@ async function planCompose({ config, choices }: PlatformInput): Promise<Deployme
   const serviceNotes = hasOtherNodes
     ? [`Edit deploy/compose/compose.yaml: it needs a service and a volume for each of ${nodes}`]
     : [];
+  const copies = await readDeployFiles([...imageFiles, 'compose/compose.yaml']);
+  const proxyConfig = await readShippedFile('deploy/compose/haproxy.cfg');
   return {
     configPath: 'deploy/config.yaml',
-    files: await readDeployFiles([...imageFiles, ...composeFiles]),
-    notes: [...serviceNotes, foundingNote],
+    files: [...copies, restrictProxy(proxyConfig, exposure)],
+    notes: [...serviceNotes, ...describeExposure(exposure), foundingNote],
     nextStep:
       'docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build',
   };

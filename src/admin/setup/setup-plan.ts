@@ -4,6 +4,7 @@ import { ConfigError } from '../../base/errors.js';
 import { parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
 import { findNearestProject } from '../../config/project-config.js';
 import { readProjectName } from '../../config/project-name.js';
+import { decideExposure, defaultExposure, type Exposure, namesExposure, openProxyWarning } from './exposure.js';
 import { buildGatewaySettings, choosesAuthentication, completeTrustedProxies } from './gateway-settings.js';
 import type { HostChoices } from './hosts.js';
 import { assertPortablePasswords, completePasswords } from './passwords.js';
@@ -16,6 +17,8 @@ export interface SetupChoices {
   /** Undefined keeps the platform of the previous run. */
   readonly platform: Platform | undefined;
   readonly hosts: HostChoices;
+  /** The values of `--expose` and `--staff`. An empty list keeps the values of the previous run. */
+  readonly exposure: Exposure;
   /** Allows new passwords, although an earlier run has generated some. */
   readonly allowsNewPasswords: boolean;
 }
@@ -25,6 +28,8 @@ export interface SetupPlan {
   readonly platform: Platform;
   readonly previous: SetupState | null;
   readonly deployment: Deployment;
+  readonly exposures: SetupState['exposures'];
+  readonly warnings: readonly string[];
   readonly config: GeneratedFile;
   /** The hash of the spaces and permissions of the project. */
   readonly declarationHash: string;
@@ -41,6 +46,7 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
   const stateText = await project.read(statePath);
   const previous = stateText === null ? null : parseState(stateText);
   const platform = choices.platform ?? previous?.platform ?? 'systemd';
+  const proxy = planProxy(choices.exposure, { platform, previous });
 
   const overrides = await preferExisting(project, await readShippedFile('deploy/overrides.yaml'));
   const firstSettings = await buildGatewaySettings(platform, await readProjectName(source.path));
@@ -51,20 +57,39 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
     choices: choices.hosts,
     previousHosts: previous?.hosts,
     gatewaySettings,
+    exposure: proxy.exposures?.[platform],
   });
   const config = { path: deployment.configPath, text: productionConfig.toString() };
   assertSameDeclaration(config, source.declarationHash);
 
-  const generatedPaths = Object.keys(previous?.checksums ?? {});
-  const hasRunForPlatform = generatedPaths.some((path) => path.startsWith(`deploy/${platform}/`));
-  const mustExist = hasRunForPlatform && !choices.allowsNewPasswords;
+  const mustExist = hasRunFor(platform, previous) && !choices.allowsNewPasswords;
   const variables = productionConfig.listPasswordVariables();
   const passwords = await planPasswords(project, { platform, variables, mustExist });
 
   const { declarationHash } = source;
   const lacksAuthentication = !choosesAuthentication(gatewaySettings);
   const files = { config, passwords, overrides, gatewaySettings };
-  return { project, platform, previous, deployment, declarationHash, lacksAuthentication, ...files };
+  return { project, platform, previous, deployment, declarationHash, lacksAuthentication, ...proxy, ...files };
+}
+
+function hasRunFor(platform: Platform, previous: SetupState | null): boolean {
+  const generatedPaths = Object.keys(previous?.checksums ?? {});
+  return generatedPaths.some((path) => path.startsWith(`deploy/${platform}/`));
+}
+
+/** @throws ConfigError */
+function planProxy(given: Exposure, { platform, previous }: Pick<SetupPlan, 'platform' | 'previous'>): Pick<SetupPlan, 'exposures' | 'warnings'> {
+  const exposures = previous?.exposures;
+  if (platform === 'kubernetes') {
+    if (namesExposure(given))
+      throw new ConfigError('--expose and --staff are not for Kubernetes', ['list the paths in your Ingress']);
+    return { exposures, warnings: [] };
+  }
+
+  const current = hasRunFor(platform, previous) ? exposures?.[platform] : defaultExposure;
+  const exposure = decideExposure(given, current);
+  if (exposure === undefined) return { exposures, warnings: [openProxyWarning] };
+  return { exposures: { ...exposures, [platform]: exposure }, warnings: [] };
 }
 
 /** Reads the config.yaml that the user edits. CLUSTER_CONFIG is ignored, because it often names the file of production. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ConfigError, getErrorMessage } from '../../base/errors.js';
+import { exposureSchema } from './exposure.js';
 
 export const platforms = ['systemd', 'compose', 'kubernetes'] as const;
 export type Platform = (typeof platforms)[number];
@@ -18,6 +19,8 @@ const stateSchema = z.strictObject({
       isSingleServer: z.literal(true).optional(),
     })
     .optional(),
+  /** What the proxy of each platform forwards. */
+  exposures: z.partialRecord(z.enum(platforms), exposureSchema).optional(),
   /** The SHA-256 of each file as `setup` has last generated it, by its path. A file with another checksum has been edited. */
   checksums: z.record(z.string(), z.string()),
 });

@@ -1,3 +1,4 @@
+import { type Exposure, restrictProxy } from './exposure.js';
 import { hasLoopbackGateway, type Hosts, listProxyHosts, listServices } from './hosts.js';
 import { type GeneratedFile, readShippedFile } from './project-files.js';
 import { buildProxyConfig, httpPort } from './proxy-config.js';
@@ -17,6 +18,7 @@ const copiedFiles = [
 
 interface ServiceOptions {
   readonly gatewayPort: number;
+  readonly exposure: Exposure | undefined;
   /** True if the data of a node is not where deploy.sh looks for it. */
   readonly hasOwnDirectories: boolean;
   readonly isNodeOnLoopback: boolean;
@@ -28,7 +30,8 @@ export async function buildSystemdFiles(
   options: ServiceOptions,
 ): Promise<readonly GeneratedFile[]> {
   const copies = await Promise.all(copiedFiles.map((name) => readShippedFile(`deploy/systemd/${name}`)));
-  return [...copies, buildServiceList(hosts, options), await buildProxyConfig(hosts, options.gatewayPort)];
+  const proxyConfig = await buildProxyConfig(hosts, options.gatewayPort);
+  return [...copies, buildServiceList(hosts, options), restrictProxy(proxyConfig, options.exposure)];
 }
 
 /** Describes for the user what runs where, and what `setup` has left out. */

@@ -31,7 +31,7 @@ export async function writeSetup(plan: SetupPlan): Promise<SetupResult> {
     checksums[file.path] = computeChecksum(file.text);
   }
   const hosts = deployment.hosts ?? plan.previous?.hosts;
-  const stateText = formatState({ platform, hosts, checksums });
+  const stateText = formatState({ platform, hosts, exposures: plan.exposures, checksums });
   outcomes.set(statePath, await project.write({ path: statePath, text: stateText }));
 
   return { outcomes, problems: await findProblems(plan, outcomes) };

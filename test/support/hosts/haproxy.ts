@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { defaultExposure, restrictProxy } from '../../../src/admin/setup/exposure.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { Launched } from '../processes/launched.js';
@@ -17,7 +18,7 @@ export const hasHAProxy = (): Promise<boolean> =>
     () => false,
   );
 
-/** HAProxy with the configuration of deploy/compose, in front of gateways on this machine. */
+/** HAProxy with the configuration that setup writes for Compose, in front of gateways on this machine. */
 export class HAProxy {
   readonly url: string;
   /** Has the gateways at 127.0.0.1 at first. */
@@ -31,7 +32,7 @@ export class HAProxy {
   }
 
   /** Resolves when it accepts connections. `gatewayPorts` has one port for each server of the configuration. */
-  static async start(directory: string, gatewayPorts: readonly number[]): Promise<HAProxy> {
+  static async start(directory: string, gatewayPorts: readonly number[], exposure = defaultExposure): Promise<HAProxy> {
     if (!(await hasHAProxy())) throw new Error('There is no HAProxy: install it, and put it on the PATH');
     const [port = 0] = await findFreePorts(1);
     const ports = [...gatewayPorts];
@@ -43,7 +44,7 @@ export class HAProxy {
       .replace('parse-resolv-conf', `nameserver test 127.0.0.1:${await dns.start()}`)
       .replaceAll(/^( +server \S+ \S+):\d+$/gm, (_line, server: string) => `${server}:${ports.shift()}`);
     const path = join(directory, 'haproxy.cfg');
-    await writeFile(path, local);
+    await writeFile(path, restrictProxy({ path, text: local }, { ...exposure, paths: [...exposure.paths, '/livez'] }).text);
     const haproxy = new HAProxy(
       `http://127.0.0.1:${port}`,
       dns,

@@ -20,6 +20,7 @@ test('no secret reaches a host, and earlier copies are removed', async () => {
     cat deploy/systemd/passwords.env >leak.txt
     cat deploy/systemd/gateway.env >deploy/systemd/gateway.env.leak
     echo '-----BEGIN PRIVATE KEY-----' >leak-account; echo leak-account >.gitignore
+    tar czf 'leak 2.tgz' deploy/systemd/*.env
     chmod -R go= deploy`);
   expect(copied).not.toContain('leak');
   for (const path of ['public.txt', 'deploy/config.yaml', 'deploy/systemd/install.sh'])
@@ -30,4 +31,24 @@ test('private code stops the copy', async () => {
   await expect(copyAfter('touch plugins.ts; chmod 600 plugins.ts')).rejects.toThrow(
     /is private.*\n +plugins\.ts/,
   );
+});
+
+test('an archive without a known password is copied with a notice', async () => {
+  const output = await copyAfter('exec 2>&1; tar czf settings.tgz deploy/systemd/gateway.env; touch keys.ZIP');
+  expect(output).toMatch(/archives can hide secrets.*\n +keys\.ZIP\n +settings\.tgz\n/);
+  expect(output).toContain('copy/settings.tgz');
+});
+
+test.each(['restore', 'install', 'release'])('%s notices a missing certificate first', async (command) => {
+  const project = await createProject();
+  await project.setUp({ ...threeHosts, certificate: '/etc/ssl/api.pem' });
+  // This ssh only records its commands, and fails as `test` does for a missing file.
+  await project.write('ssh', '#!/bin/sh\necho "$*" >>ssh.log\nexit 1\n');
+  const script = `umask 022; chmod +x ssh; mkdir -p node_modules/.bin; ln -s /bin/true node_modules/.bin/employee-gateway
+    PATH="$PWD:$PATH" deploy/systemd/deploy.sh ${command}`;
+
+  expect(() => execFileSync('sh', ['-ec', script], { cwd: project.folder, stdio: 'pipe' })).toThrow(
+    'Nothing was changed: on db1, /etc/ssl/api.pem must have the certificate',
+  );
+  expect(await project.read('ssh.log')).toMatch(/^.* 'test' '-s' \S+\n$/);
 });

@@ -31,7 +31,7 @@ export async function createProject(config = exampleConfig) {
     edit: async (path: string, from: string | RegExp, to: string) =>
       write(path, (await read(path)).replace(from, to)),
     readCluster: (path = 'deploy/config.yaml') => readClusterConfig(locate(path)),
-    async setUp({ platform, allowsNewPasswords = false, ...given }: Choices = {}) {
+    async setUp({ platform, allowsNewPasswords = false, exposure = { paths: [], staff: [] }, ...given }: Choices = {}) {
       const hosts = {
         nodes: [],
         gateways: [],
@@ -40,8 +40,8 @@ export async function createProject(config = exampleConfig) {
         archive: undefined,
         ...given,
       };
-      const plan = await planSetup(folder, { platform, allowsNewPasswords, hosts });
-      return { ...(await writeSetup(plan)), notes: plan.deployment.notes };
+      const plan = await planSetup(folder, { platform, allowsNewPasswords, hosts, exposure });
+      return { ...(await writeSetup(plan)), notes: plan.deployment.notes, warnings: plan.warnings };
     },
   };
 }

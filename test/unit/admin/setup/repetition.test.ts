@@ -141,3 +141,44 @@ test('a damaged setup.json is refused with advice', async () => {
   await project.write('deploy/setup.json', '<<<<<<< HEAD');
   await expect(project.setUp()).rejects.toThrow('take the file from version control');
 });
+
+test.each([
+  { platform: 'systemd', ...threeHosts },
+  { platform: 'compose' },
+] as const)('a new proxy for $platform forwards only the API, and remembers further paths', async (choices) => {
+  const project = await createProject();
+  const readProxy = () => project.read(`deploy/${choices.platform}/haproxy.cfg`);
+  expect((await project.setUp(choices)).warnings).toEqual([]);
+  expect(await readProxy()).toMatch(/http-request deny .* unless is_public\n/);
+
+  await project.setUp({ exposure: { paths: ['/export/'], staff: [] } });
+  await project.setUp({ exposure: { paths: [], staff: ['10.0.0.0/8'] } });
+  await project.setUp();
+  expect(await readProxy()).toContain('path_beg /export/\n  acl is_staff src 10.0.0.0/8\n');
+
+  await project.setUp({ exposure: { paths: ['none'], staff: ['none'] } });
+  expect(await readProxy()).not.toMatch(/export|is_staff/);
+});
+
+test('a proxy of version 0.7.0 keeps all paths, with a warning until the user chooses', async () => {
+  const project = await createProject();
+  const exposure = { paths: ['/'], staff: [] };
+  await project.setUp({ ...threeHosts, exposure });
+  await project.edit('deploy/setup.json', /"exposures".*(?="checksums")/s, '');
+  await project.setUp({ platform: 'compose' });
+
+  const { warnings } = await project.setUp({ platform: 'systemd' });
+  expect(warnings).toEqual([expect.stringContaining('forwards all paths')]);
+  expect(await project.read('deploy/systemd/haproxy.cfg')).not.toContain('deny');
+  expect((await project.setUp({ exposure })).warnings).toEqual([]);
+});
+
+test.each([
+  ['compose', { paths: ['export'], staff: [] }, 'Invalid --expose'],
+  ['compose', { paths: ['/a /b'], staff: [] }, 'Invalid --expose'],
+  ['compose', { paths: [], staff: ['10.0.0.0/33'] }, 'Invalid --staff'],
+  ['kubernetes', { paths: ['/'], staff: [] }, 'not for Kubernetes'],
+] as const)('%s refuses %j', async (platform, exposure, message) => {
+  const project = await createProject();
+  await expect(project.setUp({ platform, exposure })).rejects.toThrow(message);
+});
