@@ -2,6 +2,7 @@
 import { GraphQLError } from 'graphql';
 import type { NodeError } from '../tarantool/errors.js';
 import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
+import { addFullDisks, type ReplicaSetView } from './view.js';
 
 /** The cluster lacks something, such as an index or a privilege. The message of the reply says what to add. Nothing was applied. */
 export class NotAvailableError extends GraphQLError {
@@ -41,12 +42,11 @@ export class ClusterUnavailableError extends Error {
 }
 
 /** Creates the error for a request that does not wait for a leader. */
-export const createNoLeaderError = (view: {
-  term: number;
-  previousLeader: string | null;
-}): ClusterUnavailableError =>
+export const createNoLeaderError = (
+  view: Pick<ReplicaSetView, 'term' | 'previousLeader' | 'nodes'>,
+): ClusterUnavailableError =>
   new ClusterUnavailableError({
-    summary: 'There is no leader',
+    summary: addFullDisks('There is no leader', view.nodes),
     term: view.term,
     lastLeader: view.previousLeader,
     waitedMs: 0,

@@ -15,7 +15,7 @@ import {
 } from './errors.js';
 import type { CancelSignal, ReplicaSetReadOptions, ReadTarget } from './replica-set.js';
 import type { QueuedRequest } from './request-buffer.js';
-import type { ReplicaSetView } from './view.js';
+import { addFullDisks, type ReplicaSetView } from './view.js';
 
 /** One request with all its attempts. */
 export interface RoutedRequest {
@@ -199,8 +199,10 @@ export function createUnavailableError(
   { startedAt, lastFailure }: RoutedRequest,
   { view, now, hasExpired }: { view: ReplicaSetView; now: number; hasExpired: boolean },
 ): ClusterUnavailableError {
+  // Beside a leader, the disk of a follower is rarely the cause.
+  const suspects = view.nodes.filter(({ name }) => view.leader === null || name === view.leader);
   return new ClusterUnavailableError({
-    summary,
+    summary: addFullDisks(summary, suspects),
     term: view.term,
     lastLeader: view.leader ?? view.previousLeader,
     waitedMs: Math.round(now - startedAt),

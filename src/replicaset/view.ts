@@ -95,6 +95,16 @@ export const getCurrentStatus = ({ reach, status }: NodeView): NodeStatus | null
 export const listCurrentStatuses = (nodes: readonly NodeView[]): NodeStatus[] =>
   nodes.map(getCurrentStatus).filter((status) => status !== null);
 
+/** Tarantool reserves its log in steps of 1 MiB, so writes fail before the last byte is used. */
+const minFreeDiskBytes = 2 * 2 ** 20;
+
+/** Adds the nodes with a full disk to a message. An unreachable node counts too: Tarantool 3 exits if it cannot write a term. */
+export function addFullDisks(message: string, nodes: readonly NodeView[]): string {
+  const fullNodes = nodes.filter(({ status }) => (status?.disk?.free ?? Infinity) < minFreeDiskBytes);
+  if (fullNodes.length === 0) return message;
+  return `${message}; the disk is full on ${fullNodes.map(({ name }) => name).join(', ')}`;
+}
+
 /** Returns the sharding buckets that the leader reports, or else any reachable node; null if no node reports buckets. */
 export function findBucketStatus({
   leader,
@@ -133,7 +143,8 @@ export function explainNotWritable({
     'no-quorum': `no writable leader: ${reachability}, ${quorum} are needed to elect one`,
     split: 'two nodes claim to lead one term: neither is used until an operator repairs the cluster',
   };
-  return reasonByState[state];
+  const reason = reasonByState[state];
+  return reason === null ? null : addFullDisks(reason, nodes);
 }
 
 function describeReachability(nodes: readonly NodeView[]): string {

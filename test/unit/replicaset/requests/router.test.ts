@@ -168,6 +168,21 @@ describe('a request for the leader', () => {
     });
   });
 
+  it('names a full disk as the cause, also after the node has exited', async () => {
+    const disk = { directory: '/data', free: 4_096, needed: 2 ** 29 };
+    await cluster.start(
+      statusOf('a', { disk }),
+      statusOf('b', { disk: { ...disk, free: 2 ** 28 } }),
+      statusOf('c'),
+    );
+    cluster.kill('a');
+    const ending = write({ forMs: 300 });
+    await pass(300 + lastLookMs);
+    expect(ending.error).toMatchObject({
+      message: expect.stringContaining('No leader within 300 ms; the disk is full on a ('),
+    });
+  });
+
   it('reports that there was never a leader, or that two nodes claim to lead', async () => {
     await cluster.start(statusOf('b'));
     const first = read({ forMs: 300 });
