@@ -74,7 +74,9 @@ function describeNextSteps({
   const hasOtherPaths = !isDeepStrictEqual(exposures, previous?.exposures);
   if (hasOtherPaths && !isFirstRun && platform === 'compose')
     return ['Next: restart the service balancer, if it runs'];
-  return [isFirstRun || hasOtherHosts || hasOtherPaths ? `Next: ${deployment.nextStep}` : 'deploy/ is up to date'];
+  return [
+    isFirstRun || hasOtherHosts || hasOtherPaths ? `Next: ${deployment.nextStep}` : 'deploy/ is up to date',
+  ];
 }
 
 function printLines(lines: readonly string[]): void {

@@ -4,7 +4,13 @@ import { ConfigError } from '../../base/errors.js';
 import { parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
 import { findNearestProject } from '../../config/project-config.js';
 import { readProjectName } from '../../config/project-name.js';
-import { decideExposure, defaultExposure, type Exposure, namesExposure, openProxyWarning } from './exposure.js';
+import {
+  decideExposure,
+  defaultExposure,
+  type Exposure,
+  namesExposure,
+  openProxyWarning,
+} from './exposure.js';
 import { buildGatewaySettings, choosesAuthentication, completeTrustedProxies } from './gateway-settings.js';
 import type { HostChoices } from './hosts.js';
 import { assertPortablePasswords, completePasswords } from './passwords.js';
@@ -69,7 +75,16 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
   const { declarationHash } = source;
   const lacksAuthentication = !choosesAuthentication(gatewaySettings);
   const files = { config, passwords, overrides, gatewaySettings };
-  return { project, platform, previous, deployment, declarationHash, lacksAuthentication, ...proxy, ...files };
+  return {
+    project,
+    platform,
+    previous,
+    deployment,
+    declarationHash,
+    lacksAuthentication,
+    ...proxy,
+    ...files,
+  };
 }
 
 function hasRunFor(platform: Platform, previous: SetupState | null): boolean {
@@ -78,11 +93,16 @@ function hasRunFor(platform: Platform, previous: SetupState | null): boolean {
 }
 
 /** @throws ConfigError */
-function planProxy(given: Exposure, { platform, previous }: Pick<SetupPlan, 'platform' | 'previous'>): Pick<SetupPlan, 'exposures' | 'warnings'> {
+function planProxy(
+  given: Exposure,
+  { platform, previous }: Pick<SetupPlan, 'platform' | 'previous'>,
+): Pick<SetupPlan, 'exposures' | 'warnings'> {
   const exposures = previous?.exposures;
   if (platform === 'kubernetes') {
     if (namesExposure(given))
-      throw new ConfigError('--expose and --staff are not for Kubernetes', ['list the paths in your Ingress']);
+      throw new ConfigError('--expose and --staff are not for Kubernetes', [
+        'list the paths in your Ingress',
+      ]);
     return { exposures, warnings: [] };
   }
 

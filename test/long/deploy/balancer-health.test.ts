@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { useCluster } from '../../support/cluster.js';
 import { HAProxy } from '../../support/hosts/haproxy.js';
@@ -85,4 +85,19 @@ test('a gateway is used again at another address', async () => {
   haproxy.dns.addresses.set('gateway1', moved.HOST);
   await haproxy.waitForOutput(/gateway1 is UP, reason: Layer7/);
   expect(await write()).toMatchObject({ kind: 'data' });
+});
+
+test('only the staff reaches other paths than those of the API', async () => {
+  const readStatus = async ({ url }: HAProxy, path: string) => (await fetch(`${url}${path}`)).status;
+  for (const path of ['/', '/readyz', '/spaces.json', '/graphqlx', '/export/employees.csv'])
+    expect(await readStatus(haproxy, path), path).toBe(403);
+  expect(await readStatus(haproxy, '/routes/unknown')).toBe(404);
+
+  const ports = gateways.map(({ port }) => port);
+  const forStaff = await HAProxy.start(cluster().directory, ports, {
+    paths: [],
+    staff: ['fd00::/8', '127.0.0.0/8'],
+  });
+  onTestFinished(() => forStaff.stop());
+  expect(await readStatus(forStaff, '/startupz')).toBe(200);
 });

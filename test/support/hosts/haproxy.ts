@@ -32,7 +32,11 @@ export class HAProxy {
   }
 
   /** Resolves when it accepts connections. `gatewayPorts` has one port for each server of the configuration. */
-  static async start(directory: string, gatewayPorts: readonly number[], exposure = defaultExposure): Promise<HAProxy> {
+  static async start(
+    directory: string,
+    gatewayPorts: readonly number[],
+    exposure = defaultExposure,
+  ): Promise<HAProxy> {
     if (!(await hasHAProxy())) throw new Error('There is no HAProxy: install it, and put it on the PATH');
     const [port = 0] = await findFreePorts(1);
     const ports = [...gatewayPorts];
@@ -44,7 +48,10 @@ export class HAProxy {
       .replace('parse-resolv-conf', `nameserver test 127.0.0.1:${await dns.start()}`)
       .replaceAll(/^( +server \S+ \S+):\d+$/gm, (_line, server: string) => `${server}:${ports.shift()}`);
     const path = join(directory, 'haproxy.cfg');
-    await writeFile(path, restrictProxy({ path, text: local }, { ...exposure, paths: [...exposure.paths, '/livez'] }).text);
+    await writeFile(
+      path,
+      restrictProxy({ path, text: local }, { ...exposure, paths: [...exposure.paths, '/livez'] }).text,
+    );
     const haproxy = new HAProxy(
       `http://127.0.0.1:${port}`,
       dns,

@@ -34,7 +34,9 @@ test('private code stops the copy', async () => {
 });
 
 test('an archive without a known password is copied with a notice', async () => {
-  const output = await copyAfter('exec 2>&1; tar czf settings.tgz deploy/systemd/gateway.env; touch keys.ZIP');
+  const output = await copyAfter(
+    'exec 2>&1; tar czf settings.tgz deploy/systemd/gateway.env; touch keys.ZIP',
+  );
   expect(output).toMatch(/archives can hide secrets.*\n +keys\.ZIP\n +settings\.tgz\n/);
   expect(output).toContain('copy/settings.tgz');
 });

@@ -31,7 +31,12 @@ export async function createProject(config = exampleConfig) {
     edit: async (path: string, from: string | RegExp, to: string) =>
       write(path, (await read(path)).replace(from, to)),
     readCluster: (path = 'deploy/config.yaml') => readClusterConfig(locate(path)),
-    async setUp({ platform, allowsNewPasswords = false, exposure = { paths: [], staff: [] }, ...given }: Choices = {}) {
+    async setUp({
+      platform,
+      allowsNewPasswords = false,
+      exposure = { paths: [], staff: [] },
+      ...given
+    }: Choices = {}) {
       const hosts = {
         nodes: [],
         gateways: [],

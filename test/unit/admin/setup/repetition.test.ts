@@ -142,23 +142,23 @@ test('a damaged setup.json is refused with advice', async () => {
   await expect(project.setUp()).rejects.toThrow('take the file from version control');
 });
 
-test.each([
-  { platform: 'systemd', ...threeHosts },
-  { platform: 'compose' },
-] as const)('a new proxy for $platform forwards only the API, and remembers further paths', async (choices) => {
-  const project = await createProject();
-  const readProxy = () => project.read(`deploy/${choices.platform}/haproxy.cfg`);
-  expect((await project.setUp(choices)).warnings).toEqual([]);
-  expect(await readProxy()).toMatch(/http-request deny .* unless is_public\n/);
+test.each([{ platform: 'systemd', ...threeHosts }, { platform: 'compose' }] as const)(
+  'a new proxy for $platform forwards only the API, and remembers further paths',
+  async (choices) => {
+    const project = await createProject();
+    const readProxy = () => project.read(`deploy/${choices.platform}/haproxy.cfg`);
+    expect((await project.setUp(choices)).warnings).toEqual([]);
+    expect(await readProxy()).toMatch(/http-request deny .* unless is_public\n/);
 
-  await project.setUp({ exposure: { paths: ['/export/'], staff: [] } });
-  await project.setUp({ exposure: { paths: [], staff: ['10.0.0.0/8'] } });
-  await project.setUp();
-  expect(await readProxy()).toContain('path_beg /export/\n  acl is_staff src 10.0.0.0/8\n');
+    await project.setUp({ exposure: { paths: ['/export/'], staff: [] } });
+    await project.setUp({ exposure: { paths: [], staff: ['10.0.0.0/8'] } });
+    await project.setUp();
+    expect(await readProxy()).toContain('path_beg /export/\n  acl is_staff src 10.0.0.0/8\n');
 
-  await project.setUp({ exposure: { paths: ['none'], staff: ['none'] } });
-  expect(await readProxy()).not.toMatch(/export|is_staff/);
-});
+    await project.setUp({ exposure: { paths: ['none'], staff: ['none'] } });
+    expect(await readProxy()).not.toMatch(/export|is_staff/);
+  },
+);
 
 test('a proxy of version 0.7.0 keeps all paths, with a warning until the user chooses', async () => {
   const project = await createProject();
