@@ -56,11 +56,11 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
     if (plan.obstacles.length > 0)
       throw new OperatorError('Nothing was released', ['first remove what is in the way']);
 
-    const { hash } = connection.configuration.cluster.declaration;
+    const { hash, variant } = connection.configuration.cluster.declaration;
     const timeoutMs = parseTimeoutMs(args, 'release');
     // `--timeout` applies to each kind of wait: for an unreachable node, for the file to be read, and for replication.
     const timeouts = { absenceMs: timeoutMs, agreementMs: timeoutMs, replicationMs: timeoutMs };
-    const release = new Release({ nodes, hash, plan, timeouts });
+    const release = new Release({ nodes, hash, variant, plan, timeouts });
     await terminal.showProgress('Preparing the nodes', release.begin());
     await terminal.showProgress('Switching the gateways', release.switchGateways());
     const outcome = await terminal.showProgress('Completing', release.finish());

@@ -175,7 +175,7 @@ export class ConfigWatcher {
     if (password !== login.password)
       log.warn({ user }, `The password of ${user} has changed; restart the gateway to use it`);
 
-    if (!reloadsSpaces && next.declaration.hash !== last.declaration.hash) {
+    if (!reloadsSpaces && next.declaration.variant !== last.declaration.variant) {
       const fix = next.isSelectOnly ? 'restart the gateway' : 'run employee-gateway release';
       const hasSameSpaces = isDeepStrictEqual(next.declaration.given, last.declaration.given);
       const subject = hasSameSpaces ? 'The permissions under access have' : 'The declared spaces have';

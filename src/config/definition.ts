@@ -10,6 +10,7 @@ import { asObject, isObject } from '../base/json.js';
 import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
+import { computeVariant, type DeclarationId } from '../records/declaration/variant.js';
 import { listDeclaredSpaces, type Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
 import {
@@ -47,7 +48,7 @@ export interface ClusterContent {
   /** The permissions of visitors, users and roles; null if config.yaml has no `access`. */
   readonly access: DeclaredAccess | null;
   /** The keys `spaces` (`given`) and `access` as they are written in config.yaml, and the hash of both. */
-  readonly declaration: { readonly given: unknown; readonly givenAccess: unknown; readonly hash: string };
+  readonly declaration: DeclarationId & { readonly given: unknown; readonly givenAccess: unknown };
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
   /** The default for tasks and routes; undefined if config.yaml lacks `read_own_writes`. */
@@ -184,13 +185,18 @@ function interpretRoleSettings(
   const wildcardWarnings = new AccessPolicy({ spaces: parsed.spaces, access }).warnOfWithheldPermissions();
 
   const hash = hashDeclaration(declaration, givenAccess);
-  const spaces = parsed.spaces.map((space) => ({ ...space, declarationHash: hash }));
+  const variant = computeVariant(declaration, hash);
+  const spaces = parsed.spaces.map((space) => ({
+    ...space,
+    declarationHash: hash,
+    declarationVariant: variant,
+  }));
   const ownWrites = instances.map((instance) => getSetting(instance, 'read_own_writes'));
   const isolations = instances.map(({ options }) => getConfiguredIsolation(options));
   return {
     spaces,
     access,
-    declaration: { given: declaration, givenAccess, hash },
+    declaration: { given: declaration, givenAccess, hash, variant },
     warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings, ...wildcardWarnings],
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),

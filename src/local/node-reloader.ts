@@ -79,6 +79,7 @@ export class NodeReloader {
     const release = new Release({
       nodes: this.#nodes,
       hash: cluster.declaration.hash,
+      variant: cluster.declaration.variant,
       plan,
       beforeReload: async () => {
         needsRestoreOnFailure = true;

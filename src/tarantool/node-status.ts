@@ -91,6 +91,8 @@ export interface RegisteredMember {
 /** The declared spaces in the config.yaml that a node has loaded. */
 export interface DeclarationStatus {
   readonly hash: string;
+  /** Tells apart the declarations with that hash. Nodes before version 0.8 do not report it. */
+  readonly variant?: string | undefined;
   /** The time since the node loaded the declaration. */
   readonly ageSeconds: number;
   /** The hashes of other declarations with which gateways have called the node in the last second. */
@@ -105,7 +107,11 @@ export interface DeclarationStatus {
   readonly formerFields?:
     readonly { readonly space: string; readonly names: readonly string[] }[] | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
-  readonly release: { readonly id: string; readonly hash: string } | null;
+  readonly release: {
+    readonly id: string;
+    readonly hash: string;
+    readonly variant?: string | undefined;
+  } | null;
   /** True if the node does not know the declaration of the gateway that polls it, and asks for a summary (the outline). */
   readonly needsOutline: boolean;
 }
@@ -227,6 +233,7 @@ const fiberFailureSchema = z
 const declarationSchema = z
   .object({
     hash: text,
+    variant: text.optional(),
     age: z.number(),
     of_gateways: z.array(text).max(100).default([]),
     has_gateways: z.boolean().optional(),
@@ -236,7 +243,7 @@ const declarationSchema = z
       .max(100)
       .optional(),
     former_fields: z.array(z.object({ space: z.string(), names: z.array(z.string()) })).optional(),
-    release: orNull(z.object({ id: text, hash: text })),
+    release: orNull(z.object({ id: text, hash: text, variant: text.optional() })),
     needs_outline: z.boolean().default(false),
   })
   .transform(

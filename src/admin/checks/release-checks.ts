@@ -1,4 +1,5 @@
 import { groupBy } from '../../base/group-by.js';
+import { type DeclarationId, isSameDeclaration } from '../../records/declaration/variant.js';
 import { joinItemNames } from '../../config/instances.js';
 import { type ClusterFacts, type ReachableNode, listReachableNodes } from './cluster-facts.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
@@ -17,7 +18,7 @@ export const releaseChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
       const problems = [
         ...findDifferentPackages(nodes),
         ...findDifferentDeclarations(nodes),
-        ...warnOfUnreleasedFile(nodes, facts.cluster.declaration.hash),
+        ...warnOfUnreleasedFile(nodes, facts.cluster.declaration),
       ];
       if (problems.length > 0) return problems;
 
@@ -67,13 +68,13 @@ function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Ch
   return findings;
 }
 
-/** Warns if no node runs the declaration of the local config.yaml, which has the given hash. */
-function warnOfUnreleasedFile(nodes: readonly ReachableNode[], hash: string): readonly CheckVerdict[] {
-  const hashes = nodes.flatMap(({ status }) => status.declaration?.hash ?? []);
-  if (hashes.length === 0 || hashes.includes(hash)) return [];
+/** Warns if no node runs the declaration of the local config.yaml. */
+function warnOfUnreleasedFile(nodes: readonly ReachableNode[], file: DeclarationId): readonly CheckVerdict[] {
+  const running = nodes.flatMap(({ status }) => status.declaration ?? []);
+  if (running.length === 0 || running.some((declaration) => isSameDeclaration(declaration, file))) return [];
   return [
     warning(
-      `no node has the declaration of CLUSTER_CONFIG, ${hash}`,
+      `no node has the declaration of CLUSTER_CONFIG, ${file.hash}`,
       `see what it changes with employee-gateway plan; then ${releaseAdvice}`,
     ),
   ];

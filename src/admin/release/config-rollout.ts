@@ -1,4 +1,5 @@
 import { OperatorError } from '../../base/errors.js';
+import { type DeclarationId, isSameDeclaration, nameDeclaration } from '../../records/declaration/variant.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
 
@@ -9,17 +10,17 @@ const statusDelayMs = 2_000;
 
 /**
  * Makes the nodes read a new config.yaml from their hosts, and tells which nodes and gateways still have another file. A file is
- * identified by the hash of its declaration.
+ * identified by the hash and the variant of its declaration.
  */
 export class ConfigRollout {
   readonly #nodes: NodeSteps;
-  readonly #hash: string;
+  readonly #released: DeclarationId;
   /** The time at which each node has read the file, by the name of the node. */
   readonly #reloadedAt = new Map<string, number>();
 
-  constructor(nodes: NodeSteps, hash: string) {
+  constructor(nodes: NodeSteps, released: DeclarationId) {
     this.#nodes = nodes;
-    this.#hash = hash;
+    this.#released = released;
   }
 
   hasReloaded(node: string): boolean {
@@ -40,11 +41,12 @@ export class ConfigRollout {
       if (reach !== 'reachable' || declaration === undefined) continue;
 
       // `hasGateways` tells whether gateways with the node's own hash call the node. `ofGateways` lists the hashes of all other gateways.
-      if (declaration.hasGateways === true) servedHashes.add(declaration.hash);
+      if (declaration.hasGateways === true) servedHashes.add(nameDeclaration(declaration, this.#released));
       for (const hash of declaration.ofGateways) servedHashes.add(hash);
     }
-    servedHashes.delete(this.#hash);
-    return [...servedHashes];
+    return [...servedHashes].filter(
+      (name) => name !== this.#released.hash && name !== this.#released.variant,
+    );
   }
 
   /** Tries once to reload each outdated node. Rejects with OperatorError if a host has another file. */
@@ -66,21 +68,28 @@ export class ConfigRollout {
       if (reloadedAt === undefined || reach !== 'reachable') continue;
 
       const isStatusCurrent = performance.now() > reloadedAt + statusDelayMs;
-      if (isStatusCurrent && status?.declaration?.hash !== this.#hash) this.#reloadedAt.delete(name);
+      const hasFile =
+        status?.declaration !== undefined && isSameDeclaration(status.declaration, this.#released);
+      if (isStatusCurrent && !hasFile) this.#reloadedAt.delete(name);
     }
   }
 
   /** Reloads one node. A node that does not reply with a hash stays outdated. */
   async #reload(node: string): Promise<void> {
-    const loadedHash = await this.#nodes.tryWithTimeout(
-      { node, timeoutMs: reloadTimeoutMs },
-      'release.reload',
-    );
-    if (loadedHash == null) return;
-    if (loadedHash !== this.#hash)
-      throw new OperatorError(`${node} has read the declaration ${loadedHash}, not ${this.#hash}`, [
+    const reply = await this.#nodes.tryWithTimeout({ node, timeoutMs: reloadTimeoutMs }, 'release.reload', {
+      with_variant: true,
+    });
+    if (reply == null) return;
+
+    // A node before version 0.8.0 replies with only the hash.
+    const loaded = typeof reply === 'string' ? { hash: reply } : reply;
+    if (!isSameDeclaration(loaded, this.#released)) {
+      const actual = nameDeclaration(loaded, this.#released);
+      const expected = nameDeclaration(this.#released, loaded);
+      throw new OperatorError(`${node} has read the declaration ${actual}, not ${expected}`, [
         'put this config.yaml on its host, and release it again',
       ]);
+    }
     this.#reloadedAt.set(node, performance.now());
   }
 }

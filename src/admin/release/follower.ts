@@ -1,5 +1,6 @@
 import { getErrorMessage } from '../../base/errors.js';
 import type { Log } from '../../observability/log.js';
+import { type DeclarationId, isSameDeclaration } from '../../records/declaration/variant.js';
 import type { ReplicaSetView } from '../../replicaset/view.js';
 import { findLeaderStatus } from '../../shards/observed-shards.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
@@ -19,8 +20,8 @@ interface ReleaseFollowerOptions {
  */
 export class ReleaseFollower {
   readonly #options: ReleaseFollowerOptions;
-  /** The hash of the declaration that this gateway serves. */
-  #servedHash: string;
+  /** The declaration that this gateway serves. */
+  #served: DeclarationId;
   /** The id of the last release before this gateway started. Null if there was no release; undefined until a leader is seen. */
   #idAtStart: string | null | undefined;
   /** The id of the last release for which config.yaml was read again. */
@@ -32,7 +33,7 @@ export class ReleaseFollower {
 
   constructor(options: ReleaseFollowerOptions) {
     this.#options = options;
-    this.#servedHash = options.watcher.cluster.declaration.hash;
+    this.#served = options.watcher.cluster.declaration;
   }
 
   /**
@@ -50,8 +51,8 @@ export class ReleaseFollower {
     // A release from before this gateway started needs a reload only if the gateway has started with an outdated file: it does not
     // serve the released file, and the leader still does.
     if (release.id === this.#idAtStart) {
-      const isServed = release.hash === this.#servedHash;
-      const isSuperseded = release.hash !== leaderDeclaration.hash;
+      const isServed = isSameDeclaration(release, this.#served);
+      const isSuperseded = !isSameDeclaration(release, leaderDeclaration);
       if (isServed || isSuperseded) return;
     }
 
@@ -60,7 +61,7 @@ export class ReleaseFollower {
       // The watcher may not have noticed the new file yet: read it, and then decide again.
       this.#fileCheckedForId = release.id;
       void watcher.checkNow().then(() => this.observe(view));
-    } else if (watcher.cluster.declaration.hash === release.hash) {
+    } else if (isSameDeclaration(watcher.cluster.declaration, release)) {
       this.#reloadedForId = release.id;
       void this.reload();
     }
@@ -85,7 +86,10 @@ export class ReleaseFollower {
     if (cluster.isSelectOnly) return;
 
     await reload(cluster);
-    this.#servedHash = cluster.declaration.hash;
-    log.info({ declaration: this.#servedHash }, `Serving ${cluster.path} and its operations as they are now`);
+    this.#served = cluster.declaration;
+    log.info(
+      { declaration: this.#served.hash },
+      `Serving ${cluster.path} and its operations as they are now`,
+    );
   }
 }

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { OperatorError } from '../../base/errors.js';
+import type { DeclarationId } from '../../records/declaration/variant.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { NodeStepResult } from '../steps/step-table.js';
@@ -32,10 +33,9 @@ interface ReleaseTimeouts {
   readonly replicationMs: number;
 }
 
-interface ReleaseOptions {
+/** `hash` and `variant` are those of the new file. */
+interface ReleaseOptions extends DeclarationId {
   readonly nodes: NodeSteps;
-  /** The hash of the spaces that the new file declares. */
-  readonly hash: string;
   readonly plan: ReleasePlan;
   readonly timeouts: ReleaseTimeouts;
   /** Called before the first node reads its file. */
@@ -62,7 +62,7 @@ export class Release {
 
   constructor(options: ReleaseOptions) {
     this.#options = options;
-    this.#rollout = new ConfigRollout(options.nodes, options.hash);
+    this.#rollout = new ConfigRollout(options.nodes, options);
     this.#waits = options.nodes.createWaitTracker();
   }
 
@@ -85,8 +85,8 @@ export class Release {
 
   /** Announces the release on the leaders. Gateways see the announcement there, and reload. */
   async switchGateways(): Promise<void> {
-    const { nodes, hash } = this.#options;
-    const announcement = { id: randomUUID(), hash };
+    const { nodes, hash, variant } = this.#options;
+    const announcement = { id: randomUUID(), hash, variant };
     for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'release.announce', announcement);
 
     if (this.#mustSwitchGatewaysFirst) {

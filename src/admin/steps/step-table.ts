@@ -78,12 +78,18 @@ export const stepTable = {
   },
   /** Returns a page of the stored values of one field. */
   'release.read_values': { arguments: takes<ValuePageRequest>(), result: valuePageSchema },
-  /** Returns the hash of the declaration that the node has read, or null if it has none. */
-  'release.reload': { arguments: takesNothing, result: z.string().nullable() },
+  /** Returns the hash of the declaration that the node has read, or null if it has none. Older nodes ignore the argument. */
+  'release.reload': {
+    arguments: z.custom<[] | [options: { with_variant: true }]>(),
+    result: z.union([z.string(), z.object({ hash: z.string(), variant: z.string() })]).nullable(),
+  },
   'release.progress': { arguments: takesNothing, result: releaseProgressSchema },
   /** Returns `space.field` for each erased field. */
   'release.erasures': { arguments: takesNothing, result: z.array(z.string()) },
-  'release.announce': { arguments: takes<{ id: string; hash: string }>(), result: success },
+  'release.announce': {
+    arguments: takes<{ id: string; hash: string; variant?: string | undefined }>(),
+    result: success,
+  },
   'release.wait_for_schema': { arguments: takesNothing, result: walPositionSchema },
   'release.wait_for_position': { arguments: takes<WalPosition>(), result: z.null() },
 

@@ -10,7 +10,7 @@ import { asObject } from '../../base/json.js';
 const hashLength = 12;
 
 /** Returns the keys and values of a map or list. As in Lua, the keys of a list are its positions from 1. */
-function listEntries(value: unknown): readonly (readonly [key: string, value: unknown])[] {
+export function listEntries(value: unknown): readonly (readonly [key: string, value: unknown])[] {
   if (Array.isArray(value)) return value.map((item: unknown, index) => [String(index + 1), item]);
   return Object.entries(asObject(value));
 }
@@ -43,7 +43,7 @@ function encodeCollection(collection: unknown): string {
 }
 
 /** Clears the keys that must not affect the hash: seed `rows` matter only to a new space, and `label` only to web pages. */
-function clearUnhashedKeys(space: unknown): object {
+export function clearUnhashedKeys(space: unknown): object {
   const entry = Object.fromEntries(listEntries(space));
   return { ...entry, rows: null, label: null };
 }

@@ -141,6 +141,8 @@ export interface Space {
    * Without a hash, the nodes assume that the gateway has the fields in their stored order.
    */
   readonly declarationHash?: string;
+  /** Tells apart the declarations with that hash: declaration/variant.ts. */
+  readonly declarationVariant?: string;
   readonly description: string | null;
   /** True for an "existing" space, which another program owns. The gateway never creates or alters it. */
   readonly isExisting: boolean;

@@ -31,11 +31,12 @@ export function buildPollArguments(
   // All spaces of a declaration have the same hash.
   const hash = spaces[0]?.declarationHash;
   if (hash === undefined) return [];
+  const variant = spaces[0]?.declarationVariant;
   const version = readPackageVersion();
-  if (!needsOutline) return [{ hash, version }];
+  if (!needsOutline) return [{ hash, variant, version }];
 
   const outline = listDeclaredSpaces(spaces).map(outlineSpace);
-  return [{ hash, version, outline }];
+  return [{ hash, variant, version, outline }];
 }
 
 const outlineSpace = (space: Space) => ({

@@ -16,7 +16,9 @@ import { expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
 import { asObject } from '../../../src/base/json.js';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { fieldKeys } from '../../../src/records/declaration/field-key-definitions.js';
 import { hashDeclaration } from '../../../src/records/declaration/hash.js';
+import { computeVariant } from '../../../src/records/declaration/variant.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Random declarations, which the gateway and Tarantool parse and hash on their own. */
@@ -26,7 +28,8 @@ const tarantool = await findTestTarantool();
 const script = `
 local hash = require('records.declaration.hash')
 for _, text in ipairs(require('json').decode(io.read('*a'))) do
-    print(hash.compute((require('yaml').decode(text))))
+    local spaces = require('yaml').decode(text)
+    print(require('records.declaration.variant').compute(spaces, hash.compute(spaces)))
 end
 os.exit(0)
 `;
@@ -36,6 +39,9 @@ function hashOnGateway(text: string): string {
   expect(problems, text).toEqual([]);
   return hashDeclaration(value);
 }
+
+const variantOnGateway = (text: string) =>
+  computeVariant(parseTarantoolYaml(text).value, hashOnGateway(text));
 
 const quoted = string({ unit: constantFrom(...Array.from('ab1 :#"\\\n\0éя日😀')), maxLength: 5 }).map(
   (text) => JSON.stringify(text),
@@ -67,7 +73,32 @@ const declaration = tuple(mapOf(value), mapOf(value), value).map(
     `a: &shared ${shared}\nb: *shared\nc: ${other}\nd:\n  empty:\n  in: [*shared]\n  last: ${last}\n`,
 );
 
+const withKey = (entry: string) => `a: {fields: [{type: string, ${entry}}]}`;
+const operators = ['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'starts_with', 'contains'];
+const conditions = ['', 'in: [a]', "in: [a, '']", ...operators.map((name) => `${name}: ''`)];
+const otherKeys = Object.keys(fieldKeys).filter((name) => name !== 'type');
+const singleChanges = [
+  '',
+  "default: ''",
+  ...otherKeys.flatMap((name) => ['false', '0', 'a', '[]'].map((given) => `${name}: ${given}`)),
+  ...conditions.map((condition) => `read: {b: {${condition}}}`),
+].map(withKey);
+
+test('each key of a field changes the variant by itself, and so does an empty default or operand', () => {
+  const variants = singleChanges.map(variantOnGateway);
+  expect(singleChanges.filter((text, index) => variants.indexOf(variantOnGateway(text)) !== index)).toEqual(
+    [],
+  );
+});
+
+test('an empty default or operand keeps the hash that version 0.7.0 computes', () => {
+  expect(hashOnGateway(withKey("default: '', read: {b: {ne: ''}}"))).toBe(
+    hashOnGateway(withKey('read: {b: {}}')),
+  );
+});
+
 const texts = [
+  ...singleChanges,
   ...words.map((word) => `a: {b: ${word}}`),
   'a:',
   'a: null',
@@ -83,13 +114,13 @@ const texts = [
   ...sample(declaration, 300),
 ];
 
-test('Tarantool and the gateway compute the same hash', () => {
+test('Tarantool and the gateway compute the same hash and variant', () => {
   const hashes = execFileSync(tarantool.path, ['-e', script], {
     cwd: `${packageRoot}cluster/instances.enabled/employees`,
     input: JSON.stringify(texts),
     encoding: 'utf8',
   }).split('\n');
-  expect(texts.filter((text, index) => hashOnGateway(text) !== hashes[index])).toEqual([]);
+  expect(texts.filter((text, index) => variantOnGateway(text) !== hashes[index])).toEqual([]);
 });
 
 const accessScript = `

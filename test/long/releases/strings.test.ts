@@ -1,6 +1,7 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { run } from '../../support/adopted.js';
 import { callerOf } from '../../support/callers.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { insertRows } from '../../support/insert-rows.js';
@@ -17,7 +18,13 @@ const declare = (email: object = {}, photo: object = {}) => ({
     }),
   },
 });
-const { cluster, command, lua, plan, post, release, send } = useProject(declare());
+const declareNotes = (text: object = {}) => ({
+  notes: { fields: fieldsOf('id:unsigned text:string', { text: { min: 0, ...text } }) },
+});
+const { cluster, command, lua, plan, post, release, save, send } = useProject({
+  ...declare(),
+  ...declareNotes(),
+});
 
 const emailOf = async (id: number): Promise<unknown> =>
   (await send(`{ user(id: ${id}) { email } }`)).user.email;
@@ -123,4 +130,24 @@ test('after the key is removed, upper case is stored again; and undo does not br
     code: 1,
     output: expect.stringContaining('it must be in lower case'),
   });
+});
+
+test('a release of only an empty default needs the file on the hosts, and reaches gateways and backups', async () => {
+  const newPath = join(cluster().directory, 'new.yaml');
+  await save(declareNotes({ default: '' }));
+  await copyFile(cluster().definition.path, newPath);
+  await save(declareNotes());
+  expect(await run(['release'], { CLUSTER_CONFIG: newPath })).toEqual({
+    code: 1,
+    output: expect.stringContaining('put this config.yaml on its host'),
+  });
+
+  await release(declareNotes({ default: '' }));
+  expect(await send('mutation { addNote(input: { id: 1 }) { note { text } } }')).toEqual({
+    addNote: { note: { text: '' } },
+  });
+  // Backups have the stored declaration, and it serves this gateway during the next release.
+  const readStoredDefault = `local hash = require('records.releases.own_file').hash
+    return require('records.releases.stored').read(hash).notes.fields[2].default`;
+  expect(await lua(readStoredDefault)).toBe('');
 });

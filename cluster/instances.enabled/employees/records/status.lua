@@ -98,6 +98,7 @@ local function declaration(caller)
     local needs_outline = gateways.note_poll(caller)
     return {
         hash = own_file.hash,
+        variant = own_file.variant,
         age = fiber.clock() - own_file.loaded_at,
         needs_outline = needs_outline,
         of_gateways = gateways.others(),

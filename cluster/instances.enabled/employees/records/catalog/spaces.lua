@@ -29,6 +29,8 @@ local catalogs
 local schema_version, share
 -- {hash -> parsed spaces} of stored declarations.
 local parsed_by_hash = {}
+-- {hash -> variant} of the stored declarations, when follow_stored() last saw them.
+local stored_variants = {}
 -- The hashes of the stored declarations, as one text, when follow_stored() last saw them.
 local stored_hashes
 -- {hash -> list of parsed spaces} of those declarations, and of the declarations that were removed last. A request of several calls
@@ -105,9 +107,16 @@ end
 -- Discards the catalogs if the stored declarations have changed, which the schema version does not show.
 function spaces.follow_stored()
     local hashes = {}
+    local variants = {}
     for i, entry in ipairs(stored.list()) do
         hashes[i] = entry.hash
+        variants[entry.hash] = entry.variant
+        if entry.variant ~= stored_variants[entry.hash] then
+            parsed_by_hash[entry.hash] = nil
+            spaces.invalidate()
+        end
     end
+    stored_variants = variants
     local text = table.concat(hashes, ' ')
     if text ~= stored_hashes then
         stored_hashes = text

@@ -32,8 +32,8 @@ release.plan_with_options = steps.on_leader(function(request)
     return make_plan(request.spaces, {access = request.access, tests_all = request.tests_all})
 end)
 
--- Reads config.yaml again. Returns the hash of its declaration.
-function release.reload()
+-- Reads config.yaml again. Returns the hash of its declaration, or {hash, variant} with `options.with_variant`.
+function release.reload(options)
     local config = require('config')
     -- Tarantool 2.6 has no config.info.
     if config.info ~= nil and config:info().status:endswith('_in_progress') then
@@ -43,6 +43,9 @@ function release.reload()
     config:reload()
     -- Lets the leaders see the new hash of this node.
     agreement.publish()
+    if options ~= nil and options.with_variant then
+        return {hash = own_file.hash, variant = own_file.variant}
+    end
     return own_file.hash
 end
 

@@ -19,6 +19,8 @@ local UNREPORTED_VERSION = '0.5.0'
 
 -- {hash of a declaration -> {called_at, outline}}. All gateways with the same declaration share one entry.
 local callers = {}
+-- {variant -> {hash, called_at}} of the polls of gateways since version 0.8.0.
+local variant_callers = {}
 -- {version and host -> {host, version, called_at}} of the gateways with another version than this node.
 local other_version_callers = {}
 
@@ -26,24 +28,24 @@ local function has_called_recently(caller)
     return fiber.clock() < caller.called_at + QUIET_SECONDS
 end
 
-local function evict_oldest_if_full()
+local function evict_oldest_if_full(entries)
     local count = 0
     local oldest_hash
-    for hash, caller in pairs(callers) do
+    for hash, caller in pairs(entries) do
         count = count + 1
-        if oldest_hash == nil or caller.called_at < callers[oldest_hash].called_at then
+        if oldest_hash == nil or caller.called_at < entries[oldest_hash].called_at then
             oldest_hash = hash
         end
     end
     if count >= MAX_DECLARATIONS then
-        callers[oldest_hash] = nil
+        entries[oldest_hash] = nil
     end
 end
 
 -- Records a call, and its outline if it has one. Returns the outline for the hash, or nil if no gateway has sent it yet.
 function gateways.note_call(hash, outline)
     if callers[hash] == nil then
-        evict_oldest_if_full()
+        evict_oldest_if_full(callers)
         callers[hash] = {}
     end
     local caller = callers[hash]
@@ -89,7 +91,14 @@ function gateways.older_hosts()
     return #hosts > 0 and hosts or nil
 end
 
--- Records a status poll, whose optional argument is {hash, version, outline}. Returns true if the next poll must have the outline.
+local function note_variant(variant, hash)
+    if variant_callers[variant] == nil then
+        evict_oldest_if_full(variant_callers)
+    end
+    variant_callers[variant] = {hash = hash, called_at = fiber.clock()}
+end
+
+-- Records a status poll, whose optional argument is {hash, variant, version, outline}. Returns true if the next poll needs the outline.
 function gateways.note_poll(poll)
     if type(poll) ~= 'table' then
         return false
@@ -99,17 +108,25 @@ function gateways.note_poll(poll)
         local version = type(poll.version) == 'string' and poll.version or UNREPORTED_VERSION
         note_other_version(version:sub(1, MAX_VERSION_BYTES))
     end
+    if type(poll.variant) == 'string' then
+        note_variant(poll.variant, poll.hash)
+    end
     local outline = gateways.note_call(tostring(poll.hash), poll.outline)
     return outline == nil and poll.hash ~= own_file.hash and not stored.has(poll.hash)
 end
 
--- Returns the sorted hashes of the declarations that gateways use now, except the hash of this node.
+-- Returns the sorted hashes of the other declarations that gateways use now. One with the hash of this node is listed by its variant.
 function gateways.others()
     -- The metatable makes even an empty table a list in the reply.
     local hashes = setmetatable({}, {__serialize = 'seq'})
     for hash, caller in pairs(callers) do
         if hash ~= own_file.hash and has_called_recently(caller) then
             table.insert(hashes, hash)
+        end
+    end
+    for variant, caller in pairs(variant_callers) do
+        if caller.hash == own_file.hash and variant ~= own_file.variant and has_called_recently(caller) then
+            table.insert(hashes, variant)
         end
     end
     table.sort(hashes)

@@ -4,6 +4,7 @@
 local hash = require('records.declaration.hash')
 local leadership = require('replicaset.leadership')
 local own_file = require('records.releases.own_file')
+local variant = require('records.declaration.variant')
 
 local stored = {}
 
@@ -28,7 +29,7 @@ local function read_value(key)
 end
 
 --- Returns an entry for each stored declaration, oldest first. `names` are the names of its spaces.
----@return {hash: string, names: string[]}[]
+---@return {hash: string, variant: string?, names: string[]}[]
 function stored.list()
     return read_value(LIST_KEY) or {}
 end
@@ -91,13 +92,35 @@ local function store_filtered_list(list, should_keep)
     box.space._schema:replace({LIST_KEY, kept})
 end
 
+-- Replaces another variant that is stored under the hash of this node. Both have the same names of spaces, and the same `access`.
+local function update_variant()
+    local list = stored.list()
+    box.begin({is_sync = true})
+    for name, space in pairs(hash.extract_essence(own_file.given)) do
+        box.space._schema:replace({build_space_key(own_file.hash, name), space})
+    end
+    for _, entry in ipairs(list) do
+        if entry.hash == own_file.hash then
+            entry.variant = own_file.variant
+        end
+    end
+    box.space._schema:replace({LIST_KEY, list})
+    leadership.commit()
+end
+
 -- Stores the declaration of this node, which must be the leader. Idempotent.
 function stored.add_own()
-    if stored.has(own_file.hash) then
+    local existing = find_entry(own_file.hash)
+    if existing ~= nil then
+        -- A leader before version 0.8.0 has stored no variant.
+        local stored_variant = existing.variant or variant.compute(stored.read(existing.hash), existing.hash)
+        if stored_variant ~= own_file.variant then
+            update_variant()
+        end
         return
     end
     local list = stored.list()
-    local entry = {hash = own_file.hash, names = {}}
+    local entry = {hash = own_file.hash, variant = own_file.variant, names = {}}
 
     box.begin({is_sync = true})
     for name, space in pairs(hash.extract_essence(own_file.given)) do
@@ -121,7 +144,7 @@ function stored.remove_others()
 end
 
 --- Tells the gateways whose file has the declaration with this hash to start serving it. Runs on the leader.
----@param release {id: any, hash: string}
+---@param release {id: any, hash: string, variant: string?}
 function stored.announce(release)
     box.begin({is_sync = true})
     box.space._schema:replace({RELEASE_KEY, release})
