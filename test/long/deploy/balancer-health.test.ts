@@ -87,8 +87,9 @@ test('a gateway is used again at another address', async () => {
   expect(await write()).toMatchObject({ kind: 'data' });
 });
 
+const readStatus = async ({ url }: HAProxy, path: string) => (await fetch(`${url}${path}`)).status;
+
 test('only the staff reaches other paths than those of the API', async () => {
-  const readStatus = async ({ url }: HAProxy, path: string) => (await fetch(`${url}${path}`)).status;
   for (const path of ['/', '/readyz', '/spaces.json', '/graphqlx', '/export/employees.csv'])
     expect(await readStatus(haproxy, path), path).toBe(403);
   expect(await readStatus(haproxy, '/routes/unknown')).toBe(404);
