@@ -1,6 +1,5 @@
 import { toCanonicalIdKey, type Id } from '../../model/ids.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
-import { toEqualityKey } from '../../model/values.js';
 import { listCascadeSpaces } from '../../query/cascades.js';
 import { toDependencyFilter } from '../../query/derived-reads.js';
 import type { FieldSet } from '../../query/field-use.js';
@@ -8,8 +7,8 @@ import { everyRow, listRelationFilters, type RowFilter } from '../../query/filte
 import { listGroupingFields } from '../../query/grouping.js';
 import type { Read } from '../../query/read.js';
 import { getStepRowId, type WriteStep } from '../../query/write.js';
-import { isStoredValue } from '../../values/stored-value.js';
 import { listNeededFields } from '../tested-fields.js';
+import { KnownValues } from './known-values.js';
 
 /*
  * Decides which uncommitted steps can affect a read. It never computes what a step does, and in doubt a step affects the read.
@@ -25,7 +24,11 @@ interface SpaceSteps {
   readonly byRow: Map<string | number, number[]>;
   /** The steps of which it is not known which stored rows they change, such as a removal that cascades. */
   readonly withUnknownRows: Set<number>;
+  /** The first step that can change rows of the space through `on_remove`, or Infinity. */
+  firstCascade: number;
 }
+
+type ListRead = Read<'page' | 'count' | 'groups'>;
 
 /** A renamed space can be written under one name, and read under the other. */
 export const getPresentName = ({ name, renamedTo }: Space): string => renamedTo ?? name;
@@ -38,6 +41,9 @@ export class PendingSteps {
   readonly #steps: WriteStep[] = [];
   readonly #spaces: readonly Space[];
   readonly #bySpace = new Map<string, SpaceSteps>();
+  /** For each step whose row is known, all steps of that row. */
+  readonly #stepsOfSameRow = new Map<number, readonly number[]>();
+  readonly #knownValues = new KnownValues((index) => this.at(index));
 
   constructor(spaces: readonly Space[]) {
     this.#spaces = spaces;
@@ -67,6 +73,7 @@ export class PendingSteps {
       const ofDependent = this.#openSpace(space);
       ofDependent.all.push(index);
       ofDependent.withUnknownRows.add(index);
+      ofDependent.firstCascade = Math.min(ofDependent.firstCascade, index);
     }
   }
 
@@ -78,12 +85,14 @@ export class PendingSteps {
     const indexes = byRow.get(key) ?? [];
     indexes.push(index);
     byRow.set(key, indexes);
+    this.#stepsOfSameRow.set(index, indexes);
     withUnknownRows.delete(index);
   }
 
   /** Replaces a step by its copy that has a generated id. */
   complete(index: number, step: WriteStep): void {
     this.#steps[index] = step;
+    this.#knownValues.forget(index);
     // An upsert uses its id only if it finds no row.
     if (step.kind === 'add') this.noteRow(index, getStepRowId(step));
   }
@@ -96,16 +105,37 @@ export class PendingSteps {
 
   /** Chooses the steps that decide the values of a row. Null if the row is as it is stored. */
   chooseForRow(space: Space, id: Id, count: number): StepChoice | null {
-    const [firstUnknown = count] = this.#bySpace.get(getPresentName(space))?.withUnknownRows ?? [];
-    if (firstUnknown < count) return 'all';
+    if (this.#hasUnknownRows(space, count)) return 'all';
 
     const indexes = this.listStepsOfRow(space, id, count);
     if (indexes.length === 0) return null;
-    const steps = indexes.map((index) => this.at(index));
-    const dependsOnOtherRows = steps.some(
-      (step) => step.parent !== undefined || isUpsertBySecondaryKey(step),
-    );
-    return dependsOnOtherRows ? 'all' : indexes;
+    return indexes.some((index) => this.#dependsOnOtherRows(index)) ? 'all' : indexes;
+  }
+
+  /** Chooses the steps that decide a list: all steps of each row that can match its filter. */
+  chooseForList(read: ListRead, count: number): StepChoice {
+    const isIndirect = read.viewpoint !== undefined || this.canChangeRelatedRows(read, count);
+    if (isIndirect || this.#hasUnknownRows(read.space, count)) return 'all';
+
+    const canMatch = this.#knownValues.createMatcher(read);
+    const chosen = new Set<number>();
+    for (const index of this.#bySpace.get(getPresentName(read.space))?.all ?? []) {
+      if (index >= count || chosen.has(index) || !canMatch(index)) continue;
+      for (const ofRow of this.#stepsOfSameRow.get(index) ?? [index]) chosen.add(ofRow);
+    }
+    const indexes = [...chosen].filter((index) => index < count);
+    return indexes.some((index) => this.#dependsOnOtherRows(index)) ? 'all' : indexes;
+  }
+
+  #hasUnknownRows(space: Space, count: number): boolean {
+    const [first = count] = this.#bySpace.get(getPresentName(space))?.withUnknownRows ?? [];
+    return first < count;
+  }
+
+  /** True if a step can have another effect without the steps of other rows, and not only be refused. */
+  #dependsOnOtherRows(index: number): boolean {
+    const step = this.at(index);
+    return step.parent !== undefined || isUpsertBySecondaryKey(step);
   }
 
   canChangeSpace(space: Space, count: number): boolean {
@@ -118,18 +148,20 @@ export class PendingSteps {
   }
 
   /** False if the steps change neither a count or groups, nor which rows a page has, nor their order. */
-  canChangeList(read: Read<'page' | 'count' | 'groups'>, count: number): boolean {
+  canChangeList(read: ListRead, count: number): boolean {
     if (this.canChangeRelatedRows(read, count)) return true;
     if (read.viewpoint !== undefined) return this.canChangeSpace(read.space, count);
 
-    const indexes = this.#bySpace.get(getPresentName(read.space))?.all ?? [];
+    const ofSpace = this.#bySpace.get(getPresentName(read.space));
+    if (ofSpace === undefined) return false;
+    if (ofSpace.firstCascade < count) return true;
+
     const fields = listDecisiveFields(read);
-    return indexes.some((index) => {
-      if (index >= count) return false;
+    const canMatch = this.#knownValues.createMatcher(read);
+    return ofSpace.all.some((index) => {
+      if (index >= count || !canMatch(index)) return false;
       const step = this.at(index);
-      if (step.kind === 'remove') return true;
-      if (step.kind === 'update') return fields.some((field) => isChangedBy(step, field));
-      return !isExcludedBy(read.filter, step);
+      return step.kind !== 'update' || fields.some((field) => isChangedBy(step, field));
     });
   }
 
@@ -164,7 +196,12 @@ export class PendingSteps {
 
   #openSpace(space: Space): SpaceSteps {
     const name = getPresentName(space);
-    const ofSpace = this.#bySpace.get(name) ?? { all: [], byRow: new Map(), withUnknownRows: new Set() };
+    const ofSpace = this.#bySpace.get(name) ?? {
+      all: [],
+      byRow: new Map(),
+      withUnknownRows: new Set(),
+      firstCascade: Infinity,
+    };
     this.#bySpace.set(name, ofSpace);
     return ofSpace;
   }
@@ -189,18 +226,3 @@ function listDecisiveFields(read: Read): readonly SpaceField[] {
 
 const isChangedBy = ({ changes, increment = {} }: WriteStep<'update'>, field: SpaceField): boolean =>
   field.isSetOnUpdate || field.name in changes || field.name in increment;
-
-/** The types whose values the gateway compares exactly as a node does. */
-const comparableTypes: ReadonlySet<string> = new Set(['string', 'unsigned', 'integer', 'uuid', 'boolean']);
-
-/** True if the row of a step plainly fails an `eq` of the filter. Of a row that an upsert finds, only the key is known. */
-function isExcludedBy(filter: RowFilter, step: WriteStep<'add' | 'upsert'>): boolean {
-  const knownFields = step.kind === 'upsert' ? step.by : step.space.fields;
-  return knownFields.some((field) => {
-    const wanted = filter[field.name]?.['eq'];
-    const value = step.values[field.index];
-    if (wanted == null || value == null || !isStoredValue(wanted)) return false;
-    if (field.collation !== null || !comparableTypes.has(field.type)) return false;
-    return toEqualityKey(wanted, field) !== toEqualityKey(value, field);
-  });
-}

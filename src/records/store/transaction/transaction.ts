@@ -180,7 +180,8 @@ export class StoreTransaction {
     if (read.kind === 'row') return this.#readRow(read, stepCount);
     if (read.kind === 'page') return this.#readPage(read, stepCount);
 
-    if (this.#pending.canChangeList(read, stepCount)) return this.#readInDryRun({ read, stepCount }, 'all');
+    if (this.#pending.canChangeList(read, stepCount))
+      return this.#readInDryRun({ read, stepCount }, this.#pending.chooseForList(read, stepCount));
     if (read.kind === 'count')
       return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
     // Only groups from a single call have a digest.
@@ -229,7 +230,8 @@ export class StoreTransaction {
         });
       return skipRows(read, (fromStart) => this.#readPage(fromStart, stepCount), {});
     }
-    if (needsDryRun) return this.#readInDryRun({ read, stepCount }, 'all');
+    if (needsDryRun)
+      return this.#readInDryRun({ read, stepCount }, this.#pending.chooseForList(read, stepCount));
 
     const page = await this.#readStored(read);
     const hasWrites = this.#pending.canChangeSpace(space, stepCount);

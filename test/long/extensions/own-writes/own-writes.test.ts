@@ -238,6 +238,26 @@ describe('custom code', alsoOnTarantool2, () => {
     expect((await countStatements()) - before).toBeLessThan(30 * rowCount);
   });
 
+  test('replays only the steps whose keys can match the filter of a list', async () => {
+    const clubIds: Id[] = [];
+    await run(async ({ clubs }) => {
+      while (clubIds.length < 50) clubIds.push(await clubs.add({ memberships: [{}] }));
+    });
+    const countRemovals = async () => Number(await lua('return box.stat().DELETE.total'));
+    const before = await countRemovals();
+    const counts = await run(async ({ memberships }) => {
+      const left = [];
+      for (const id of clubIds) {
+        const filter = { clubId: { eq: id } };
+        for (const row of await memberships.find({ filter })) await memberships.remove(row.id);
+        left.push(await memberships.count(filter));
+      }
+      return left;
+    });
+    expect(counts).toEqual(clubIds.map(() => 0));
+    expect((await countRemovals()) - before).toBeLessThan(10 * clubIds.length);
+  });
+
   test('reads more written rows than one reply has, and retries get a large result', async () => {
     const text = 'x'.repeat(90_000);
     const script: Script<'notes'> = async ({ notes }) => {
