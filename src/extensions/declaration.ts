@@ -44,7 +44,7 @@ export interface CustomOperation {
   readonly rows?: 'all' | 'visible' | undefined;
   /** The limit for the total cost of the reads in one call. Without it, their rows are limited: database/read-budget.ts. */
   readonly cost?: number | undefined;
-  /** The isolation that a mutation declares, or else the project's default. Undefined if neither is declared. */
+  /** The isolation that the operation declares, or for a mutation the project's default. Undefined if neither is declared. */
   readonly isolation?: Isolation | undefined;
   /** True if the reads of `run` see its earlier writes. */
   readonly readOwnWrites?: boolean | undefined;
@@ -160,7 +160,8 @@ function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly 
       (shapes) => !(isMutation && 'idempotencyKey' in shapes),
       'every mutation has idempotencyKey already',
     );
-  const isolation = isMutation ? buildChoiceSchema(isolationLevels) : z.never('is for mutations only');
+  const isolation =
+    root === 'Field' ? z.never('is for queries and mutations only') : buildChoiceSchema(isolationLevels);
 
   const declaration = z.strictObject({
     description: z.string().optional(),
@@ -223,7 +224,8 @@ export function parseCustomOperation(
   return {
     ...operation,
     ...options,
-    isolation: options.isolation ?? project.isolation,
+    // A query that was written without isolation could exceed its limits.
+    isolation: options.isolation ?? (root === 'Mutation' ? project.isolation : undefined),
     readOwnWrites: root === 'Mutation' && operation.result === undefined,
     root,
     origin,

@@ -17,6 +17,7 @@ import {
 import { commitCall, isTransient, type Attempt } from './commit.js';
 import { UnitOfWork } from './database/database.js';
 import type { CustomOperation } from './declaration.js';
+import { runSerializableQuery } from './serializable-query.js';
 import { encodeStoredResult, parseStoredResult } from './stored-results.js';
 import type { Contention } from './contention/contention.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
@@ -58,12 +59,7 @@ export function createOperationResolver(
     const resultOptions = { path, plainRows: context.plainRows };
 
     const isQuery = mutation === null;
-    if (isQuery) {
-      const work = new UnitOfWork(operation, args, context);
-      const value = await callRunFunction(call, work.db);
-      work.finish();
-      return parseOperationResult(returns, value, resultOptions);
-    }
+    if (isQuery) return parseOperationResult(returns, await executeQuery(call), resultOptions);
 
     if (operation.result === undefined)
       return executeWithStoredResult(call, mutation, { contention, path, requestContext });
@@ -82,6 +78,18 @@ function callRunFunction({ operation, args, context }: OperationCall, db: object
   // The leader compares the arguments of a retry with those of the first request, so they must not change. `run` gets a copy.
   const run = () => operation.run(structuredClone(args), db, caller);
   return callWithDeadline(run, operation, context);
+}
+
+function executeQuery(call: OperationCall): Promise<unknown> {
+  const { operation, args } = call;
+  async function run(context: CustomCallContext): Promise<unknown> {
+    const work = new UnitOfWork(operation, args, context);
+    const value = await callRunFunction(call, work.db);
+    work.finish();
+    return value;
+  }
+  if (operation.isolation !== 'serializable') return run(call.context);
+  return runSerializableQuery(run, { name: operation.name, context: call.context });
 }
 
 interface ExecutionScope {

@@ -190,6 +190,8 @@ function printRowProperty(space: Space, field: SpaceField): string[] {
 function printSpaceEntry(space: Space, spaces: readonly Space[]): string[] {
   const body = [`row: ${space.names.type};`];
   if (!space.fields.some(isId)) body.push(`key: ${printStringUnion(listGraphqlNames(space.key))};`);
+  const decimalNames = listGraphqlNames(space.fields.filter(({ type }) => type === 'decimal'));
+  if (decimalNames.length > 0) body.push(`decimal: ${printStringUnion(decimalNames)};`);
   body.push(
     ...printDerived(space),
     ...printNewRow(space),
@@ -275,9 +277,12 @@ function printFilterKeyType(space: Space, key: FilterKey): string {
   return isList ? `readonly ${filterType}[]` : filterType;
 }
 
+/** `DecimalObject` of api/database.ts. */
+const decimalObjectType = '(object & { toFixed(): string })';
+
 /** Prints the filter operators of a field, such as `{ eq?: number; in?: readonly number[] }`. */
 function printConditionsType(field: SpaceField): string {
-  const valueType = printNonNullType(field);
+  const valueType = field.type === 'decimal' ? `(string | ${decimalObjectType})` : printNonNullType(field);
   const operandTypes = { value: valueType, list: `readonly ${valueType}[]`, flag: 'boolean' };
   const conditions = listFieldOperators(field).map(
     ({ graphqlName, operand }) => `${graphqlName}?: ${operandTypes[operand]}`,

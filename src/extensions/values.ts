@@ -11,6 +11,7 @@ import { toStored, hasType, toStoredFieldValue } from '../records/model/values.j
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
 import { fieldScalars, getFieldType, isIntegerType } from '../records/values/field-types.js';
+import { printDecimalObject } from '../records/values/exact-number.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
 import { createReadLimitError } from './database/read-budget.js';
@@ -94,6 +95,7 @@ function readWireValue(plain: Input, field: SpaceField): unknown {
     // The database sends JSON as a string, and an id in the type of its field, which can be a number.
     if (scalar === jsonScalar) return toStoredFieldValue(field, value);
     if (scalar === GraphQLID && value !== null) return toIdPart(field, value);
+    if (field.type === 'decimal') return printDecimalObject(value);
     // A plain row has a 64-bit integer as a string.
     if (isIntegerType(field.type) && typeof value === 'string' && hasType(value, field.type))
       return toWireInteger(value);
@@ -182,10 +184,11 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
   }
 
   if (shape.kind === 'scalar' && shape.name === jsonScalar.name) return copyAsJson(value, path);
+  const plain = shape.name === 'Decimal' ? printDecimalObject(value) : value;
   const isValid =
-    shape.kind === 'enum' ? shape.names.some((name) => name === value) : fitsScalar(value, shape.name);
+    shape.kind === 'enum' ? shape.names.some((name) => name === value) : fitsScalar(plain, shape.name);
   if (!isValid) throw new TypeError(`${path} must be of type ${shape.name}`);
-  return value;
+  return plain;
 }
 
 type ListShape = Extract<TypeShape, { kind: 'list' }>;

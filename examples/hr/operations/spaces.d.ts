@@ -60,6 +60,7 @@ export interface Profile {
 interface _Spaces {
   allowances: {
     row: Allowance;
+    decimal: 'amount';
     newRow: {
       id?: number | undefined;
       employeeId: number;
@@ -70,7 +71,7 @@ interface _Spaces {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       employeeId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       title?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
-      amount?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
+      amount?: { eq?: (string | (object & { toFixed(): string })); in?: readonly (string | (object & { toFixed(): string }))[]; gt?: (string | (object & { toFixed(): string })); gte?: (string | (object & { toFixed(): string })); lt?: (string | (object & { toFixed(): string })); lte?: (string | (object & { toFixed(): string })); ne?: (string | (object & { toFixed(): string })) };
       employee?: _Spaces['employees']['filter'];
       and?: readonly _Spaces['allowances']['filter'][];
       or?: readonly _Spaces['allowances']['filter'][];
@@ -144,6 +145,7 @@ interface _Spaces {
   };
   employees: {
     row: Employee;
+    decimal: 'salary';
     derived: {
       readonly departmentTitle: string | null;
       readonly city: string | null;
@@ -177,15 +179,15 @@ interface _Spaces {
       position?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
       departmentId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       managerId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; isNull?: boolean; ne?: number };
-      salary?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
+      salary?: { eq?: (string | (object & { toFixed(): string })); in?: readonly (string | (object & { toFixed(): string }))[]; gt?: (string | (object & { toFixed(): string })); gte?: (string | (object & { toFixed(): string })); lt?: (string | (object & { toFixed(): string })); lte?: (string | (object & { toFixed(): string })); ne?: (string | (object & { toFixed(): string })) };
       status?: { eq?: ('ACTIVE' | 'LEFT'); in?: readonly ('ACTIVE' | 'LEFT')[]; ne?: ('ACTIVE' | 'LEFT') };
       custom?: { isNull?: boolean };
       departmentTitle?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; isNull?: boolean; ne?: string };
       city?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; isNull?: boolean; ne?: string };
       shirtSize?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; isNull?: boolean; ne?: string };
       reportCount?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
-      allowanceTotal?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
-      grossPay?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; isNull?: boolean; ne?: string };
+      allowanceTotal?: { eq?: (string | (object & { toFixed(): string })); in?: readonly (string | (object & { toFixed(): string }))[]; gt?: (string | (object & { toFixed(): string })); gte?: (string | (object & { toFixed(): string })); lt?: (string | (object & { toFixed(): string })); lte?: (string | (object & { toFixed(): string })); ne?: (string | (object & { toFixed(): string })) };
+      grossPay?: { eq?: (string | (object & { toFixed(): string })); in?: readonly (string | (object & { toFixed(): string }))[]; gt?: (string | (object & { toFixed(): string })); gte?: (string | (object & { toFixed(): string })); lt?: (string | (object & { toFixed(): string })); lte?: (string | (object & { toFixed(): string })); isNull?: boolean; ne?: (string | (object & { toFixed(): string })) };
       department?: _Spaces['departments']['filter'];
       manager?: _Spaces['employees']['filter'];
       ancestors?: _Spaces['employees']['filter'];
@@ -228,6 +230,7 @@ interface _Spaces {
   payslips: {
     row: Payslip;
     key: 'employeeId' | 'month';
+    decimal: 'gross';
     newRow: {
       employeeId: number;
       month: string;
@@ -236,7 +239,7 @@ interface _Spaces {
     filter: {
       employeeId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       month?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
-      gross?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
+      gross?: { eq?: (string | (object & { toFixed(): string })); in?: readonly (string | (object & { toFixed(): string }))[]; gt?: (string | (object & { toFixed(): string })); gte?: (string | (object & { toFixed(): string })); lt?: (string | (object & { toFixed(): string })); lte?: (string | (object & { toFixed(): string })); ne?: (string | (object & { toFixed(): string })) };
       id?: { eq?: string; in?: readonly string[]; ne?: string };
       employee?: _Spaces['employees']['filter'];
       and?: readonly _Spaces['payslips']['filter'][];

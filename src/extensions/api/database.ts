@@ -180,7 +180,16 @@ interface Reads<Name extends SpaceName> {
  */
 type Changes<Name extends SpaceName> = {
   readonly [Key in Exclude<keyof Row<Name>, 'id' | SpaceType<Name, 'key'>>]?:
-    Row<Name>[Key] | null | undefined;
+    Row<Name>[Key] | IfDecimal<Name, Key> | null | undefined;
+};
+
+/** A value of a library such as decimal.js or big.js. */
+type DecimalObject = object & Record<'toFixed', () => string>;
+
+type IfDecimal<Name extends SpaceName, Key> = Key extends SpaceType<Name, 'decimal'> ? DecimalObject : never;
+
+type NewRow<Name extends SpaceName, Plain = SpaceType<Name, 'newRow'>> = {
+  [Key in keyof Plain]: Plain[Key] | IfDecimal<Name, Key>;
 };
 
 /**
@@ -194,7 +203,7 @@ type NewChild<Relation> = Relation extends readonly [
   infer Name extends SpaceName,
   infer ForeignKey extends string,
 ]
-  ? Omit<SpaceType<Name, 'newRow'>, ForeignKey> & NewChildren<Name>
+  ? Omit<NewRow<Name>, ForeignKey> & NewChildren<Name>
   : never;
 
 /** The lists of children to add together with a new row. */
@@ -227,10 +236,10 @@ type ChildChanges<Name extends SpaceName> = {
 /** The methods of `db` that write one space. `add` and `upsert` return `WithId`, and the others return `Done`. */
 interface Writes<Name extends SpaceName, WithId, Done> {
   /** Adds a row, with any nested child rows. In code that sees its own writes, resolves to the id of the row. */
-  add(row: SpaceType<Name, 'newRow'> & NewChildren<Name>): WithId;
+  add(row: NewRow<Name> & NewChildren<Name>): WithId;
   /** Adds the row, or updates the stored row with the same unique key. `by` names the fields of that key; the default is the id. */
   upsert(
-    row: SpaceType<Name, 'newRow'>,
+    row: NewRow<Name>,
     options?: {
       /** The fields of the unique key that identifies the row. */
       readonly by: keyof Row<Name> | readonly (keyof Row<Name>)[];

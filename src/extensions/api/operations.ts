@@ -60,9 +60,14 @@ export function createOperation(root: Operation['root'], properties: object): Op
   return Object.assign({ root }, properties, { origin: new Error() });
 }
 
+interface QueryOptions {
+  /** With `serializable`, all reads of `run` see one moment, and `run` can be repeated. Default: `none`, whatever config.yaml says. */
+  readonly isolation?: 'serializable' | 'none';
+}
+
 /** Declares a query, whose result `run` returns. The type parameter `Returned` keeps an enum value from widening to `string`. */
 export function query<Result, const Returned extends Result, Args extends Types = {}>(
-  declaration: Declaration<Args, Result>,
+  declaration: Declaration<Args, Result> & QueryOptions,
   run: (args: Values<Args>, db: Database, caller: Caller) => Returned | Promise<Returned>,
 ): Operation {
   return createOperation('Query', { declaration, run });

@@ -16,12 +16,11 @@ import {
   type TotalKind,
 } from '../../records/query/grouping.js';
 import type { Input } from '../../records/query/inputs.js';
-import { parseFilter } from '../../records/query/parse-filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { formatPeriod, type TimeZoneOffsets } from '../../records/values/periods.js';
 import type { CustomCallContext } from '../call.js';
 import { toPlainGroupValue } from '../values.js';
-import { assertKnownKeys, checkFilter, pickByGraphqlName } from './inputs.js';
+import { assertKnownKeys, parsePassedFilter, pickByGraphqlName } from './inputs.js';
 import { createAbsentFieldGuard } from './absent-fields.js';
 import { addFormerProperties } from './plain-rows.js';
 
@@ -66,7 +65,7 @@ export async function readGroups(
   if (!Number.isInteger(first ?? 0) || !Number.isInteger(offset ?? 0))
     throw new TypeError('first and offset must be integers');
 
-  const filter = parseFilter(space, checkFilter(space, options.filter ?? {}, spaces), spaces);
+  const filter = parsePassedFilter(space, options.filter ?? {}, spaces);
   const keys = pickKeys(space, options.by ?? []);
   const listSelectedFields = (kind: TotalKind) => pickFields(space, kind, options[kind] ?? []);
   const orderBy = toGroupOrderBy(space, listSortValues(options));

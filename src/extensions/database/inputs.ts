@@ -7,9 +7,10 @@ import { listGraphqlNames } from '../../records/model/names.js';
 import { findSpace, hasSerialIds, type Space, type SpaceField } from '../../records/model/space.js';
 import { toEqualityKey } from '../../records/model/values.js';
 import { listFilterKeys, getKeyAsIdField, type FilterKey } from '../../records/query/filter-keys.js';
-import { listFieldOperators } from '../../records/query/filter.js';
+import { listFieldOperators, type RowFilter } from '../../records/query/filter.js';
 import type { Input } from '../../records/query/inputs.js';
-import { filterLimits } from '../../records/query/parse-filter.js';
+import { filterLimits, parseFilterOfCode } from '../../records/query/parse-filter.js';
+import { printDecimalObject } from '../../records/values/exact-number.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { isAcceptedBy } from '../../records/values/scalars.js';
 import { toPlainValue } from '../values.js';
@@ -95,6 +96,18 @@ function suggestFormat(field: SpaceField, value: unknown): string {
   return '';
 }
 
+/** Returns the values of a row with strings in place of decimal objects. */
+export function withPrintedDecimals(space: Space, given: Input): Input {
+  let result = given;
+  for (const { type, graphqlName } of space.fields) {
+    if (type !== 'decimal') continue;
+    const value = asObject(given)[graphqlName];
+    if (typeof value === 'object' && value !== null)
+      result = { ...result, [graphqlName]: printDecimalObject(value) };
+  }
+  return result;
+}
+
 /** Parses an id that an operation has passed. @throws BadInputError */
 export function parsePassedId(space: Space, id: unknown): Id {
   assertAwaited(id, 'id');
@@ -154,8 +167,8 @@ interface SpaceFilter {
   readonly filter: Input;
 }
 
-/** Checks a filter and its nested filters for unknown keys and missing values. Returns the filter unchanged. */
-export function checkFilter(space: Space, filter: Input, spaces: readonly Space[]): Input {
+/** Checks a filter and its nested filters for unknown keys and missing values. Returns the parsed filter. */
+export function parsePassedFilter(space: Space, filter: Input, spaces: readonly Space[]): RowFilter {
   // The loop also visits the filters that it appends.
   const queue: SpaceFilter[] = [{ space, filter }];
   for (const [index, current] of queue.entries()) {
@@ -164,7 +177,7 @@ export function checkFilter(space: Space, filter: Input, spaces: readonly Space[
     const nestedFilters = checkFilterLevel(current, spaces);
     for (const nested of nestedFilters) queue.push(nested);
   }
-  return filter;
+  return parseFilterOfCode(space, filter, spaces);
 }
 
 /** Checks the top level of a filter. Returns the filters under its relations, `and`, `or` and `not`, still unchecked. */

@@ -1,7 +1,7 @@
 import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { BadInputError } from '../../base/errors.js';
 import { resolveConnection } from '../../records/api/connection.js';
-import { parsePageRequest } from '../../records/api/page.js';
+import { createPageRequest, parseListArguments } from '../../records/api/page.js';
 import { wholeConnection } from '../../records/api/selections.js';
 import { toPresentName } from '../../records/model/former-names.js';
 import { findRulePath, isDerived, listReadableFields, type Space } from '../../records/model/space.js';
@@ -14,7 +14,6 @@ import {
   type OrderBy,
   type RowSortKey,
 } from '../../records/query/order.js';
-import { parseFilter } from '../../records/query/parse-filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead, readCosts } from '../../records/query/read.js';
 import { maxSequenceSteps } from '../../records/query/write.js';
@@ -24,7 +23,7 @@ import { fromPlainRow } from '../values.js';
 import { parseDerivedOption, projectWithDerived } from './derived-values.js';
 import { readGroups, type GroupsOptions } from './groups.js';
 import type { InputPaths } from './input-paths.js';
-import { assertKnownKeys, checkFilter, parsePassedId } from './inputs.js';
+import { assertKnownKeys, parsePassedFilter, parsePassedId } from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
 import { createReadLimitError } from './read-budget.js';
 
@@ -97,8 +96,7 @@ export function createReadMethods(
       const cost = readCosts.count + computeFilterArgumentCost(givenFilter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
-        checkFilter(space, givenFilter, spaces);
-        const filter = parseFilter(space, givenFilter, spaces);
+        const filter = parsePassedFilter(space, givenFilter, spaces);
         return store.read({ kind: 'count', space, filter, mode: leaderMode });
       });
     },
@@ -140,11 +138,14 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
   if (size < 1 || size > maxFoundRows) throw new BadInputError('first', `must be from 1 to ${maxFoundRows}`);
 
   const graphqlArgs = {
-    filter: checkFilter(space, filter, spaces),
     offset,
     orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
   };
-  const request = parsePageRequest(space, graphqlArgs, context);
+  const list = {
+    ...parseListArguments(space, graphqlArgs),
+    filter: parsePassedFilter(space, filter, spaces),
+  };
+  const request = createPageRequest(list, context);
   const { order } = request.scope;
   const afterKey = after == null ? null : parseAfterOption(space, after, order);
   const requested = parseDerivedOption(space, options.derived);

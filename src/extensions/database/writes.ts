@@ -25,6 +25,7 @@ import {
   checkNewRow,
   checkValuesForRow,
   parsePassedId,
+  withPrintedDecimals,
 } from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
 
@@ -75,8 +76,11 @@ export function createWriteMethods(space: Space, queue: StepQueue) {
   };
 }
 
+const normalizeValues = (space: Space, given: Input): Input =>
+  withPrintedDecimals(space, withPresentProperties(space, given));
+
 const toWritableValues = (space: Space, given: Input): Input =>
-  withoutCopiedDerived(space, withPresentProperties(space, given));
+  withoutCopiedDerived(space, normalizeValues(space, given));
 
 function queueAdd({ space, queue, parent }: WriteScope, givenRow: Input): number {
   const input = toWritableValues(space, givenRow);
@@ -162,14 +166,14 @@ function queueRemove(
 }
 
 function parseExpectedOption(space: Space, options: WriteOptions, id: Id) {
-  const expected = withPresentProperties(space, options.expected ?? {});
+  const expected = normalizeValues(space, options.expected ?? {});
   checkValuesForRow(space, expected, id);
   return parseExpected(space, expected, space.names.one);
 }
 
 /** Returns the amounts of the option `increment`, after checking their field names and types. */
 function readIncrementOption(space: Space, options: WriteOptions, id: Id): Input {
-  const amounts = withPresentProperties(space, options.increment ?? {});
+  const amounts = normalizeValues(space, options.increment ?? {});
   const fieldNames = listIncrementableFields(space).map(({ graphqlName }) => graphqlName);
   assertNoDerivedField(space, amounts);
   assertKnownKeys(amounts, fieldNames, `numeric field of ${space.name}`);

@@ -176,6 +176,7 @@ interface UnrepeatableRead {
   readonly max: number;
   /** True if the code has read its own writes, which is verified with any isolation. */
   readonly followsWrites: boolean;
+  readonly isQuery?: boolean;
 }
 
 /**
@@ -185,16 +186,18 @@ interface UnrepeatableRead {
 export class ReadNotRepeatableError extends StoreError {
   readonly reason: UnrepeatableRead['reason'];
 
-  constructor({ reason, space, max, followsWrites }: UnrepeatableRead) {
+  constructor({ reason, space, max, followsWrites, isQuery = false }: UnrepeatableRead) {
     const explanations = {
       shard: {
         cause: 'needs a different shard than its other reads and writes',
         fix: 'read by the sharding key of its rows',
       },
-      engine: {
-        cause: 'needs a different storage engine than its other reads and writes',
-        fix: 'use only memtx or only vinyl',
-      },
+      engine: isQuery
+        ? { cause: 'needs vinyl', fix: 'read only memtx' }
+        : {
+            cause: 'needs a different storage engine than its other reads and writes',
+            fix: 'use only memtx or only vinyl',
+          },
       scan: {
         cause: `exceeds the limit of ${max} examined rows for all of its reads`,
         fix: 'narrow the filter, index its fields',
@@ -203,7 +206,7 @@ export class ReadNotRepeatableError extends StoreError {
     const { cause, fix } = explanations[reason];
     const message = followsWrites
       ? `This code reads after it has written, but its read of ${space} ${cause}: ${fix}, or read before you write, with isolation: 'none'`
-      : `This mutation is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
+      : `This ${isQuery ? 'query' : 'mutation'} is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
     super('NOT_AVAILABLE', message, {});
     this.reason = reason;
   }

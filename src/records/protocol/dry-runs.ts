@@ -6,7 +6,7 @@ import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 
 /* The call of `records.write` with the key `dry_run`: write/dry_runs.lua. */
 
-const answerSchema = z.object({
+export const answerSchema = z.object({
   /** What the commit compares: a count or a digest. */
   result: z.union([z.number(), z.string()]),
   rows: listSchema.optional(),

@@ -5,6 +5,7 @@ import { withPresentKeys } from '../model/former-names.js';
 import { formatId, splitId } from '../model/ids.js';
 import { findSpace, type Space, type SpaceField, isDerived } from '../model/space.js';
 import { parseOperand } from '../model/values.js';
+import { printDecimalObject } from '../values/exact-number.js';
 import { getFieldType } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
 import type { StoredValue } from '../values/stored-value.js';
@@ -44,6 +45,16 @@ const maxSearchLength = 200;
 
 const operatorNames = namedOperators.map(({ graphqlName }) => graphqlName);
 
+/** The most values of one `in`, and of all nested filters together. */
+interface ValueLimits {
+  readonly listLength: number;
+  readonly values: number;
+}
+
+const clientLimits: ValueLimits = { listLength: maxListLength, values: filterLimits.values };
+/** Code can pass the ids of all rows of one `find`, also in both branches of an `or`. */
+const codeLimits: ValueLimits = { listLength: 1_000, values: 2_500 };
+
 /** Describes where in the argument the parser is. */
 interface ParseContext {
   readonly space: Space;
@@ -55,6 +66,7 @@ interface ParseContext {
   readonly depth: number;
   /** The number of relations around the current filter. */
   readonly relations: number;
+  readonly limits: ValueLimits;
   /** Running totals for the limits, shared by all contexts of one argument. */
   readonly counts: { filters: number; values: number; excessLength: number };
 }
@@ -68,9 +80,19 @@ export function parseFilter(
   given: object | null | undefined,
   spaces: readonly Space[] | null = [space],
 ): RowFilter {
-  if (given == null) return everyRow;
+  return given == null ? everyRow : parseTopLevel(given, { space, spaces, limits: clientLimits });
+}
+
+/** Like `parseFilter`, with the higher limits of custom code. */
+export const parseFilterOfCode = (space: Space, given: object, spaces: readonly Space[]): RowFilter =>
+  parseTopLevel(given, { space, spaces, limits: codeLimits });
+
+function parseTopLevel(
+  given: object,
+  { space, spaces, limits }: Pick<ParseContext, 'space' | 'spaces' | 'limits'>,
+): RowFilter {
   const counts = { filters: 0, values: 0, excessLength: 0 };
-  const context = { space, spaces, path: 'filter', depth: 0, relations: 0, counts };
+  const context = { space, spaces, limits, path: 'filter', depth: 0, relations: 0, counts };
   return parseFilterObject(asObject(given), context) ?? everyRow;
 }
 
@@ -170,13 +192,11 @@ function parseNested(given: unknown, context: ParseContext): RowFilter | null {
 }
 
 /** Adds to a running total. @throws BadInputError if the total exceeds its limit */
-function addToTotal(name: 'filters' | 'values', amount: number, { counts }: ParseContext): void {
+function addToTotal(name: 'filters' | 'values', amount: number, { counts, limits }: ParseContext): void {
   counts[name] += amount;
-  if (counts[name] <= filterLimits[name]) return;
-  throw new BadInputError(
-    'filter',
-    `must have ${filterLimits[name]} ${name} at most inside and, or, not and relations`,
-  );
+  const max = name === 'values' ? limits.values : filterLimits.filters;
+  if (counts[name] <= max) return;
+  throw new BadInputError('filter', `must have ${max} ${name} at most inside and, or, not and relations`);
 }
 
 function parseRelation(
@@ -219,7 +239,8 @@ function parseIdConditions(given: Input, context: ParseContext): RowFilter {
     const path = `${context.path}.${operator}`;
     if (operator === 'eq') return parseId(operand, path);
     if (operator === 'ne') return createCompoundFilter({ $not: parseId(operand, path) });
-    if (operator === 'in') return createCompoundFilter({ $or: parseList(operand, path, parseId) });
+    if (operator === 'in')
+      return createCompoundFilter({ $or: parseList(operand, { ...context, path }, parseId) });
     throw new BadInputError(
       path,
       `cannot compare ids of several parts: filter by ${firstKeyField.graphqlName}`,
@@ -260,7 +281,7 @@ function parseConditions(given: Input, field: SpaceField, context: ParseContext)
     addValuesToTotal(value, context);
 
     if (operand === 'list') {
-      conditions[name] = parseList(value, path, parse);
+      conditions[name] = parseList(value, { ...context, path }, parse);
     } else if (operand === 'flag') {
       conditions[name] = Boolean(value);
     } else if (group === 'range' && isNegativeForUnsigned(value, field)) {
@@ -302,7 +323,7 @@ function parseFilterValue(value: unknown, field: SpaceField, { path, counts }: P
       path,
       `must be shorter: the strings of a filter may exceed the max of their fields by a total of ${maxExcessLength} characters`,
     );
-  return parseOperand(value, field, path);
+  return parseOperand(field.type === 'decimal' ? printDecimalObject(value) : value, field, path);
 }
 
 /** Returns the number of characters by which a string exceeds the `max` of its field, or 0. */
@@ -313,18 +334,18 @@ function measureExcessLength(value: unknown, { type, max }: SpaceField): number 
   return Math.max(0, countCodePoints(normalizeText(text)) - max);
 }
 
-/** Counts the values of an operand against `filterLimits.values`. The top level is exempt: it has each field only once. */
+/** Counts the values of an operand against `limits.values`. The top level is exempt: it has each field only once. */
 function addValuesToTotal(operand: unknown, context: ParseContext): void {
   if (context.depth > 0) addToTotal('values', Array.isArray(operand) ? operand.length : 1, context);
 }
 
 function parseList<T>(
   given: unknown,
-  path: string,
+  { path, limits }: ParseContext,
   parse: (value: unknown, path: string) => T,
 ): readonly T[] {
   const values = [given].flat();
-  if (values.length > maxListLength)
-    throw new BadInputError(path, `must hold ${maxListLength} values at most, not ${values.length}`);
+  if (values.length > limits.listLength)
+    throw new BadInputError(path, `must hold ${limits.listLength} values at most, not ${values.length}`);
   return values.map((value, index) => parse(value, `${path}[${index}]`));
 }

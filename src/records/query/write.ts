@@ -19,7 +19,7 @@ export const maxSteps = 100;
 export const maxSequenceSteps = 1000;
 
 /** How long a mutation that gives up waits for a stored outcome, even after its deadline. Below the grace in graphql/apollo.ts. */
-export const lastProbeMs = 500;
+export const lastProbeMs = 800;
 
 /** Values by the declared names of their fields. */
 export type FieldValues = Readonly<Record<string, StoredValue>>;

@@ -47,6 +47,7 @@ import { meterOperation, meterServices } from './metered-reads.js';
 import type { ReadMeter, RowTotals, StoreOperation } from './operation.js';
 import type { StoreCluster } from './reader.js';
 import { testRow, type RowTestScope } from './row-tests.js';
+import { SnapshotReader } from './snapshot-reader.js';
 import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
 import { StoreTransaction, type TransactionOptions } from './transaction/transaction.js';
 
@@ -170,6 +171,18 @@ export class Store {
       operation: options.isSerializable || options.readsOwnWrites ? { ...this.#operation } : this.#operation,
     });
     return { transaction, store: this.during(Object.assign({ transaction }, this.#operation)) };
+  }
+
+  /** Begins the reads of a serializable query. Each run opens a store. Only the first run counts for the limits of the whole operation. */
+  beginSnapshot(): { readonly snapshot: SnapshotReader; readonly openStore: (runCount: number) => Store } {
+    const snapshot = new SnapshotReader(this.#services, this.#operation);
+    const services = { ...this.#services, reader: snapshot };
+    const openStore = (runCount: number) => {
+      const rowTotals = { examined: 0, returned: 0 };
+      const operation = runCount === 1 ? this.#operation : { ...this.#operation, rowTotals };
+      return new Store(services, this.#caller, this.#access, operation);
+    };
+    return { snapshot, openStore };
   }
 
   /** Returns a store whose reads do not see the steps that its transaction gets from now on. */

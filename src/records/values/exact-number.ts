@@ -122,3 +122,11 @@ export function isExactNumber(value: unknown): value is number {
   if (Number.isSafeInteger(value)) return true;
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER && Number(value.toPrecision(15)) === value;
 }
+
+/** Returns the text of an object that prints as a number, such as a value of decimal.js. Returns any other value unchanged. */
+export function printDecimalObject(value: unknown): unknown {
+  // A list of one number prints as that number too.
+  if (!(value instanceof Object) || Symbol.iterator in value) return value;
+  // oxlint-disable-next-line typescript/no-base-to-string -- "[object Object]" is no number.
+  return toCanonicalNumber(String(value)) ?? value;
+}

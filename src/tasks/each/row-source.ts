@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { isObject } from '../../base/json.js';
 import { projectWithDerived } from '../../extensions/database/derived-values.js';
-import { checkFilter } from '../../extensions/database/inputs.js';
+import { parsePassedFilter } from '../../extensions/database/inputs.js';
 import type { EachOption } from '../../extensions/tasks/task-kind.js';
 import {
   BytesExceededError,
@@ -20,7 +20,6 @@ import {
   parseSortKey,
   type RowSortKey,
 } from '../../records/query/order.js';
-import { parseFilter } from '../../records/query/parse-filter.js';
 import type { Projection } from '../../records/query/projection.js';
 import { hasDerivedFields } from '../../records/query/derived-reads.js';
 import { listNeededFields } from '../../records/store/tested-fields.js';
@@ -97,7 +96,7 @@ export class RowSource {
     this.derived = derived;
     this.#fields = projectWithDerived(space, derived);
     this.#context = context;
-    this.#filter = parseFilter(space, checkFilter(space, given, context.spaces), context.spaces);
+    this.#filter = parsePassedFilter(space, given, context.spaces);
     const viewpoint = createTaskViewpoint(context.spaces);
     this.plannedCheck = planFilterChecks(this.#filter, { kind: context.kind, space, viewpoint });
     const hasDerived = hasDerivedFields(

@@ -455,9 +455,9 @@ describe('with many rows', () => {
   });
 
   test('a filter list or an id list above the maximum length is rejected', async () => {
-    const filter = { salary: { in: Array.from({ length: 501 }, (_, n) => n) } };
+    const filter = { salary: { in: Array.from({ length: 1001 }, (_, n) => n) } };
     await expect(ask(leader, 'pages', { ...asked, filter })).rejects.toThrow(
-      'a list of 501 values in a filter: 500 are the most',
+      'a list of 1001 values in a filter: 1000 are the most',
     );
     await expect(
       readRows(

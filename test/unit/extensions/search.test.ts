@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkFilter } from '../../../src/extensions/database/inputs.js';
+import { parsePassedFilter } from '../../../src/extensions/database/inputs.js';
 import { printSpaceTypes } from '../../../src/extensions/space-types.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
@@ -19,10 +19,10 @@ const notes = findSpace('notes', spaces);
 
 test('a search is a text', () => {
   expect(printSpaceTypes(spaces)).toContain('search?: string;');
-  expect(parseFilter(notes, checkFilter(notes, { search: ' night ' }, spaces))).toEqual({
+  expect(parsePassedFilter(notes, { search: ' night ' }, spaces)).toEqual({
     $search: { fields: ['text'], text: 'night' },
   });
-  expect(() => checkFilter(notes, { search: { contains: 'night' } }, spaces)).toThrow(
+  expect(() => parsePassedFilter(notes, { search: { contains: 'night' } }, spaces)).toThrow(
     'search must be a string',
   );
 });

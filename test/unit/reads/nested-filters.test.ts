@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkFilter } from '../../../src/extensions/database/inputs.js';
+import { parsePassedFilter } from '../../../src/extensions/database/inputs.js';
 import { parsePageRequest } from '../../../src/records/api/page.js';
 import { Row } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
@@ -81,7 +81,7 @@ test.each<[object, number[], hasBudget: boolean]>([
 
 test.each([{ or: [{ parent: { sise: {} } }] }, { not: undefined }, { and: [null] }, { not: [] }])(
   'the mistake in %j of an own operation is not ignored',
-  (filter) => expect(() => checkFilter(things, filter, [things])).toThrow(TypeError),
+  (filter) => expect(() => parsePassedFilter(things, filter, [things])).toThrow(TypeError),
 );
 
 /** From `SIZE`, `-LABEL`. */

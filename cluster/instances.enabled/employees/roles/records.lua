@@ -29,6 +29,7 @@ local samples = require('records.catalog.samples')
 local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
 local single_reads = require('records.read.single_reads')
+local snapshots = require('records.read.snapshots')
 local spaces = require('records.catalog.spaces')
 local status = require('records.status')
 local succession = require('replicaset.health.succession')
@@ -54,8 +55,11 @@ require('records.operator.members')
 require('records.operator.release')
 require('records.operator.undo')
 
--- The change log has no function of its own, because an existing config.yaml would not grant it.
+-- The change log and snapshots have no function of their own, because an existing config.yaml would not grant it.
 local function get(request, ...)
+    if type(request) == 'table' and request.snapshot ~= nil then
+        return snapshots.serve(request, ...)
+    end
     return (type(request) == 'table' and request.changes ~= nil and read_changes or single_reads.get)(request, ...)
 end
 

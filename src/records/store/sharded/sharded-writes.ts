@@ -109,7 +109,8 @@ export class ShardedWrites {
 
     const { access } = write;
     const reads = getReads(write);
-    if (reads.length > 0) prepared.reads = reads.map((read) => this.#encodeReadWithBucket(read));
+    if (reads.length > 0)
+      prepared.reads = reads.map((read) => encodeReadWithBucket(read, this.#router.bucketCount));
     if (access !== undefined && hasCrossShardRules(write, { spaces, reach: this.#reach }))
       prepared.access = await this.#encodeRulesForOneShard(access, write, options);
     return prepared;
@@ -181,18 +182,6 @@ export class ShardedWrites {
 
     const localRules = await rewriteRulesForOneShard(access, steps, { spaces, reach, join, store });
     return encodeAccess(localRules);
-  }
-
-  /** Encodes a read that the node repeats in a serializable write. Adds its bucket, if the read is limited to one. */
-  #encodeReadWithBucket(seen: PlacedRead) {
-    const encoded = encodeRepeatedRead(seen);
-    const bucket = findBucketForRead(seen.read, this.#router.bucketCount);
-    if (bucket === null) return encoded;
-
-    const isSharded = seen.read.space.shardingKey !== null;
-    // `buckets` is a string of ranges, such as "1-1500,1502". Only the request for a sharded space has buckets.
-    const request = isSharded ? { ...encoded.request, buckets: String(bucket) } : encoded.request;
-    return Object.assign(encoded, { bucket, request });
   }
 
   /** Chooses a bucket that is the same for every attempt, so that a retry finds the stored outcome. */
@@ -276,4 +265,16 @@ export class ShardedWrites {
     const indexes = [...groupKeys.keys()];
     return distinctKeys.map((key) => indexes.filter((index) => groupKeys[index] === key));
   }
+}
+
+/** Encodes a read that the node repeats for serializable code. Adds its bucket, if the read is limited to one. */
+export function encodeReadWithBucket(seen: PlacedRead, bucketCount: number) {
+  const encoded = encodeRepeatedRead(seen);
+  const bucket = findBucketForRead(seen.read, bucketCount);
+  if (bucket === null) return encoded;
+
+  const isSharded = seen.read.space.shardingKey !== null;
+  // `buckets` is a string of ranges, such as "1-1500,1502". Only the request for a sharded space has buckets.
+  const request = isSharded ? { ...encoded.request, buckets: String(bucket) } : encoded.request;
+  return Object.assign(encoded, { bucket, request });
 }

@@ -1,12 +1,15 @@
 import { inspect } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
 import { alsoOnTarantool2 } from '../../../support/needs.js';
 import {
   buildOperations,
+  registerScript,
+  runQuery,
   runScript,
   type Id,
   type Script,
@@ -16,6 +19,7 @@ import {
 } from './scripts.js';
 
 const spaces = {
+  seats: { key: ['hall', 'seat'], fields: fieldsOf('hall:unsigned seat:unsigned') },
   shops: {
     fields: fieldsOf(
       'id:unsigned tax:decimal views:unsigned terms:string style:any level:unsigned code:string? name:string',
@@ -44,7 +48,8 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
   const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces }) });
   let gateway: GatewayWithTokens;
   let caller: Caller;
-  const run = (script: Script<'shops'>, options?: ScriptOptions) => runScript(caller, script, options);
+  const run = (script: Script<keyof typeof spaces>, options?: ScriptOptions) =>
+    runScript(caller, script, options);
   const addShop = async () => Number(await run((db) => db.shops.add(newShop)));
   const update = (id: Id, changes: Values) => run((db) => db.shops.update(id, changes));
 
@@ -129,6 +134,70 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
     await update(id, newShop);
     expect(observed).toHaveLength(5);
     expect(observed).toEqual(await run(script, { mutation: 'unisolated' }));
+  });
+
+  test('a serializable query sees one moment in two runs, although each meets a write', async () => {
+    const id = await addShop();
+    const filter = { id: { eq: id } };
+    let runs = 0;
+    const script: Script<'shops'> = async ({ shops }) => {
+      const before = await shops.get(id, { derived: ['score'] });
+      runs += 1;
+      await update(id, { views: runs });
+      const [after] = await shops.find({ filter });
+      const [group] = await shops.groups({ filter, max: ['views'] });
+      return [before?.['views'], after?.['views'], group?.['max']];
+    };
+    expect(await runQuery(caller, script)).toEqual([1, 1, { views: 1 }]);
+    expect(runs).toBe(2);
+    // A query does not inherit the isolation of config.yaml.
+    expect(await runQuery(caller, script, 'plainQuery')).toEqual([2, 3, { views: 3 }]);
+  });
+
+  test('a serializable query can be live, and does not fail because of torn reads', async () => {
+    const id = await addShop();
+    const script = registerScript<'shops'>(async ({ shops }) => {
+      const views = await getField('views')(shops, id);
+      if (views === 0) await update(id, { views: 1 });
+      expect(await shops.count({ id: { eq: id }, views: { eq: views } })).toBe(1);
+      return views;
+    });
+    const subscription = caller.subscribe(`query @live { snapshot(script: "${script}") }`);
+    onTestFinished(() => subscription.stop());
+    await waitFor('the first result', () => subscription.events.length > 0);
+    await update(id, { views: 2 });
+    await waitFor('the change', () => subscription.events.includes(2));
+    expect(new Set(subscription.events)).toEqual(new Set([1, 2]));
+  });
+
+  test('code can pass 1,000 values to in', async () => {
+    const numbers = Array.from({ length: 1_000 }, (_, index) => index);
+    await run(({ seats }) => numbers.forEach((seat) => void seats.add({ hall: 1, seat })));
+    const count: Script<'seats'> = async ({ seats }) => [
+      (await seats.find({ filter: { hall: { eq: 1 }, seat: { in: numbers } } })).length,
+      await seats.count({ id: { in: numbers.map((seat) => `1:${seat}`) } }),
+    ];
+    expect(await runQuery(caller, count, 'plainQuery')).toEqual([1_000, 1_000]);
+    expect(await runQuery(caller, count)).toEqual([1_000, 1_000]);
+    expect(await run(count)).toEqual([1_000, 1_000]);
+    expect(await run(({ seats }) => seats.count({ seat: { in: [...numbers, 0] } }))).toMatch(
+      /1000 values at most/,
+    );
+  });
+
+  test('a decimal can be an object that prints as one', async () => {
+    const tiny = { toString: () => '1e-7' };
+    const script: Script<'shops'> = async ({ shops }) => {
+      const id = await shops.add({ ...newShop, tax: tiny });
+      await shops.update(id, {}, { expected: { tax: tiny }, increment: { tax: tiny } });
+      const [shop] = await shops.find({ filter: { id: { eq: id }, tax: { gt: tiny } } });
+      return { ...shop, name: shop?.['tax'], tax: tiny };
+    };
+    expect(await run(script, { mutation: 'asRow', selection: '{ name tax }' })).toEqual({
+      name: '0.0000002',
+      tax: '0.0000001',
+    });
+    expect(await run(({ shops }) => shops.add({ ...newShop, tax: {} }))).toMatch(/must be of type Decimal/);
   });
 
   test('a retry that misses its deadline gets the stored result, and other users do not', async () => {

@@ -23,14 +23,17 @@ export type Script<Name extends string> = (db: Readonly<Record<Name, Table>>) =>
 const scripts = new Map<string, unknown>();
 Object.assign(globalThis, { scripts });
 
-/** Returns a project with the mutations `serializable` and `unisolated`. More code can use `declaration` and `run`. */
+/** Returns a project with the mutations `serializable` and `unisolated`, and two queries. More code can use `declaration` and `run`. */
 export const buildOperations = (spaces: object): string => `
-import { mutation, route, t, task } from 'employee-gateway';
+import { mutation, query as declareQuery, route, t, task } from 'employee-gateway';
 const writes = ${JSON.stringify(Object.keys(spaces))};
 const declaration = { args: { script: t.string }, returns: t.nullable(t.json), writes, permission: [], rows: 'visible' };
 const run = ({ script }, db) => globalThis.scripts.get(script)(db);
 export const serializable = mutation({ ...declaration, isolation: 'serializable' }, run);
 export const unisolated = mutation({ ...declaration, isolation: 'none' }, run);
+const { writes: _, ...queryDeclaration } = declaration;
+export const snapshot = declareQuery({ ...queryDeclaration, isolation: 'serializable' }, run);
+export const plainQuery = declareQuery(queryDeclaration, run);
 `;
 
 /** Returns the argument `script` for a script. */
@@ -56,5 +59,17 @@ export async function runScript<Name extends string>(
 ): Promise<unknown> {
   const query = `mutation ($key: String!) { result: ${mutation}(script: $key, idempotencyKey: $key) ${selection} }`;
   const { data, errors: [error] = [] } = await caller.post(query, { key: registerScript(script, key) });
+  return error === undefined ? data?.['result'] : `${error.extensions.code}: ${error.message}`;
+}
+
+/** Like `runScript`, for a query. */
+export async function runQuery<Name extends string>(
+  caller: Caller,
+  script: Script<Name>,
+  name = 'snapshot',
+): Promise<unknown> {
+  const { data, errors: [error] = [] } = await caller.post(
+    `{ result: ${name}(script: "${registerScript(script)}") }`,
+  );
   return error === undefined ? data?.['result'] : `${error.extensions.code}: ${error.message}`;
 }

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useShardedCluster } from '../../../support/sharded-cluster.js';
-import { buildOperations, runScript, type Script, type ScriptOptions } from './scripts.js';
+import { buildOperations, runQuery, runScript, type Script, type ScriptOptions } from './scripts.js';
 
 /* The bucket of an id is `id % 30 + 1`, and shard-a begins with the buckets 1 to 15. */
 
@@ -86,6 +86,17 @@ test.each([1, 21])(
     expect(totals).toEqual(['0', '3', '4', '7']);
   },
 );
+
+test('a serializable query reads either shard, but not both', async () => {
+  const readOrders = (...ids: number[]) =>
+    runQuery<'orders'>(caller, ({ orders }) => Promise.all(ids.map((id) => orders.get(id))));
+  expect(await readOrders(1)).toMatchObject([{ id: 1 }]);
+  expect(await readOrders(21)).toMatchObject([{ id: 21 }]);
+  const refusal =
+    /^NOT_AVAILABLE: This query is serializable, but its read of orders needs a different shard/;
+  expect(await readOrders(1, 21)).toMatch(refusal);
+  expect(await runQuery<'orders'>(caller, ({ orders }) => orders.count())).toMatch(refusal);
+});
 
 test('a bucket can move while the code runs', async () => {
   const result = await run(async ({ orders }) => {

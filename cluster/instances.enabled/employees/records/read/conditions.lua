@@ -9,8 +9,8 @@ local verdicts = require('records.blocks.verdicts')
 
 local conditions = {}
 
--- The gateway has the same limit for the values of a claim, and a lower one for filters. Each value can cost an index lookup.
-local MAX_VALUES = 500
+-- The gateway has the same limit for custom code, and lower ones for claims and clients. Each value can cost an index lookup.
+local MAX_VALUES = 1000
 
 -- A number that the field cannot have, such as -1 for an unsigned one, is kept: it can still be compared.
 local function parse_value(field, value)

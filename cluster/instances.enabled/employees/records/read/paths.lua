@@ -26,8 +26,8 @@ local paths = {}
 ---@field must_fit_reply boolean? True if a scan for groups is given up once they outgrow one reply (read/group_scans.lua).
 ---@field is_hash_order boolean? True if the order of a hash index stands for the order by id.
 
--- Each prefix costs a lookup. A filter has up to 100 values of a field, and up to 5 stored forms can count as equal to a string.
-local MAX_PREFIXES = 500
+-- Each prefix costs a lookup. Custom code can give 1,000 values of a field, and a client 100 strings of up to 5 stored forms.
+local MAX_PREFIXES = 1000
 -- A list of prefixes that has only the empty prefix.
 local EMPTY_PREFIX = {{}}
 local PLACEHOLDER = {value = '?'}
