@@ -4,7 +4,7 @@ import { asObject } from '../../base/json.js';
 import { withPresentKeys } from '../model/former-names.js';
 import { formatId, splitId } from '../model/ids.js';
 import { findSpace, type Space, type SpaceField, isDerived } from '../model/space.js';
-import { parseOperand } from '../model/values.js';
+import { parseOperand, toStored } from '../model/values.js';
 import { printDecimalObject } from '../values/exact-number.js';
 import { getFieldType } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
@@ -240,13 +240,36 @@ function parseIdConditions(given: Input, context: ParseContext): RowFilter {
     if (operator === 'eq') return parseId(operand, path);
     if (operator === 'ne') return createCompoundFilter({ $not: parseId(operand, path) });
     if (operator === 'in')
-      return createCompoundFilter({ $or: parseList(operand, { ...context, path }, parseId) });
+      return createIdListFilter(space, parseList(operand, { ...context, path }, parseId));
     throw new BadInputError(
       path,
       `cannot compare ids of several parts: filter by ${firstKeyField.graphqlName}`,
     );
   });
   return intersectFilters(filters);
+}
+
+/** Joins the filters of composite ids. A node tests each row against all branches of an `or`, so a long list gets few branches. */
+function createIdListFilter({ key }: Space, idFilters: readonly RowFilter[]): RowFilter {
+  // Cursors of clients depend on the form of the filter.
+  if (idFilters.length <= maxListLength) return createCompoundFilter({ $or: idFilters });
+  const choices = key.map(({ name }) => mergeBranches(idFilters, name));
+  const shortest = choices.reduce((best, choice) => (choice.length < best.length ? choice : best));
+  return createCompoundFilter({ $or: shortest });
+}
+
+/** Merges the filters that differ only in their `eq` of one field. */
+function mergeBranches(filters: readonly RowFilter[], fieldName: string): readonly RowFilter[] {
+  const branches = new Map<string, { others: RowFilter; values: StoredValue[] }>();
+  for (const { [fieldName]: conditions, ...others } of filters) {
+    const branchKey = JSON.stringify(others);
+    const branch = branches.get(branchKey) ?? { others, values: [] };
+    branch.values.push(toStored(conditions?.['eq']));
+    branches.set(branchKey, branch);
+  }
+  return Array.from(branches.values(), ({ others, values }) =>
+    intersectFilters([others, { [fieldName]: { in: values } }]),
+  );
 }
 
 /** Returns the filter in which each field of a composite primary key equals its part of the id. */

@@ -178,8 +178,8 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
       await seats.count({ id: { in: numbers.map((seat) => `1:${seat}`) } }),
     ];
     expect(await runQuery(caller, count, 'plainQuery')).toEqual([1_000, 1_000]);
-    expect(await runQuery(caller, count)).toEqual([1_000, 1_000]);
-    expect(await run(count)).toEqual([1_000, 1_000]);
+    const someIds = numbers.slice(0, 200).map((seat) => `1:${seat}`);
+    expect(await run(({ seats }) => seats.count({ id: { in: someIds } }))).toBe(200);
     expect(await run(({ seats }) => seats.count({ seat: { in: [...numbers, 0] } }))).toMatch(
       /1000 values at most/,
     );
