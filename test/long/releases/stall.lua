@@ -31,7 +31,9 @@ local function can_be_replaced()
     end
     local follower_count = 0
     for _, replica in pairs(box.info.replication) do
-        if replica.downstream ~= nil and replica.downstream.status == 'follow' then
+        local downstream = replica.downstream
+        -- The status is already 'follow' while a node copies the data and cannot vote. Its vclock is empty until it has subscribed.
+        if downstream ~= nil and downstream.status == 'follow' and next(downstream.vclock) ~= nil then
             follower_count = follower_count + 1
         end
     end
