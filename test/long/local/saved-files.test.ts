@@ -2,6 +2,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { createConsoleEvaluator } from '../../../src/local/node-console.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import {
@@ -84,6 +85,34 @@ test('a field is added with a typo, corrected and removed, and no request fails'
   }
   expect(failures).toEqual([]);
   expect(await (await fetch(`${place.url}/schema.graphql`)).text()).not.toMatch(/author:|employee/i);
+});
+
+/** Counts the parsed declarations, and those that a node receives: by a reload, or for a plan. */
+const countDeclarations = `
+  require('records.catalog.spaces').other_declarations()
+  local counts = {parsed = 0, received = 0}
+  rawset(_G, 'counts', counts)
+  local function count(key, module, name)
+    local original = module[name]
+    module[name] = function(...)
+      counts[key] = counts[key] + 1
+      return original(...)
+    end
+  end
+  count('parsed', require('records.declaration.declaration'), 'parse')
+  count('received', require('records.catalog.spaces'), 'configure')
+  count('received', require('records.operator.release'), 'plan')`.replaceAll('\n', ' ');
+
+test('a node parses a saved declaration once, and does not parse the previous declaration again', async ({
+  signal,
+}) => {
+  const evaluate = createConsoleEvaluator(place.dataDir);
+  await accept(() => declareBooks(place, optionalText('series')));
+  for (const node of nodes) await evaluate(node, countDeclarations, signal);
+
+  await accept(() => declareBooks(place, optionalText('volume')));
+  for (const node of nodes)
+    expect(await evaluate(node, 'counts.parsed <= counts.received', signal)).toContain('- true');
 });
 
 const declareShelves = (...others: readonly object[]) =>

@@ -139,10 +139,21 @@ local APPLY_SLICE_SECONDS = 60
 local role = {}
 local running = {}
 
+-- {given, declared, mistakes} of the reload in progress, which validates a declaration and then applies it.
+local last_parsed
+
+local function parse(given)
+    if last_parsed == nil or last_parsed.given ~= given then
+        local declared, mistakes = declaration.parse(given, layout.has_text_times())
+        last_parsed = {given = given, declared = declared, mistakes = mistakes}
+    end
+    return last_parsed.declared, last_parsed.mistakes
+end
+
 -- A node starts with any declaration, and serves its valid spaces. A reload must not add a mistake: the last declaration stays.
 local function new_mistakes(given)
     local found = {}
-    for _, text in ipairs(running.mistakes and problems.texts(select(2, declaration.parse(given))) or {}) do
+    for _, text in ipairs(running.mistakes and problems.texts(select(2, parse(given))) or {}) do
         found[#found + 1] = not running.mistakes[text] and text or nil
     end
     return found
@@ -160,6 +171,7 @@ end
 -- Raises one error that lists all problems.
 function role.validate(config)
     config = config or {}
+    last_parsed = nil
     local found, changes = new_mistakes(config.spaces), config.changes
     for _, name in ipairs({'idempotency_ttl', 'idempotency_max_records'}) do
         found[#found + 1] = config[name] ~= nil and problem_with_count(name, config[name]) or nil
@@ -181,7 +193,8 @@ function role.validate(config)
 end
 
 local function configure(config)
-    local declared, mistakes = declaration.parse(config.spaces, layout.has_text_times())
+    local declared, mistakes = parse(config.spaces)
+    last_parsed = nil
     local published, unpublished = publish(declared)
     running.mistakes, running.functions = validation.set(problems.texts(mistakes)), entries.sorted_keys(published)
     shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = function() running.ensure_again() end})

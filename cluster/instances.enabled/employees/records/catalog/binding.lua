@@ -268,6 +268,11 @@ local function place_fields(space, format)
     space.fields = fields
 end
 
+-- Returns the name that bind() gives a declared space.
+function binding.bound_name(declared)
+    return declared.existing and declared.name or binding.stored_name(declared)
+end
+
 --- Returns a copy of a declared space with its stored names and positions.
 ---@param declared_spaces table All spaces of the declaration, by name.
 ---@return BoundSpace
@@ -281,7 +286,7 @@ function binding.bind(declared, declared_spaces)
             copy.references = binding.stored_name(target)
         end
     end)
-    space.name = declared.existing and declared.name or binding.stored_name(declared)
+    space.name = binding.bound_name(declared)
     space.origin = declared
     space.declared_name = declared.name
     space.listed = space.fields

@@ -27,7 +27,7 @@ local mistakes = {}
 local catalogs
 -- At their comparison. `share` says which buckets this shard had.
 local schema_version, share
--- {hash -> parsed spaces} of stored declarations.
+-- {hash -> parsed spaces} of stored declarations, and of that of this node.
 local parsed_by_hash = {}
 -- {hash -> variant} of the stored declarations, when follow_stored() last saw them.
 local stored_variants = {}
@@ -38,7 +38,18 @@ local stored_hashes
 local stored_outlines = {}
 local removed_outlines = {}
 
+local function remember_parsed(hash, parsed)
+    for other in pairs(parsed_by_hash) do
+        parsed_by_hash[other] = stored.has(other) and parsed_by_hash[other] or nil
+    end
+    parsed_by_hash[hash] = parsed
+end
+
 function spaces.configure(parsed, found)
+    -- The next release needs this declaration as an earlier one. A mistake can be in the initial rows, which are not stored.
+    if #found == 0 then
+        remember_parsed(own_file.hash, parsed)
+    end
     spaces.parsed, mistakes, schema_version = parsed, found, nil
     formats.announce()
     formats.allow_editing()
@@ -60,10 +71,7 @@ end
 
 local function parse_stored(hash)
     if parsed_by_hash[hash] == nil then
-        for other in pairs(parsed_by_hash) do
-            parsed_by_hash[other] = stored.has(other) and parsed_by_hash[other] or nil
-        end
-        parsed_by_hash[hash] = declaration.parse(stored.read(hash), layout.has_text_times())
+        remember_parsed(hash, (declaration.parse(stored.read(hash), layout.has_text_times())))
     end
     return parsed_by_hash[hash]
 end
@@ -119,8 +127,12 @@ function spaces.follow_stored()
     stored_variants = variants
     local text = table.concat(hashes, ' ')
     if text ~= stored_hashes then
+        -- The declaration of this node counts as the newest even before it is stored.
+        local has_only_added_own = text == ('%s %s'):format(stored_hashes, own_file.hash)
+        if not has_only_added_own then
+            spaces.invalidate()
+        end
         stored_hashes = text
-        spaces.invalidate()
         update_outlines(hashes)
     end
 end
@@ -173,6 +185,17 @@ function spaces.other_catalogs()
     local found = {}
     for _, entry in ipairs(stored.list()) do
         found[#found + 1] = entry.hash ~= own_file.hash and of_stored(entry.hash) or nil
+    end
+    return found
+end
+
+-- The parsed spaces, {name -> space}, of each declaration of other_catalogs(). Builds no catalog.
+function spaces.other_declarations()
+    local found = {}
+    for _, entry in ipairs(stored.list()) do
+        if entry.hash ~= own_file.hash then
+            table.insert(found, parse_stored(entry.hash))
+        end
     end
     return found
 end

@@ -1,5 +1,6 @@
 -- Tells changes/recorder.lua which spaces to record in the change log. During a release, gateways can declare spaces that the
 -- config.yaml of this node lacks. These spaces are recorded too, so that a leader with an older file leaves no gap in their logs.
+local binding = require('records.catalog.binding')
 local recorder = require('records.changes.recorder')
 local spaces = require('records.catalog.spaces')
 
@@ -12,9 +13,10 @@ local configured_names
 -- Returns {stored name -> space} for all declarations in use. If several declare the same space, that of this node wins.
 local function collect_declared_spaces()
     local by_name = table.copy(spaces.declared())
-    for _, catalog in ipairs(spaces.other_catalogs()) do
-        for name, space in pairs(catalog.declared) do
-            by_name[name] = by_name[name] or space
+    for _, declaration in ipairs(spaces.other_declarations()) do
+        for _, declared in pairs(declaration) do
+            local name = binding.bound_name(declared)
+            by_name[name] = by_name[name] or binding.bind(declared, declaration)
         end
     end
     return by_name

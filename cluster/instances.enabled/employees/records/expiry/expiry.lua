@@ -49,7 +49,7 @@ end
 ---@return fun(): boolean
 local function list_active()
     local active = {}
-    for name, expiring in pairs(eligibility.list()) do
+    for name, expiring in pairs(leadership.may_write() and eligibility.list() or {}) do
         if expiring.hindrance == nil and may_remove() then
             active[name] = expiring
         end

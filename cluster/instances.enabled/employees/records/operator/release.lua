@@ -108,12 +108,14 @@ end
 release.progress = steps.on_leader(function()
     -- Wakes the fiber that checks whether all nodes have the file.
     agreement.condition:signal()
+    -- A command ignores the steps until `is_ensured`, and each change of the schema would make this list rebuild all catalogs.
+    local waiting_expiries = is_ensured() and expiry_plan.list_waiting() or {}
     return {
         hash = own_file.hash,
         is_ensured = is_ensured(),
         is_changing = schema.is_changing(),
         stage = agreement.stage(),
-        remaining = fun.chain(schema.remaining(), expiry_plan.list_waiting()):totable(),
+        remaining = fun.chain(schema.remaining(), waiting_expiries):totable(),
         problems = problems.texts(schema.problems()),
         obstacles = list_obstacles(),
         position = get_wal_position(),

@@ -254,7 +254,7 @@ end
 
 -- Adds all changes of a space to the plan. `catalogs_in_use` has the spaces of each config.yaml that is still served.
 function space_plan.add(plan, space, catalogs_in_use)
-    local changes = alterations.list_steps(space, catalogs_in_use)
+    local changes = alterations.list_steps(space, function() return catalogs_in_use end)
     local is_recreated = changes[1] ~= nil and changes[1].is_drop
     if not is_recreated then
         for _, conflict in ipairs(catalog.conflicts(space, IGNORE_RESOLVABLE)) do

@@ -40,11 +40,10 @@ end
 -- that remain: they wait for a later stage, or are marked with `has_failed`.
 local function run_alterations(declared, stage, found_problems)
     local was_tried = {}
-    local earlier_catalogs = spaces.other_catalogs()
     while true do
         -- Each step changes the stored space, so the remaining steps are planned again.
         local space = binding.bind(declared, spaces.parsed)
-        local steps = alterations.list_steps(space, earlier_catalogs)
+        local steps = alterations.list_steps(space, spaces.other_catalogs)
         for _, step in ipairs(steps) do
             -- A step that has succeeded is not planned again. So a step that was tried and is still planned has failed.
             step.has_failed = was_tried[build_step_id(step)]

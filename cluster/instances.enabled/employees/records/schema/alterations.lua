@@ -230,23 +230,29 @@ local function drop_index_if_present(stored_space, name)
     end
 end
 
--- Plans to drop the secondary indexes that are no longer declared. Indexes of other programs stay: an index counts as this project's
--- only if an earlier declaration has it, or if it is recognized as the index of a unique key.
-local function plan_index_drops(space, earlier_catalogs, add_step)
-    local is_declared = {}
-    collect_index_names(space, is_declared)
+local function was_index_declared(space, index, list_earlier_catalogs)
     local was_declared = {}
-    for _, catalog in ipairs(earlier_catalogs) do
+    for _, catalog in ipairs(list_earlier_catalogs()) do
         if catalog.served[space.name] ~= nil then
             collect_index_names(catalog.declared[space.name], was_declared)
         end
     end
+    return was_declared[index.name]
+end
+
+-- Plans to drop the secondary indexes that are no longer declared. Indexes of other programs stay: an index counts as this project's
+-- only if an earlier declaration has it, or if it is recognized as the index of a unique key.
+local function plan_index_drops(space, list_earlier_catalogs, add_step)
+    local is_declared = {}
+    collect_index_names(space, is_declared)
 
     local stored_space = box.space[space.name]
+    local function belongs_to_project(index)
+        return layout.unique_fields_of(index, stored_space:format()) or was_index_declared(space, index, list_earlier_catalogs)
+    end
     for _, index in ipairs(indexes.handles(stored_space)) do
-        local belongs_to_project = was_declared[index.name] or layout.unique_fields_of(index, stored_space:format())
         local is_secondary = index.id > 0
-        if is_secondary and belongs_to_project and not is_declared[index.name] then
+        if is_secondary and not is_declared[index.name] and belongs_to_project(index) then
             add_step({
                 stage = agreement.ALL_AGREE,
                 text = 'drop the index ' .. index.name,
@@ -294,9 +300,9 @@ end
 
 --- Returns the steps that a space of this project needs, in their order.
 ---@param space BoundSpace
----@param earlier_catalogs Catalog[] The catalogs of the other declarations that are still in use.
+---@param list_earlier_catalogs fun(): Catalog[] Builds the catalogs of the other declarations that are still in use.
 ---@return AlterationStep[]
-function alterations.list_steps(space, earlier_catalogs)
+function alterations.list_steps(space, list_earlier_catalogs)
     local stored_space = box.space[space.name]
     local is_created = stored_space ~= nil and stored_space.index[0] ~= nil and #stored_space:format() > 0
     if not is_created or space.conflict ~= nil then
@@ -323,7 +329,7 @@ function alterations.list_steps(space, earlier_catalogs)
             plan_field(space, field, add_step)
         end
     end
-    plan_index_drops(space, earlier_catalogs, add_step)
+    plan_index_drops(space, list_earlier_catalogs, add_step)
     return steps
 end
 

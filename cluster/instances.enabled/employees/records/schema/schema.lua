@@ -211,12 +211,13 @@ local function add_to(declared, found)
     local space = bind(declared)
     if home_format.is_needed(space) then
         attempts.run(found, space, nil, 'home', function() home_format.copy(space) end)
-        if home_format.is_needed(bind(declared)) then
+        space = bind(declared)
+        if home_format.is_needed(space) then
             return false
         end
     end
     -- A file with which the space cannot be served leaves it alone.
-    if #catalog.conflicts(bind(declared)) == 0 then
+    if #catalog.conflicts(space) == 0 then
         alter(declared, agreement.AT_ONCE, {})
         space_schema.ensure(bind(declared), found)
     end
@@ -253,8 +254,9 @@ local function ensure_spaces(on_served, found, ensure_again)
     on_served()
     local left, stage, has_changed = restrict(own, found)
     for declared in each_with_pause(own) do
-        if #catalog.conflicts(bind(declared)) == 0 then
-            space_schema.check_rows(bind(declared), found)
+        local space = bind(declared)
+        if #catalog.conflicts(space) == 0 then
+            space_schema.check_rows(space, found)
         end
     end
     if parsed ~= spaces.parsed then
@@ -268,7 +270,9 @@ local function ensure_spaces(on_served, found, ensure_again)
     word_schema.ensure(found)
     enums.check_rows(spaces.declared(), found)
     remaining = left
-    agreement.watch(schema.is_changing() and ensure_again or nil, stage)
+    -- If no step waits, the next pass has work only when the earlier declarations can be removed.
+    local handled_stage = #left == 0 and math.max(stage, agreement.NODES_AGREE) or stage
+    agreement.watch(schema.is_changing() and ensure_again or nil, handled_stage)
     return is_complete and not has_changed, has_changed
 end
 
