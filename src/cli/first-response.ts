@@ -1,3 +1,5 @@
+import { type IncomingMessage, request } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Space } from '../records/model/space.js';
 import { findProblemsForRequest } from '../replicaset/declaration-problems.js';
@@ -56,14 +58,20 @@ export async function waitForFirstResponse(url: string, options: ProbeOptions): 
   }
 }
 
+/** Avoids `fetch`, whose first call loads a library and compiles its WebAssembly while the user waits for the start. */
 async function postQuery(url: string, query: string, signal: AbortSignal): Promise<ProbeResponse> {
-  const response = await fetch(`${url}/graphql`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', connection: 'close' },
-    body: JSON.stringify({ query }),
-    signal,
-  });
-  return JSON.parse(await response.text());
+  const headers = { 'content-type': 'application/json', connection: 'close' };
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const outgoing = request(`${url}/graphql`, { method: 'POST', headers, signal }, resolve);
+      outgoing.on('error', reject);
+      outgoing.end(JSON.stringify({ query }));
+    });
+    return JSON.parse(await text(response));
+  } catch (error) {
+    signal.throwIfAborted();
+    throw error;
+  }
 }
 
 /** True if a leader reports a problem with the space whose field has failed. */

@@ -16,8 +16,6 @@ interface GivenSettings {
   readonly values: Environment;
   /** Errors about settings that have different values under their deprecated and their current name. */
   readonly problems: readonly string[];
-  /** Warnings about variables that are likely to be misspelled settings. */
-  readonly misspelled: readonly string[];
   /** Warnings about deprecated names, with what to use instead. */
   readonly deprecated: readonly string[];
 }
@@ -28,14 +26,9 @@ export function findSettings(environment: Environment, settingNames: readonly st
   const { problems, warnings } = copyDeprecatedToCurrentNames(variables);
 
   const settings = [...variables].filter(([name]) => settingNames.includes(name));
-  const unsetSettings = settingNames.filter((name) => !variables.has(name));
-  const unknownNames = Object.keys(environment).filter(
-    (name) => !settingNames.includes(name) && !Object.hasOwn(deprecatedSettings, name),
-  );
   return {
     values: Object.fromEntries(settings),
     problems,
-    misspelled: unknownNames.flatMap((name) => warnIfMisspelled(name, unsetSettings)),
     deprecated: [...warnings, ...warnOfDeprecatedPermissions(variables)],
   };
 }
@@ -103,11 +96,23 @@ export function cleanVariableValue(text: string): string {
 export const isVariableSet = (environment: Environment, name: string): boolean =>
   cleanVariableValue(environment[name] ?? '') !== '';
 
-/** Returns a warning if the name of a variable resembles a setting that is not set. */
-function warnIfMisspelled(name: string, unsetSettings: readonly string[]): readonly string[] {
-  const synonym = unsetSettings.find((setting) => normalizeName(setting) === normalizeName(name));
-  const intended = synonym ?? unsetSettings.find((setting) => isTypo(name, setting));
-  return intended === undefined ? [] : [`${name} is not a setting: did you mean ${intended}?`];
+/** Returns a warning for each variable whose name resembles a setting that is not set. */
+export function warnOfMisspelledSettings(
+  environment: Environment,
+  settingNames: readonly string[],
+): readonly string[] {
+  const { values } = findSettings(environment, settingNames);
+  const unsetSettings = settingNames.filter((name) => values[name] === undefined);
+  const normalizedSettings = unsetSettings.map(normalizeName);
+  const unknownNames = Object.keys(environment).filter(
+    (name) => !settingNames.includes(name) && !Object.hasOwn(deprecatedSettings, name),
+  );
+
+  return unknownNames.flatMap((name) => {
+    const synonym = unsetSettings[normalizedSettings.indexOf(normalizeName(name))];
+    const intended = synonym ?? unsetSettings.find((setting) => isTypo(name, setting));
+    return intended === undefined ? [] : [`${name} is not a setting: did you mean ${intended}?`];
+  });
 }
 
 /** Words that people omit, add or exchange when they guess the name of a setting. */
@@ -149,6 +154,10 @@ function isTypo(name: string, setting: string): boolean {
 
   const spelling = name.toUpperCase().replace(/[^A-Z]+/g, '_');
   if (spelling === setting) return true;
+
+  // Each letter that the setting lacks takes an edit. This test spares most pairs of names the slow count.
+  const foreignLetters = Array.from(spelling).filter((letter) => !setting.includes(letter));
+  if (foreignLetters.length > maxEdits) return false;
 
   const edits = countEdits(spelling, setting);
   if (setting.length >= minLengthForMaxEdits) return edits <= maxEdits;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { ConfigError } from '../base/errors.js';
 import { findIssuerProblem } from './console-client.js';
-import { type Environment, findSettings } from './environment.js';
+import { type Environment, findSettings, warnOfMisspelledSettings } from './environment.js';
 import { validateJwtSettings } from './jwt-settings.js';
 import { type Directories, defineVariables } from './variables.js';
 
@@ -40,7 +40,7 @@ export function parseSettings(environment: Environment, directories: Directories
   if (!parsed.success || problems.length > 0) {
     // Warnings about names can explain the problems: a missing setting can be misspelled, and an invalid value
     // can have been set under a deprecated name.
-    throw new ConfigError('Invalid settings', [...problems, ...given.misspelled, ...given.deprecated]);
+    throw new ConfigError('Invalid settings', [...problems, ...warnOfSettingNames(environment)]);
   }
 
   const entries = Object.entries(parsed.data).map(([name, value]) => [toCamelCase(name), value]);
@@ -49,7 +49,9 @@ export function parseSettings(environment: Environment, directories: Directories
 
 /** Returns warnings about variables whose names are deprecated, or are likely to be misspelled settings. */
 export function warnOfSettingNames(environment: Environment): readonly string[] {
-  const { misspelled, deprecated } = findSettings(environment, listSettingNames());
+  const settingNames = listSettingNames();
+  const misspelled = warnOfMisspelledSettings(environment, settingNames);
+  const { deprecated } = findSettings(environment, settingNames);
   return [...misspelled, ...deprecated];
 }
 

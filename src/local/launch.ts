@@ -13,8 +13,7 @@ import { writeSpaceTypes } from '../extensions/space-types.js';
 import { type ObservedShards, listReplicaSetViews, waitForViews } from '../shards/observed-shards.js';
 import { type Terminal, openTerminal } from '../base/terminal.js';
 import { createTimeoutSignal } from '../base/clock.js';
-import { planRestoration, type RestoreChoices } from '../admin/backup/restore-nodes.js';
-import { checkIsolation } from '../admin/backup/targets.js';
+import type { RestoreChoices } from '../admin/backup/restore-nodes.js';
 import { installTarantoolPackage } from '../node-setup/debian-package.js';
 import type { LocalNodes } from './local-nodes.js';
 import {
@@ -27,7 +26,7 @@ import { NodeControl } from './node-control.js';
 import { measureSecondsSinceCommand } from './npm-parent.js';
 import { checkLogin, checkClusterIsLocal } from './preflight.js';
 import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
-import { ProjectWatcher, type ReloadableGateway } from './project-watcher.js';
+import type { ReloadableGateway } from './project-watcher.js';
 import { createStartTimeoutError, listShardViews, reportShards } from './shard-reports.js';
 import { type TarantoolBinary, findTarantool } from '../node-setup/tarantool-binary.js';
 import { isVariableSet } from '../config/environment.js';
@@ -251,6 +250,9 @@ async function planBackupRestoration({
 }: LaunchContext) {
   if (backup === undefined) return null;
   const { cluster, settings } = configuration;
+  // Loaded on demand, because the nodes start only after all static imports.
+  const { checkIsolation } = await import('../admin/backup/targets.js');
+  const { planRestoration } = await import('../admin/backup/restore-nodes.js');
   await checkIsolation(cluster);
 
   const nodeNames = cluster.nodes.map(({ name }) => name);
@@ -272,6 +274,8 @@ async function runUntilShutdown(
 ): Promise<void> {
   const { signal } = shutdown;
   if (gateway !== undefined) {
+    // Loaded only now, because the first response does not need the code of releases.
+    const { ProjectWatcher } = await import('./project-watcher.js');
     const watcher = new ProjectWatcher({ configuration, shards, gateway, terminal, signal });
     await watcher.run();
   } else if (!signal.aborted) {

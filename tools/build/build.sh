@@ -11,8 +11,12 @@ PATH="$PWD/node_modules/.bin:$PATH"
 # The compiler is a Go program, and is faster if it collects its garbage less often.
 export GOGC=400
 
+print_checksum() {
+  find "$@" -type f -exec cksum {} + | sort | cksum
+}
+
 # An incremental compilation would take seconds to find that nothing has changed.
-checksum=$(find src tools tsconfig*.json package*.json -type f -exec cksum {} + | sort | cksum)
+checksum=$(print_checksum src tools tsconfig*.json package*.json)
 
 # Arguments: a folder in dist/, and the command that builds this folder.
 build_if_stale() {
@@ -34,10 +38,21 @@ build_bundle() {
   echo "import './bundled/employee-gateway.js';" >dist/employee-gateway.js
 }
 
+print_page_hashes() {
+  cat dist/pages/*/.source-hash 2>/dev/null || true
+}
+
+# pages.js decides which pages are stale. It is not even started if no source and no page has changed since it last succeeded.
+build_pages() {
+  sources="$checksum $(print_checksum web)"
+  if [ "$(cat dist/.pages.checksum 2>/dev/null)" = "$sources $(print_page_hashes)" ]; then return; fi
+  node dist/tools/build/pages.js && echo "$sources $(print_page_hashes)" >dist/.pages.checksum
+}
+
 build_target() {
   case $1 in
-    pages) node dist/tools/build/pages.js ;;
-    optional-pages) node dist/tools/build/pages.js --optional ;;
+    pages) build_pages ;;
+    optional-pages) build_pages || true ;;
     bundle) build_if_stale bundled build_bundle ;;
     *)
       echo "Unknown target $1: use pages, optional-pages or bundle" >&2

@@ -1,7 +1,6 @@
 /**
  * `npm run pages [-- name ...]`: builds the pages whose sources have changed, or the named ones. If a page cannot be built, the
- * gateway serves a notice in its place, and the exit code is 1; with `--optional` it is 0, so that no page can break an
- * installation or a start.
+ * gateway serves a notice in its place, and the exit code is 1.
  */
 import { join } from 'node:path';
 import { packageRoot } from '../../src/base/package-root.js';
@@ -13,7 +12,6 @@ const directories = { packageRoot, pagesDirectory: join(packageRoot, 'dist/pages
 process.env['NODE_ENV'] = 'production';
 
 const named = process.argv.slice(2).filter((argument) => !argument.startsWith('--'));
-const isOptional = process.argv.includes('--optional');
 const terminal = openTerminal(process.stderr, process.env);
 
 const known = await findPages(directories);
@@ -24,7 +22,7 @@ if (unknown.length > 0) {
 } else {
   const results = await buildPages(named.length > 0 ? named : await findStalePages(directories));
   for (const line of alignColumns(results.map(describeResult))) terminal.say(line);
-  if (!isOptional && results.some(({ kind }) => kind === 'failed')) process.exitCode = 1;
+  if (results.some(({ kind }) => kind === 'failed')) process.exitCode = 1;
 }
 
 async function buildPages(pages: readonly string[]): Promise<readonly PageResult[]> {
