@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { asError, ConfigError } from '../base/errors.js';
 import { TextFileError, readTextFile } from '../base/text-file.js';
 import { type DefinitionResult, type ClusterContent, defineCluster } from './definition.js';
@@ -25,24 +26,36 @@ export async function readClusterConfig(path: string): Promise<ClusterDefinition
   return parseClusterConfig(path, await readConfigText(path));
 }
 
-/** Several watchers read each saved file, and a reload of the project's code reads the unchanged file again. */
-let lastParsed: { readonly text: string; readonly cluster: ClusterDefinition } | undefined;
+interface ParsedConfig {
+  /** The whole YAML document. */
+  readonly document: unknown;
+  readonly cluster: ClusterDefinition;
+}
+
+/** By their text. Several watchers read each saved file, and a reload compares that file with the applied version. */
+const recentConfigs = new LRUCache<string, ParsedConfig>({ max: 3 });
 
 /**
- * Parses the content of the config.yaml at `path`.
+ * Parses the content of the config.yaml at `path`. A recent text gives the same objects again, which callers must not change.
  * @throws ConfigError with all problems
  */
-export function parseClusterConfig(path: string, text: string): ClusterDefinition {
-  if (lastParsed?.text === text && lastParsed.cluster.path === path) return lastParsed.cluster;
+export function parseConfig(path: string, text: string): ParsedConfig {
+  const recent = recentConfigs.get(text);
+  if (recent?.cluster.path === path) return recent;
 
-  const definition = parseDefinition(path, text);
+  const { document, definition } = parseDefinition(path, text);
   const locate = createMessageLocator(text);
   if (definition.kind === 'invalid') throw createConfigError(path, definition.problems.map(locate));
 
   const cluster = { path, ...definition.cluster, warnings: definition.cluster.warnings.map(locate) };
-  lastParsed = { text, cluster };
-  return cluster;
+  const parsed = { document, cluster };
+  recentConfigs.set(text, parsed);
+  return parsed;
 }
+
+/** Like {@link parseConfig}, without the document. */
+export const parseClusterConfig = (path: string, text: string): ClusterDefinition =>
+  parseConfig(path, text).cluster;
 
 /**
  * Returns the login of a user: with the given password, else with the one in the configuration.
@@ -92,10 +105,10 @@ export async function readConfigText(path: string): Promise<string> {
 const maxSyntaxErrors = 5;
 
 /** Throws ConfigError for invalid YAML. Problems with the options are returned in the result. */
-function parseDefinition(path: string, text: string): DefinitionResult {
+function parseDefinition(path: string, text: string): { document: unknown; definition: DefinitionResult } {
   try {
     const { value, problems } = parseTarantoolYaml(text);
-    if (problems.length === 0) return defineCluster(value);
+    if (problems.length === 0) return { document: value, definition: defineCluster(value) };
     throw createConfigError(path, [`it is not YAML: ${problems.slice(0, maxSyntaxErrors).join('; ')}`]);
   } catch (error) {
     if (error instanceof ConfigError) throw error;

@@ -1,4 +1,3 @@
-import { LRUCache } from 'lru-cache';
 import {
   type Document,
   type Node,
@@ -32,13 +31,8 @@ type ReportProblem = (offset: number, problem: string) => void;
 /** How often aliases may be expanded. The limit is high because many declared spaces can share their fields. */
 const maxAliasCount = 100_000;
 
-/** Several modules read the same file, and a reload compares the file with its previous version. */
-const recentFiles = new LRUCache<string, ParsedYaml>({ max: 3, memoMethod: parseText });
-
-/** Parses the first document of the text. Callers share the result, and must not change it. */
-export const parseTarantoolYaml = (source: string): ParsedYaml => recentFiles.memo(source);
-
-function parseText(source: string): ParsedYaml {
+/** Parses the first document of the text. */
+export function parseTarantoolYaml(source: string): ParsedYaml {
   // Tarantool accepts the line ends of every system; the library does not accept a lone CR.
   const text = source.replace(/\r\n?/g, '\n');
   const lineCounter = new LineCounter();

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../base/json.js';
-import { type ClusterDefinition, readConfigText } from '../config/cluster-config.js';
-import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
+import { type ClusterDefinition, parseConfig, readConfigText } from '../config/cluster-config.js';
 import { OperatorError } from '../base/errors.js';
 import { NodeSteps } from '../admin/node-steps.js';
 import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
@@ -44,8 +43,7 @@ export class NodeReloader {
   readonly #dataDir: string;
   /** Nodes that have yet to read the applied configuration. */
   #outdatedNodes = new Set<string>();
-  /** The config.yaml of the last successful `apply`; null before the first. */
-  #appliedText: string | null = null;
+  /** The config.yaml of the start, or of the last successful `apply`. */
   #appliedCluster: ClusterDefinition;
 
   constructor({ shards, cluster, dataDir, signal }: NodeReloaderOptions) {
@@ -63,7 +61,7 @@ export class NodeReloader {
     text: string,
     reloadGateway: ReloadGateway,
   ): Promise<readonly string[]> {
-    if (cluster === this.#appliedCluster || text === this.#appliedText) {
+    if (cluster === this.#appliedCluster) {
       // Only the project's code can have changed, so the nodes need no reload.
       await reloadGateway(async () => {});
       return [];
@@ -72,7 +70,10 @@ export class NodeReloader {
     const previousText = await readConfigText(getAppliedConfigPath(this.#dataDir));
     checkReloadable(cluster.path, { previousText, text });
     assertLeaders(this.#nodes.shards);
-    const planOfLeaders = await planRelease(this.#nodes, cluster, { startsNodes: true });
+    const planOfLeaders = await planRelease(this.#nodes, cluster, {
+      startsNodes: true,
+      applied: this.#appliedCluster,
+    });
     const plan = locatePlanMessages(planOfLeaders, createMessageLocator(text));
 
     let needsRestoreOnFailure = false;
@@ -95,7 +96,6 @@ export class NodeReloader {
       throw error;
     }
     this.#outdatedNodes = new Set(release.outdatedNodes);
-    this.#appliedText = text;
     this.#appliedCluster = cluster;
 
     // Some steps can run only after all nodes and gateways have the new configuration.
@@ -166,8 +166,8 @@ function assertLeaders(shards: ObservedShards): void {
  * @throws OperatorError if another option has changed
  */
 function checkReloadable(path: string, { previousText, text }: { previousText: string; text: string }): void {
-  const previousOptions = omitRoleSettings(parseTarantoolYaml(previousText).value);
-  const newOptions = omitRoleSettings(parseTarantoolYaml(text).value);
+  const previousOptions = omitRoleSettings(parseConfig(path, previousText).document);
+  const newOptions = omitRoleSettings(parseConfig(path, text).document);
   if (isDeepStrictEqual(previousOptions, newOptions)) return;
   throw new OperatorError(`Options outside of roles_cfg have changed in ${path}`, [
     `stop, and start again; a new node also starts with kill -USR2 ${process.pid}`,

@@ -13,6 +13,7 @@ import { writeSpaceTypes } from '../extensions/space-types.js';
 import { type ObservedShards, listReplicaSetViews } from '../shards/observed-shards.js';
 import type { Terminal } from '../base/terminal.js';
 import { NodeReloader } from './node-reloader.js';
+import { runWithoutOptimizer } from './optimizer-pause.js';
 import { describeUnsafeDeclarations } from './unsafe-declarations.js';
 import { omitLine } from '../config/message-locations.js';
 
@@ -79,9 +80,9 @@ export class ProjectWatcher {
       if (isStable && fingerprint !== handledFingerprint) {
         handledFingerprint = fingerprint;
         this.#failure = null;
-        await this.#reload();
+        await runWithoutOptimizer(() => this.#reload());
       } else if (isStable && this.#shouldRetryReload()) {
-        await this.#reload();
+        await runWithoutOptimizer(() => this.#reload());
       }
 
       await this.#reportDotEnvChange();

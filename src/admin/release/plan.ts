@@ -4,6 +4,7 @@ import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { LocateMessage } from '../../config/message-locations.js';
 import { OperatorError } from '../../base/errors.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
+import { hashDeclaration } from '../../records/declaration/hash.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
@@ -51,13 +52,15 @@ interface PlanOptions {
   readonly code?: ReleasedCode;
   /** True if this process starts the nodes, so that a node that is down has the version of this process. */
   readonly startsNodes?: boolean;
+  /** The file that the leaders probably have. If they do, their declaration need not be parsed. */
+  readonly applied?: ClusterDefinition;
 }
 
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function planRelease(
   nodes: NodeSteps,
   { declaration, spaces, access, readOwnWrites }: ClusterDefinition,
-  { testsAllConstraints = false, code, startsNodes = false }: PlanOptions = {},
+  { testsAllConstraints = false, code, startsNodes = false, applied }: PlanOptions = {},
 ): Promise<ReleasePlan> {
   assertNodesSupportReleases(nodes);
   const project = { ...code, declaration, spaces, readOwnWrites };
@@ -78,7 +81,9 @@ export async function planRelease(
   );
   const plans = replies.map(({ result }) => result);
   // Each leader returns the spaces of its whole config.yaml, so the first shard stands for all shards.
-  const currentSpaces = parseDeclaration(plans[0]?.current).spaces;
+  const currentHash = hashDeclaration(plans[0]?.current, plans[0]?.current_access);
+  const { spaces: currentSpaces } =
+    currentHash === applied?.declaration.hash ? applied : parseDeclaration(plans[0]?.current);
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
   const matches = matchSpaces(currentSpaces, spaces, layouts);

@@ -171,3 +171,10 @@ groups: { g: { replicasets: { r: { instances: { a: { iproto: { listen: [{ uri: '
     expect(() => chooseLogin(cluster, { user, password: null })).toThrow('set TARANTOOL_PASSWORD');
   });
 });
+
+test('a text gives the same definition again after another text was parsed', async () => {
+  const text = await readFile(join(packageRoot, 'cluster/instances.enabled/employees/config.yaml'), 'utf8');
+  const applied = await readText(text);
+  expect(await readText(`${text}# edited\n`)).not.toBe(applied);
+  expect(await readText(text)).toBe(applied);
+});
