@@ -275,4 +275,5 @@ test('an import finds a cycle through hidden rows, but does not tell where a hid
   expect(await importLines('1,7,ann\n5,4,ann')).toEqual([cycle, cycle]);
   expect(await query('{ folder(id: 1) { parentId } }')).toEqual({ folder: { parentId: null } });
   expect(await importLines('1,6,ann\n5,4,ann')).not.toContainEqual(cycle);
+  expect(await importLines('2,4,ann')).toEqual([expect.not.stringContaining('below itself')]);
 });

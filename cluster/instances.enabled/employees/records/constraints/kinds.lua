@@ -24,6 +24,7 @@ local kinds = {}
 ---@field pairs_of_fields {own: table, target: table}[]? For `same`: the fields that must have the same values.
 
 ---@class ConstrainedWrite The state of the write of one row.
+---@field written table? Set by an undo, which stores its rows before it tests them.
 ---@field known table? {reference -> its row, true or false} for the rows that the transaction cannot read: see write/constraints.lua.
 ---@field skips_transitions boolean? True for the operator's import and undo.
 ---@field completes_references boolean? True while an import sets the references between the rows that it has added.

@@ -41,6 +41,12 @@ local function new_id_comparison(space)
     return function(a, b) return definition:compare({a}, {b}) == 0 end
 end
 
+--- True if a stored row has the id of this row.
+function trees.is_id_taken(space, row)
+    local id = row[space.key[1].number]
+    return id ~= nil and find_row(space, id) ~= nil
+end
+
 --- Returns a test that is true if a written row would be its own ancestor, or have too many ancestors, as below a stored cycle.
 ---@return fun(row: table): boolean
 function trees.new_write_test(space, reference)

@@ -3,6 +3,7 @@
 local compilation = require('records.constraints.compilation')
 local field_values = require('records.constraints.field_values')
 local rejections = require('records.write.rejections')
+local trees = require('records.constraints.trees')
 local validation = require('records.values.validation')
 
 local row_constraints = {}
@@ -48,7 +49,11 @@ function row_constraints.check(space, row, previous, write, missing_reference)
         local is_skipped = (constraint.reference ~= nil or constraint.is_tree) and missing_reference ~= nil
         local applies = not is_skipped and (constraint.tests_each_update or changes_any(constraint.fields, row, previous))
         if applies and constraint.is_violated(row, previous, write) then
-            rejection = rejections.join(rejection, reject(constraint))
+            -- Such a row is refused as a duplicate. A cycle would tell that the stored row, which can be hidden, is an ancestor.
+            local is_duplicate = constraint.is_tree and previous == nil and write.written == nil and trees.is_id_taken(space, row)
+            if not is_duplicate then
+                rejection = rejections.join(rejection, reject(constraint))
+            end
         end
     end
     return rejection
