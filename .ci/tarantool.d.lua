@@ -4,6 +4,8 @@
 
 ---@type any
 box = {}
+---@type any
+box.cfg = {}
 _TARANTOOL = ''
 
 ---@type fun(value: any, base: integer?): any

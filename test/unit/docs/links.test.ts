@@ -88,10 +88,16 @@ function filesNamedIn(path: string): readonly string[] {
   );
 }
 
+const listEndings = (file: string) => file.split('/').map((_, index, parts) => parts.slice(index).join('/'));
+/** If several files have an ending, the first one wins. */
+const filesByEnding = new Map(
+  files.toReversed().flatMap((file) => listEndings(file).map((ending) => [ending, file] as const)),
+);
+
 /** A name can omit folders at its start; a decision needs only its number. */
 function isMissing(name: string): boolean {
   const [path = '', anchor] = name.replace(/^.*\.\.\.\//, '').split('#');
-  const target = files.find((file) => `/${file}`.endsWith(`/${path}`) || file.startsWith(`docs/${path}-`));
+  const target = filesByEnding.get(path) ?? pages.find((page) => page.startsWith(`docs/${path}-`));
   return target === undefined || (anchor !== undefined && !anchorsOf(target).has(anchor));
 }
 

@@ -124,6 +124,7 @@ end
 
 -- Like attempt(), in the two transactions of write/vinyl_writes.lua.
 local function attempt_in_vinyl(write)
+    ---@type string?, any
     local stage, err = vinyl_writes.apply(write)
     if stage == nil then
         return attempts.find_stored_reply(write), false
