@@ -1,7 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { locatedError } from 'graphql';
 import type { Logger } from 'pino';
-import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { createAddressFinder, createSchemeFinder } from '../../auth/proxies.js';
 import type { RouteResponse } from '../../extensions/routes/responses.js';
 import { callRoute } from '../../extensions/routes/route-call.js';
@@ -35,13 +34,15 @@ interface ProjectRoutesOptions
 }
 
 interface ServeOptions extends ProjectRoutesOptions, AdmissionOptions {
+  /** The routes for which a dropped header has been logged. */
+  readonly warnedRoutes: WeakSet<Route>;
   readonly findScheme: ReturnType<typeof createSchemeFinder>;
 }
 
 export function addProjectRoutes(app: FastifyInstance, options: ProjectRoutesOptions): void {
   const findAddress = createAddressFinder(options.trustedProxies);
   const findScheme = createSchemeFinder(options.trustedProxies);
-  const serveOptions = { ...options, findAddress, findScheme };
+  const serveOptions = { ...options, findAddress, findScheme, warnedRoutes: new WeakSet<Route>() };
   void app.register(async (scope) => {
     // The body is read after the checks, and is not parsed.
     scope.removeAllContentTypeParsers();
@@ -170,8 +171,9 @@ function formatFailure(
 
 function warnOfReservedHeaders({ headers }: RouteResponse, route: Route, options: ServeOptions): void {
   const names = new Set(headers.map(([name]) => name).filter(isReservedHeader));
-  if (names.size === 0 || !claimFirstOccurrence(route, 'reserved headers')) return;
+  if (names.size === 0 || options.warnedRoutes.has(route)) return;
 
+  options.warnedRoutes.add(route);
   const message = `${route.place}: ${route.name} sets headers that a route cannot send, so they are dropped: ${[...names].join(', ')}`;
   options.logger.warn({ route: route.name }, message);
 }

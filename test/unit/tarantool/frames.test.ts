@@ -29,7 +29,9 @@ describe('the frame splitter', () => {
         const splitter = new FrameSplitter();
         const ends = [...cuts.toSorted((a, b) => a - b), stream.length];
         const got = ends.flatMap((end, index) => splitter.push(stream.subarray(ends[index - 1] ?? 0, end)));
-        expect(got).toEqual(pieces);
+        expect(got.map((piece) => piece.toString('hex'))).toEqual(
+          pieces.map((piece) => piece.toString('hex')),
+        );
       }),
     );
   });
