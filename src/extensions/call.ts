@@ -25,8 +25,11 @@ export interface CustomCallContext extends CustomOperationContext {
 
 /** A function of the project has not returned before the deadline. Its writes are dropped. */
 export class OperationDeadlineError extends GraphQLError {
-  constructor(name: string) {
-    super(`${name} did not finish before the deadline`, { extensions: { code: 'DEADLINE_EXCEEDED' } });
+  constructor(name: string, explanation?: string) {
+    const summary = `${name} did not finish before the deadline`;
+    super(explanation === undefined ? summary : `${summary}. ${explanation}`, {
+      extensions: { code: 'DEADLINE_EXCEEDED' },
+    });
   }
 }
 

@@ -61,7 +61,12 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
     aborted.abort(reason);
   };
   const passAbort = () => giveUp(signal.reason);
-  const timeOut = () => giveUp(createTimeoutError(kind));
+  const timeOut = () => {
+    const error = createTimeoutError(kind);
+    const explanation = work.explainTimeout();
+    if (explanation !== null) error.message += `. ${explanation}`;
+    giveUp(error);
+  };
 
   const timer = setTimeout(timeOut, timeoutMs);
   signal.addEventListener('abort', passAbort);

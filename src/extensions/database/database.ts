@@ -17,6 +17,8 @@ import {
   type WriteStep,
 } from '../../records/query/write.js';
 import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
+import { ClusterUnavailableError } from '../../replicaset/errors.js';
+import { OperationDeadlineError } from '../call.js';
 import type { Claim } from '../contention/claims.js';
 import type { DatabaseUser } from '../declaration.js';
 import { CallSite } from './call-site.js';
@@ -119,9 +121,21 @@ export class UnitOfWork {
     // A callback that nothing awaits can be between two writes.
     await waitForMicrotasks();
     const { failure } = this.#transaction;
-    if (failure !== null) throw failure.error;
-    if (result.status === 'rejected') throw result.reason;
+    if (failure !== null) throw this.#blameReplays(failure.error);
+    if (result.status === 'rejected') throw this.#blameReplays(result.reason);
     return result.value;
+  }
+
+  /** Returns why the code has run out of time, if reads of its own writes are the cause. */
+  explainTimeout(): string | null {
+    return this.#transaction.explainTimeout();
+  }
+
+  #blameReplays(error: unknown): unknown {
+    const hasReadExpired = error instanceof ClusterUnavailableError && error.hasExpiredWithLeader;
+    const explanation =
+      hasReadExpired || error instanceof OperationDeadlineError ? this.explainTimeout() : null;
+    return explanation === null ? error : new OperationDeadlineError(this.#operation.name, explanation);
   }
 
   /**

@@ -18,7 +18,14 @@ export const answerSchema = z.object({
 });
 
 const replySchema = z.compile(
-  z.object({ answers: z.array(answerSchema), new_ids: listSchema, issuer: z.string(), now: z.number() }),
+  z.object({
+    answers: z.array(answerSchema),
+    new_ids: listSchema,
+    issuer: z.string(),
+    now: z.number(),
+    /** True if the run has all steps so far, and stays open. Absent if the node keeps no run open. */
+    is_open: z.boolean().optional(),
+  }),
 );
 
 export type DryRunAnswer = z.output<typeof answerSchema>;

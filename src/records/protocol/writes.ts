@@ -205,9 +205,12 @@ function encodeExtras(write: Write): object {
   // The issuer is compared like a preset. In the fingerprint, it would make a retry differ from an attempt through version 0.7.0.
   if (write.issuer !== undefined) hashesByClaim.push(['$issuer', hashPreset(write.issuer)]);
   const verifiesReads = (write.mode === 'code' || write.mode === 'probe') && write.reads.length > 0;
+  const closedRunId = 'transaction' in write ? write.transaction?.openRunId : undefined;
   return {
     ...(verifiesReads && { used_fields: write.reads.map(encodeUsedFields) }),
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
+    ...(closedRunId !== undefined && { closes_run: closedRunId }),
+    ...(write.mode === 'dryRun' && write.openRun !== undefined && { open_run: write.openRun }),
     ...(write.mode === 'import' && encodeImportExtras(write)),
     ...(write.mode === 'trial' && write.skipsTransitions && { skips_transitions: true }),
   };

@@ -108,9 +108,19 @@ export interface WriteTransaction {
   readonly idIssuers: ReadonlyMap<number, string>;
   /** The rows that a result or a response can quote, besides the written rows. */
   readonly readRows?: ReadRowIds;
+  /** The open dry run that the leader can now close. */
+  readonly openRunId?: string | undefined;
+}
+
+/** A call of a dry run that stays open: write/open_runs.lua. `from` and `to` count the pending steps before and after the call. */
+export interface OpenRunPlace {
+  readonly id: string;
+  readonly from: number;
+  readonly to: number;
 }
 
 export interface DryRun {
+  readonly openRun?: OpenRunPlace;
   readonly steps: readonly WriteStep[];
   /** True if no earlier step is left out, so that a refusal of a step is final. */
   readonly hasAllSteps?: boolean;

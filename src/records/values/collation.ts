@@ -211,3 +211,15 @@ export function createSpellingUnifier(): (text: string) => string {
     return text;
   };
 }
+
+/** Matches the characters that some version of ICU, or `fold`, can equate with other characters than this process does. */
+const unsteadyChar = /[\p{Cn}Ŀŀŉ\u1f80-\u1ffc\u{1d6a4}]|\u0345/u;
+
+/**
+ * Like `createSpellingUnifier`, but strings with different results also differ in the filters and indexes of a node. The result is null
+ * if only a node can tell.
+ */
+export function createCoarseUnifier(): (text: string) => string | null {
+  const unifySpelling = createSpellingUnifier();
+  return (text) => (unsteadyChar.test(text) ? null : unifySpelling(fold(text)));
+}

@@ -7,6 +7,7 @@ import { type ClusterResults, LeaderCpu } from '../harness/leader-cpu.js';
 import { summarize } from '../harness/results.js';
 import { type Workload, many, mutation } from '../harness/workloads.js';
 import { addConstrainedRows, buildConstrainedInput, constrainedSpaces } from './constrained.js';
+import { loopSpaces } from './loops.js';
 import { ownMutations, ownOperations, readRepetitions } from './own-mutations.js';
 
 const accountCount = 1_000;
@@ -34,6 +35,7 @@ export const writeSpaces = {
   carts: { fields: [key, title] },
   cart_items: childOf('carts'),
   ...constrainedSpaces,
+  ...loopSpaces,
 };
 
 /** The request with this index, for the row with this id. */

@@ -1,15 +1,18 @@
+import type { Clock } from '../../../base/clock.js';
 import { NotAvailableError } from '../../../replicaset/errors.js';
 import { ReadNotRepeatableError } from '../../model/errors.js';
 import type { Space, SpaceField } from '../../model/space.js';
 import type { DryRunAnswer, DryRunReply } from '../../protocol/dry-runs.js';
-import type { PlacedRead, Read } from '../../query/read.js';
+import type { PlacedRead } from '../../query/read.js';
 import type { DryRun, WriteStep, WriteTransaction } from '../../query/write.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import type { IdDrawer } from '../sharded/sharded-writes.js';
 import { NewIds } from './new-ids.js';
 import { getPresentName, type PendingSteps, type StepChoice } from './pending-steps.js';
+import { Replays } from './replays.js';
 
 export interface DryRunScope {
+  readonly clock: Pick<Clock, 'now'>;
   /** Resolves to the reply, or to the error for a rejection. Rejects if no leader answers. */
   readonly sendDryRun: (dryRun: DryRun) => Promise<DryRunReply | Error>;
   readonly presetOf: (field: SpaceField) => StoredValue;
@@ -18,11 +21,14 @@ export interface DryRunScope {
   readonly onFailure: (error: unknown) => void;
 }
 
+/** Is not called while a run is open, because a choice visits all steps of a space. */
+export type StepChooser = () => StepChoice;
+
 /** Reads that follow the same steps, and share a dry run. */
 interface Batch {
   readonly stepCount: number;
   readonly reads: PlacedRead[];
-  readonly choices: StepChoice[];
+  readonly choosers: StepChooser[];
   readonly answers: Promise<readonly DryRunAnswer[]>;
 }
 
@@ -34,11 +40,19 @@ const createExistingSpaceError = (name: string): Error =>
     message: `This read depends on an uncommitted write to ${name}. Code cannot see its writes to an existing space, whose triggers would run twice: read before you write, or give the mutation a second function`,
   });
 
+const listIndexes = (from: number, to: number): readonly number[] =>
+  Array.from({ length: to - from }, (_, offset) => from + offset);
+
 /** Makes the dry runs of one transaction. They run one at a time, so that each has the time and the ids of those before it. */
 export class DryRuns {
   readonly newIds: NewIds;
   readonly #pending: PendingSteps;
   readonly #scope: DryRunScope;
+  readonly #replays = new Replays();
+  readonly #startedAt: number;
+  /** The steps that no dry run applies, among the first `#classifiedCount`, each with the existing space that it or its parent writes. */
+  readonly #omittedSteps = new Map<number, Space>();
+  #classifiedCount = 0;
   #queueEnd: Promise<unknown> = Promise.resolve();
   #openBatch: Batch | null = null;
   #nowMs: number | undefined;
@@ -46,12 +60,21 @@ export class DryRuns {
   constructor(pending: PendingSteps, scope: DryRunScope) {
     this.#pending = pending;
     this.#scope = scope;
+    this.#startedAt = scope.clock.now();
     this.newIds = new NewIds(pending, { ...scope, drawOnLeader: (spaces) => this.#drawOnLeader(spaces) });
   }
 
   /** What the commit must have in common with the dry runs. */
   get fixedValues(): WriteTransaction {
-    return { nowMs: this.#nowMs, idIssuers: this.newIds.issuers };
+    return { nowMs: this.#nowMs, idIssuers: this.newIds.issuers, openRunId: this.#replays.openRunId };
+  }
+
+  /** Returns why the transaction has run out of time, if replays are the cause. */
+  explainTimeout(): string | null {
+    return this.#replays.explainTimeout(
+      this.#pending.steps.length,
+      this.#scope.clock.now() - this.#startedAt,
+    );
   }
 
   drawIds(): Promise<void> {
@@ -59,11 +82,11 @@ export class DryRuns {
   }
 
   /** Resolves to the answer that a read has after the chosen steps. */
-  async read(read: PlacedRead, choice: StepChoice): Promise<DryRunAnswer> {
+  async read(read: PlacedRead, choose: StepChooser): Promise<DryRunAnswer> {
     const batch = this.#joinBatch(read.stepCount);
     const position = batch.reads.length;
     batch.reads.push(read);
-    batch.choices.push(choice);
+    batch.choosers.push(choose);
     const answer = (await batch.answers)[position];
     if (answer === undefined) throw new TypeError('A dry run without an answer for each read');
     return answer;
@@ -81,30 +104,52 @@ export class DryRuns {
       if (this.#openBatch === batch) this.#openBatch = null;
       return this.#answerBatch(batch);
     });
-    const batch: Batch = { stepCount, reads: [], choices: [], answers };
+    const batch: Batch = { stepCount, reads: [], choosers: [], answers };
     this.#openBatch = batch;
     return batch;
   }
 
-  async #answerBatch({ stepCount, reads, choices }: Batch): Promise<readonly DryRunAnswer[]> {
+  async #answerBatch({ stepCount, reads, choosers }: Batch): Promise<readonly DryRunAnswer[]> {
     if (stepCount > 0) await this.newIds.drawAll();
     const answers: DryRunAnswer[] = [];
     // The leader answers only as many reads as fit into its reply.
     while (answers.length < reads.length) {
       const range = [answers.length, answers.length + maxReadsPerCall] as const;
       const nextReads = reads.slice(...range);
-      const shortReply = await this.#tryChosenSteps(nextReads, choices.slice(...range));
-      const reply = shortReply ?? (await this.#runAllSteps(nextReads, stepCount));
+      const reply =
+        (await this.#tryOpenRun(nextReads, stepCount)) ??
+        (await this.#tryChosenSteps(nextReads, choosers.slice(...range))) ??
+        (await this.#runAllSteps(nextReads, stepCount));
       answers.push(...reply.answers);
     }
     return answers;
   }
 
+  /** Resolves to null if the reads need a dry run of their own. Only such a dry run decides that a step is refused. */
+  async #tryOpenRun(reads: readonly PlacedRead[], stepCount: number): Promise<DryRunReply | null> {
+    const openRun = this.#replays.choosePlace(stepCount);
+    if (openRun === null) return null;
+    const omitted = this.#findOmittedSteps(stepCount);
+    if (this.#findNeededExistingSpace(reads, omitted) !== undefined) return null;
+
+    const indexes = listIndexes(openRun.from, stepCount).filter((index) => !omitted.has(index));
+    const reply = await this.#send(indexes, { reads, openRun });
+    if (reply instanceof Error) {
+      this.#replays.noteOpenRun(openRun, 'closed');
+      return null;
+    }
+    if (reply.is_open === undefined) this.#replays.noteOpenRun(openRun, 'unsupported');
+    else this.#replays.noteOpenRun(openRun, reply.is_open ? 'open' : 'closed');
+    const followsAllSteps = reply.is_open === true || openRun.from === 0;
+    return followsAllSteps ? reply : null;
+  }
+
   /** Resolves to null if all steps are needed. A step can be refused only because it lacks another, such as that of a referenced row. */
   async #tryChosenSteps(
     reads: readonly PlacedRead[],
-    choices: readonly StepChoice[],
+    choosers: readonly StepChooser[],
   ): Promise<DryRunReply | null> {
+    const choices = choosers.map((choose) => choose());
     if (!choices.every((choice) => choice !== 'all')) return null;
     const indexes = [...new Set(choices.flat())].toSorted((a, b) => a - b);
     if (indexes.some((index) => this.#findExistingSpace(this.#pending.at(index)) !== undefined)) return null;
@@ -116,10 +161,10 @@ export class DryRuns {
 
   async #runAllSteps(reads: readonly PlacedRead[], stepCount: number): Promise<DryRunReply> {
     const omitted = this.#findOmittedSteps(stepCount);
-    for (const { read } of reads) this.#assertIndependent(read, omitted);
+    const neededSpace = this.#findNeededExistingSpace(reads, omitted);
+    if (neededSpace !== undefined) throw createExistingSpaceError(neededSpace.name);
 
-    const allIndexes = Array.from({ length: stepCount }, (_, index) => index);
-    const indexes = allIndexes.filter((index) => !omitted.has(index));
+    const indexes = listIndexes(0, stepCount).filter((index) => !omitted.has(index));
     const reply = await this.#send(indexes, { reads, hasAllSteps: omitted.size === 0 });
     if (!(reply instanceof Error)) return reply;
     if (reply instanceof ReadNotRepeatableError) throw reply;
@@ -139,29 +184,37 @@ export class DryRuns {
     return this.#listChangedSpaces(step).find(({ isExisting }) => isExisting);
   }
 
-  /** Returns the indexes of the steps that no dry run applies, each with the existing space that it or its parent writes. */
   #findOmittedSteps(stepCount: number): ReadonlyMap<number, Space> {
-    const omitted = new Map<number, Space>();
-    for (const [index, step] of this.#pending.steps.slice(0, stepCount).entries()) {
-      const spaceOfParent = step.parent && omitted.get(index - step.parent.distance);
+    for (; this.#classifiedCount < stepCount; this.#classifiedCount += 1) {
+      const index = this.#classifiedCount;
+      const step = this.#pending.at(index);
+      const spaceOfParent = step.parent && this.#omittedSteps.get(index - step.parent.distance);
       const space = spaceOfParent ?? this.#findExistingSpace(step);
-      if (space !== undefined) omitted.set(index, space);
+      if (space !== undefined) this.#omittedSteps.set(index, space);
     }
-    return omitted;
+    return new Map([...this.#omittedSteps].filter(([index]) => index < stepCount));
   }
 
-  #assertIndependent(read: Read, omitted: ReadonlyMap<number, Space>): void {
-    const readNames = new Set([read.space, ...this.#pending.listRelatedSpaces(read)].map(getPresentName));
+  /** Returns the existing space of an omitted step on which one of the reads can depend. */
+  #findNeededExistingSpace(
+    reads: readonly PlacedRead[],
+    omitted: ReadonlyMap<number, Space>,
+  ): Space | undefined {
+    if (omitted.size === 0) return undefined;
+    const readSpaces = reads.flatMap(({ read }) =>
+      [read.space].concat(this.#pending.listRelatedSpaces(read)),
+    );
+    const readNames = new Set(readSpaces.map(getPresentName));
     for (const [index, existingSpace] of omitted) {
       const changedNames = this.#listChangedSpaces(this.#pending.at(index)).map(getPresentName);
-      if (changedNames.some((name) => readNames.has(name)))
-        throw createExistingSpaceError(existingSpace.name);
+      if (changedNames.some((name) => readNames.has(name))) return existingSpace;
     }
+    return undefined;
   }
 
   async #send(
     indexes: readonly number[],
-    parts: Pick<DryRun, 'reads' | 'hasAllSteps'>,
+    parts: Pick<DryRun, 'reads' | 'hasAllSteps' | 'openRun'>,
   ): Promise<DryRunReply | Error> {
     const steps: WriteStep[] = [];
     const idIssuers = new Map<number, string>();
@@ -177,7 +230,10 @@ export class DryRuns {
     }
 
     const transaction = { nowMs: this.#nowMs, idIssuers };
+    const sentAt = this.#scope.clock.now();
     const reply = await this.#scope.sendDryRun({ ...parts, steps, transaction, newIds: [] });
+    const isReplay = (parts.openRun?.from ?? 0) === 0;
+    if (isReplay) this.#replays.noteReplay(steps.length, this.#scope.clock.now() - sentAt);
     if (!(reply instanceof Error) && steps.length > 0) this.#nowMs = reply.now;
     return reply;
   }

@@ -2,52 +2,78 @@ import type { SpaceField } from '../../model/space.js';
 import { toEqualityKey } from '../../model/values.js';
 import type { Read } from '../../query/read.js';
 import type { WriteStep } from '../../query/write.js';
+import { compareCollated, createCoarseUnifier, portableTextPattern } from '../../values/collation.js';
 import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
 
 /** The types whose values the gateway compares exactly as a node does. */
 const comparableTypes: ReadonlySet<string> = new Set(['string', 'unsigned', 'integer', 'uuid', 'boolean']);
 
-/** Tells which steps write a row that plainly fails an `eq` of a filter. */
+/** The code of a value that can equal any other value. */
+const unknownCode = 0;
+
+/** Tells which steps write a row that plainly fails an `eq` of a filter. Each read tests all steps, so values are compared by numeric codes. */
 export class KnownValues {
-  /** For each step that was tested, the keys of its values, by the index of their field. */
-  readonly #keysByStep: ((string | null)[] | undefined)[] = [];
+  readonly #codesByKey = new Map<string, number>();
+  /** For each field that a filter has tested, the codes of its values by the index of their step. */
+  readonly #codesByField = new Map<SpaceField, (number | undefined)[]>();
+  readonly #unifySpelling = createCoarseUnifier();
   readonly #getStep: (index: number) => WriteStep;
 
   constructor(getStep: (index: number) => WriteStep) {
     this.#getStep = getStep;
   }
 
-  /** Returns a test for the index of a step in the space of the read. It is false if the row fails the filter before and after the step. */
-  createMatcher({ space, filter }: Read): (index: number) => boolean {
-    const conditions = space.fields.flatMap((field) => {
+  /** Leaves out the steps whose row fails the filter of a read before and after the step. The steps must be in the space of the read. */
+  keepPossibleMatches(indexes: readonly number[], { space, filter }: Read): readonly number[] {
+    let matches = indexes;
+    for (const field of space.fields) {
       const wanted = filter[field.name]?.['eq'];
-      const key = wanted != null && isStoredValue(wanted) ? this.#toKey(wanted, field) : null;
-      return key === null ? [] : [{ field, key }];
-    });
-    return (index) => conditions.every(({ field, key }) => (this.#findKey(index, field) ?? key) === key);
+      if (matches.length > 0 && wanted != null && isStoredValue(wanted))
+        matches = this.#keepEqual(matches, field, wanted);
+    }
+    return matches;
   }
 
   /** For a step that has got its generated id. */
   forget(index: number): void {
-    this.#keysByStep[index] = undefined;
+    for (const codes of this.#codesByField.values()) codes[index] = undefined;
   }
 
-  #findKey(index: number, field: SpaceField): string | null {
-    const keys = this.#keysByStep[index] ?? [];
-    const known = keys[field.index];
-    if (known !== undefined) return known;
+  #keepEqual(indexes: readonly number[], field: SpaceField, wanted: StoredValue): readonly number[] {
+    const wantedCode = this.#encode(wanted, field);
+    if (wantedCode === unknownCode) return indexes;
 
-    const key = this.#toKey(findKnownValue(this.#getStep(index), field), field);
-    keys[field.index] = key;
-    this.#keysByStep[index] = keys;
-    return key;
+    const codes = this.#codesByField.get(field) ?? [];
+    this.#codesByField.set(field, codes);
+    return indexes.filter((index) => {
+      codes[index] ??= this.#encode(findKnownValue(this.#getStep(index), field), field);
+      return codes[index] === wantedCode || codes[index] === unknownCode;
+    });
   }
 
-  /** Values with different keys differ on a node too. Null if the gateway cannot tell. */
-  #toKey(value: StoredValue, field: SpaceField): string | null {
-    if (value === null || !comparableTypes.has(field.type)) return null;
-    return field.collation === null ? toEqualityKey(value, field) : null;
+  /** Values with different codes differ on a node too. */
+  #encode(value: StoredValue, field: SpaceField): number {
+    if (value === null || !comparableTypes.has(field.type)) return unknownCode;
+    const exactKey = toEqualityKey(value, field);
+    const key = field.collation === null ? exactKey : this.#unifySpelling(exactKey);
+    if (key === null) return unknownCode;
+
+    const code = this.#codesByKey.get(key) ?? this.#codesByKey.size + 1;
+    this.#codesByKey.set(key, code);
+    return code;
   }
+}
+
+/** True if each node finds two values of a field equal. */
+export function arePlainlyEqual(value: StoredValue, other: StoredValue, field: SpaceField): boolean {
+  if (value === null || other === null) return false;
+  if (value === other) return true;
+  if (!comparableTypes.has(field.type)) return false;
+
+  const key = toEqualityKey(value, field);
+  const otherKey = toEqualityKey(other, field);
+  const isCollatedAlike = field.collation !== null && portableTextPattern.test(key + otherKey);
+  return isCollatedAlike ? compareCollated(key, otherKey) === 0 : key === otherKey;
 }
 
 /** Of a stored row, only the key by which the step finds the row is known. */

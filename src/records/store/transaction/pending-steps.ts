@@ -20,12 +20,15 @@ export type StepChoice = readonly number[] | 'all';
 
 /** The indexes of the steps that can change the rows of one space. */
 interface SpaceSteps {
-  readonly all: number[];
+  /** The steps that name this space. */
+  readonly direct: number[];
   readonly byRow: Map<string | number, number[]>;
   /** The steps of which it is not known which stored rows they change, such as a removal that cascades. */
   readonly withUnknownRows: Set<number>;
   /** The first step that can change rows of the space through `on_remove`, or Infinity. */
   firstCascade: number;
+  /** By the index of a field, the first step that can take a value of that field away from a row. */
+  readonly firstChanges: number[];
 }
 
 type ListRead = Read<'page' | 'count' | 'groups'>;
@@ -65,13 +68,14 @@ export class PendingSteps {
     const index = this.#steps.length;
     this.#steps.push(step);
     const ofSpace = this.#openSpace(step.space);
-    ofSpace.all.push(index);
+    ofSpace.direct.push(index);
+    for (const field of step.space.fields)
+      if (isChangedBy(step, field)) ofSpace.firstChanges[field.index] ??= index;
     if (row === 'unknown') ofSpace.withUnknownRows.add(index);
     else if (row !== 'generated') this.noteRow(index, row.id);
 
     for (const space of this.listCascadeSpaces(step)) {
       const ofDependent = this.#openSpace(space);
-      ofDependent.all.push(index);
       ofDependent.withUnknownRows.add(index);
       ofDependent.firstCascade = Math.min(ofDependent.firstCascade, index);
     }
@@ -117,14 +121,18 @@ export class PendingSteps {
     const isIndirect = read.viewpoint !== undefined || this.canChangeRelatedRows(read, count);
     if (isIndirect || this.#hasUnknownRows(read.space, count)) return 'all';
 
-    const canMatch = this.#knownValues.createMatcher(read);
     const chosen = new Set<number>();
-    for (const index of this.#bySpace.get(getPresentName(read.space))?.all ?? []) {
-      if (index >= count || chosen.has(index) || !canMatch(index)) continue;
+    for (const index of this.#listPossibleMatches(read)) {
+      if (index >= count || chosen.has(index)) continue;
       for (const ofRow of this.#stepsOfSameRow.get(index) ?? [index]) chosen.add(ofRow);
     }
     const indexes = [...chosen].filter((index) => index < count);
     return indexes.some((index) => this.#dependsOnOtherRows(index)) ? 'all' : indexes;
+  }
+
+  #listPossibleMatches(read: Read): readonly number[] {
+    const ofSpace = this.#bySpace.get(getPresentName(read.space));
+    return this.#knownValues.keepPossibleMatches(ofSpace?.direct ?? [], read);
   }
 
   #hasUnknownRows(space: Space, count: number): boolean {
@@ -135,12 +143,32 @@ export class PendingSteps {
   /** True if a step can have another effect without the steps of other rows, and not only be refused. */
   #dependsOnOtherRows(index: number): boolean {
     const step = this.at(index);
-    return step.parent !== undefined || isUpsertBySecondaryKey(step);
+    if (step.parent !== undefined) return true;
+    if (!isUpsertBySecondaryKey(step)) return false;
+    // Without the step that has freed its key, the upsert would find the former row.
+    const firstChanges = this.#bySpace.get(getPresentName(step.space))?.firstChanges ?? [];
+    return step.by.some((field) => (firstChanges[field.index] ?? index) < index);
+  }
+
+  /** Finds the last wanted step among those whose row can match the filter of a read. */
+  findLastMatch(read: Read, count: number, isWanted: (step: WriteStep) => boolean): number | undefined {
+    return this.#listPossibleMatches(read).findLast((index) => index < count && isWanted(this.at(index)));
+  }
+
+  /** False if the row of the step `first` keeps the values that this step gives to the fields of a key. */
+  canLoseKey(first: number, key: readonly SpaceField[], count: number): boolean {
+    const ofRow = this.#stepsOfSameRow.get(first);
+    if (ofRow === undefined) return true;
+    const withUnknownRows = this.#bySpace.get(getPresentName(this.at(first).space))?.withUnknownRows ?? [];
+    return [...ofRow, ...withUnknownRows].some(
+      (index) => index >= first && index < count && key.some((field) => isChangedBy(this.at(index), field)),
+    );
   }
 
   canChangeSpace(space: Space, count: number): boolean {
-    const first = this.#bySpace.get(getPresentName(space))?.all[0] ?? count;
-    return first < count;
+    const ofSpace = this.#bySpace.get(getPresentName(space));
+    if (ofSpace === undefined) return false;
+    return Math.min(ofSpace.direct[0] ?? count, ofSpace.firstCascade) < count;
   }
 
   canChangeRelatedRows(read: Read, count: number): boolean {
@@ -157,9 +185,8 @@ export class PendingSteps {
     if (ofSpace.firstCascade < count) return true;
 
     const fields = listDecisiveFields(read);
-    const canMatch = this.#knownValues.createMatcher(read);
-    return ofSpace.all.some((index) => {
-      if (index >= count || !canMatch(index)) return false;
+    return this.#listPossibleMatches(read).some((index) => {
+      if (index >= count) return false;
       const step = this.at(index);
       return step.kind !== 'update' || fields.some((field) => isChangedBy(step, field));
     });
@@ -197,10 +224,11 @@ export class PendingSteps {
   #openSpace(space: Space): SpaceSteps {
     const name = getPresentName(space);
     const ofSpace = this.#bySpace.get(name) ?? {
-      all: [],
+      direct: [],
       byRow: new Map(),
       withUnknownRows: new Set(),
       firstCascade: Infinity,
+      firstChanges: [],
     };
     this.#bySpace.set(name, ofSpace);
     return ofSpace;
@@ -224,5 +252,10 @@ function listDecisiveFields(read: Read): readonly SpaceField[] {
   return tested;
 }
 
-const isChangedBy = ({ changes, increment = {} }: WriteStep<'update'>, field: SpaceField): boolean =>
-  field.isSetOnUpdate || field.name in changes || field.name in increment;
+/** True if a step can take the value of a field away from a stored row. An upsert changes at most the spelling of its own key. */
+function isChangedBy(step: WriteStep, field: SpaceField): boolean {
+  if (step.kind === 'add') return false;
+  if (step.kind === 'remove' || field.isSetOnUpdate) return true;
+  if (step.kind === 'upsert') return field.name in step.changes && !step.by.includes(field);
+  return field.name in step.changes || field.name in (step.increment ?? {});
+}

@@ -6,10 +6,9 @@ import type { Space } from '../../model/space.js';
 import { buildDerivedKeys } from '../../protocol/reads.js';
 import { digestReadResult, observeRows, parseRowsAndRecordDigests } from '../../protocol/repeated-reads.js';
 import type { FieldSet } from '../../query/field-use.js';
-import { createIdFilter, everyRow, intersectFilters } from '../../query/filter.js';
+import { everyRow } from '../../query/filter.js';
 import { leaderMode, repeatableMode } from '../../query/read-mode.js';
 import {
-  createFirstRowsRead,
   createRowRead,
   maxRepeatedRows,
   selectsNoRows,
@@ -29,16 +28,18 @@ import { beginAggregation, chargeResponseBytes, type StoreOperation } from '../o
 import { testRow } from '../row-tests.js';
 import type { GrowingWrite, IdDrawer } from '../sharded/sharded-writes.js';
 import type { StoreServices } from '../store-services.js';
-import { DryRuns } from './dry-runs.js';
-import { isUpsertBySecondaryKey, PendingSteps, type StepChoice } from './pending-steps.js';
+import { DryRuns, type StepChooser } from './dry-runs.js';
+import { isUpsertBySecondaryKey, PendingSteps } from './pending-steps.js';
 import { ReadRows } from './read-rows.js';
+import { findUpsertedRow } from './upserted-rows.js';
 
 /*
- * The transaction of one run of custom code. It exists only in the gateway: no node keeps anything open while the code runs.
+ * The transaction of one run of custom code. The gateway has all its state, so it survives the loss of a node.
  *
  * 1. Each write of the code becomes a pending step.
  * 2. A read that no pending step can affect (pending-steps.ts) is an ordinary read. Any other read is a dry run (dry-runs.ts): the
- *    leader applies steps, reads, and rolls back. So only the leader knows what a step does.
+ *    leader applies steps, reads, and rolls back. So only the leader knows what a step does. In a loop, the leader keeps a dry run open,
+ *    as a cache of the steps so far (replays.ts).
  * 3. Dry runs fix the time and the generated ids (new-ids.ts) for the rest of the run.
  * 4. The commit has the steps, and the logged reads at their places between the steps. If a read now has another result, or an id is
  *    taken, the leader refuses the commit, and the code runs again.
@@ -73,6 +74,8 @@ export class StoreTransaction {
   readonly #pending: PendingSteps;
   readonly #dryRuns: DryRuns;
   readonly #readRows = new ReadRows();
+  /** The results of `resolveId`, by the index of their step. */
+  readonly #ids = new Map<number, Promise<Id>>();
   #failure: { readonly error: unknown } | null = null;
 
   constructor(options: TransactionOptions, scope: TransactionScope) {
@@ -82,6 +85,7 @@ export class StoreTransaction {
     this.#pending = new PendingSteps(spaces);
     this.drawRandomId = shardedWrites?.createIdDrawer(this.#placement) ?? ((_space, draw) => draw());
     this.#dryRuns = new DryRuns(this.#pending, {
+      clock: scope.services.clock,
       sendDryRun: (dryRun) => this.#sendDryRun(dryRun),
       presetOf: (field) => scope.access?.getPreset(field, field.graphqlName) ?? null,
       drawRandomId: this.drawRandomId,
@@ -109,7 +113,13 @@ export class StoreTransaction {
   }
 
   /** Resolves to the id of the row that a step adds or upserts. Null if the leader completes a key of several fields. */
-  async resolveId(index: number): Promise<Id> {
+  resolveId(index: number): Promise<Id> {
+    const id = this.#ids.get(index) ?? this.#findOrDrawId(index);
+    this.#ids.set(index, id);
+    return id;
+  }
+
+  async #findOrDrawId(index: number): Promise<Id> {
     const { newIds } = this.#dryRuns;
     const step = this.#pending.at(index);
     const isUpsert = isUpsertBySecondaryKey(step);
@@ -120,6 +130,11 @@ export class StoreTransaction {
     const id = foundId ?? newIds.findId(this.#pending.at(index));
     if (isUpsert && id !== null) this.#pending.noteRow(index, id);
     return id;
+  }
+
+  /** Returns why the code has run out of time, if its dry runs are the cause. */
+  explainTimeout(): string | null {
+    return this.#dryRuns.explainTimeout();
   }
 
   /** True if the caller may learn the position of a step. The code can have chosen or sorted its rows by values that are hidden. */
@@ -145,8 +160,8 @@ export class StoreTransaction {
     const reads = log.reads.toSorted((a, b) => a.stepCount - b.stepCount);
     const write = { spaces, inputAt, onRefusal, reads, steps: [...this.steps] };
     if (!readsOwnWrites) return write;
-    const { nowMs, idIssuers } = this.#dryRuns.fixedValues;
-    const transaction = { nowMs, idIssuers: new Map(idIssuers), readRows: this.#readRows.list() };
+    const { nowMs, idIssuers, openRunId } = this.#dryRuns.fixedValues;
+    const transaction = { nowMs, openRunId, idIssuers: new Map(idIssuers), readRows: this.#readRows.list() };
     return Object.assign(write, { transaction });
   }
 
@@ -181,12 +196,12 @@ export class StoreTransaction {
     if (read.kind === 'page') return this.#readPage(read, stepCount);
 
     if (this.#pending.canChangeList(read, stepCount))
-      return this.#readInDryRun({ read, stepCount }, this.#pending.chooseForList(read, stepCount));
+      return this.#readInDryRun({ read, stepCount }, () => this.#pending.chooseForList(read, stepCount));
     if (read.kind === 'count')
       return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
     // Only groups from a single call have a digest.
     return this.#options.isSerializable
-      ? this.#readInDryRun({ read, stepCount }, [])
+      ? this.#readInDryRun({ read, stepCount }, () => [])
       : this.#readStored(read);
   }
 
@@ -202,7 +217,7 @@ export class StoreTransaction {
     if (choice === null && !this.#pending.canChangeRelatedRows(read, stepCount))
       return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
 
-    if (choice !== null && rule === everyRow) return this.#readInDryRun({ read, stepCount }, choice);
+    if (choice !== null && rule === everyRow) return this.#readInDryRun({ read, stepCount }, () => choice);
 
     // The rule makes reads of its own, each of which depends on fewer steps, and can go to another shard.
     const row = await this.#readRow(createRowRead(space, id, leaderMode), stepCount);
@@ -231,7 +246,7 @@ export class StoreTransaction {
       return skipRows(read, (fromStart) => this.#readPage(fromStart, stepCount), {});
     }
     if (needsDryRun)
-      return this.#readInDryRun({ read, stepCount }, this.#pending.chooseForList(read, stepCount));
+      return this.#readInDryRun({ read, stepCount }, () => this.#pending.chooseForList(read, stepCount));
 
     const page = await this.#readStored(read);
     const hasWrites = this.#pending.canChangeSpace(space, stepCount);
@@ -284,12 +299,12 @@ export class StoreTransaction {
 
   #readInDryRun<Kind extends ReadKind>(
     placed: PlacedRead & { readonly read: { readonly kind: Kind } },
-    choice: StepChoice,
+    choose: StepChooser,
   ): Promise<ReadResults[Kind]>;
-  async #readInDryRun(placed: PlacedRead, choice: StepChoice): Promise<ReadResults[ReadKind]> {
+  async #readInDryRun(placed: PlacedRead, choose: StepChooser): Promise<ReadResults[ReadKind]> {
     const { read } = placed;
     const { operation } = this.#scope;
-    const answer = await this.#dryRuns.read(placed, choice);
+    const answer = await this.#dryRuns.read(placed, choose);
     operation.observer?.reportExamined(read.space.name, answer.examined);
     const sizeError = chargeResponseBytes(operation, answer.bytes);
     if (sizeError !== null) throw sizeError;
@@ -307,24 +322,17 @@ export class StoreTransaction {
     );
   }
 
-  /** Resolves to the id of the row that an upsert will update, or to null. With any isolation, the commit checks that this still holds. */
-  async #findUpsertedRow(step: WriteStep<'upsert'>, stepCount: number): Promise<Id> {
-    const { space, by } = step;
-    const conditions = by.map(
-      (field) => [field.name, { eq: this.#dryRuns.newIds.findNewValue(step, field) }] as const,
-    );
-    if (conditions.some(([, { eq }]) => eq === null)) return null;
-
-    const rule = space.hasRules ? this.#scope.access?.getReadFilter(space) : undefined;
-    const selection = { space, rule, filter: Object.fromEntries(conditions), mode: leaderMode };
-    const { rows } = await this.#readAfter(createFirstRowsRead(selection, 1), stepCount);
-    const id = rows[0] === undefined ? null : readRowId(space, rows[0]);
-
-    const filter =
-      id === null ? selection.filter : intersectFilters([selection.filter, createIdFilter(space, id)]);
-    const read = { ...selection, kind: 'count', filter } as const;
-    if (!this.#options.isSerializable) this.#options.log.reads.push({ read, stepCount, result: rows.length });
-    return id;
+  #findUpsertedRow(step: WriteStep<'upsert'>, index: number): Promise<Id> {
+    return findUpsertedRow(step, index, {
+      pending: this.#pending,
+      newIds: this.#dryRuns.newIds,
+      getRule: (space) => (space.hasRules ? this.#scope.access?.getReadFilter(space) : undefined),
+      readAfter: (read, stepCount) => this.#readAfter(read, stepCount),
+      resolveId: (earlier) => this.resolveId(earlier),
+      requireResult: (seen) => {
+        if (!this.#options.isSerializable) this.#options.log.reads.push(seen);
+      },
+    });
   }
 
   get #placement(): GrowingWrite {

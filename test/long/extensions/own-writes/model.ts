@@ -10,7 +10,7 @@ export const modelSpaces = {
   teams: {
     fields: [
       key,
-      { name: 'name', type: 'string', unique: true },
+      { name: 'name', type: 'string', unique: true, collation: 'unicode_ci' },
       { name: 'is_open', type: 'boolean', default: true },
     ],
   },
@@ -93,8 +93,9 @@ export class ModelTable implements Table {
     return Promise.resolve(id);
   }
 
-  /** Finds the row by name. */
-  upsert(values: Values): Promise<Id> {
+  /** Finds the row by name. Only upserts get names in upper case. */
+  upsert(given: Values): Promise<Id> {
+    const values = { ...given, name: String(given['name']).toLowerCase() };
     const [row] = this.#select({ name: { eq: values['name'] } });
     if (row === undefined) return this.add(values);
     this.#store({ ...row, ...values });

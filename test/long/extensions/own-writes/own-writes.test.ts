@@ -1,11 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { OperationError } from '../../../../src/extensions/api.js';
+import { Replays } from '../../../../src/records/store/transaction/replays.js';
+import { ClusterUnavailableError } from '../../../../src/replicaset/errors.js';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { existing, fieldsOf } from '../../../support/existing-spaces.js';
-import { alsoOnTarantool2 } from '../../../support/needs.js';
+import { alsoOnTarantool2, needs } from '../../../support/needs.js';
+import { appendRows, countOpenRunsInLua, countStepsInLua, listNumbers, roundsToOpen } from './loops.js';
 import {
   buildOperations,
   registerScript,
@@ -36,6 +39,16 @@ const spaces = {
   clubs: { fields: [key, { name: 'secret', type: 'string', is_nullable: true, read: isMember }] },
   memberships: { key: ['club_id', 'login'], fields: [clubId, login] },
   posts: { read: { club: isMember }, fields: [{ name: 'id', type: 'uuid' }, clubId] },
+  cards: {
+    read: { club: isMember },
+    unique: [['club_id', 'number']],
+    fields: [key, { ...clubId, on_remove: 'cascade' }, { name: 'number', type: 'integer' }],
+  },
+  tags: {
+    read: { club: isMember },
+    unique: [['club_id', 'name']],
+    fields: [key, clubId, { name: 'name', type: 'string', collation: 'unicode_ci' }],
+  },
   events: existing(fieldsOf('id:unsigned text:string')),
   files: existing(fieldsOf('id:unsigned text:string')),
 };
@@ -218,12 +231,11 @@ describe('custom code', alsoOnTarantool2, () => {
     expect(await fillClub(1, 'leaves')).toMatch('POST_FORBIDDEN');
   });
 
-  const countStatements = async () =>
-    Number(await lua('return box.stat().INSERT.total + box.stat().REPLACE.total'));
+  const countSteps = async () => Number(await lua(countStepsInLua));
 
   test('does not repeat earlier steps in a loop over different rows', async () => {
-    const before = await countStatements();
-    const rowCount = 200;
+    const before = await countSteps();
+    const rowCount = 30;
     const total = await run(async ({ notes }) => {
       let views = 0;
       for (let index = 0; index < rowCount; index += 1) {
@@ -235,7 +247,8 @@ describe('custom code', alsoOnTarantool2, () => {
       return views;
     });
     expect(total).toBe(rowCount);
-    expect((await countStatements()) - before).toBeLessThan(30 * rowCount);
+    // Two steps for each read, and three in the commit.
+    expect((await countSteps()) - before).toBe(5 * rowCount);
   });
 
   test('replays only the steps whose keys can match the filter of a list', async () => {
@@ -243,8 +256,7 @@ describe('custom code', alsoOnTarantool2, () => {
     await run(async ({ clubs }) => {
       while (clubIds.length < 50) clubIds.push(await clubs.add({ memberships: [{}] }));
     });
-    const countRemovals = async () => Number(await lua('return box.stat().DELETE.total'));
-    const before = await countRemovals();
+    const before = await countSteps();
     const counts = await run(async ({ memberships }) => {
       const left = [];
       for (const id of clubIds) {
@@ -255,7 +267,203 @@ describe('custom code', alsoOnTarantool2, () => {
       return left;
     });
     expect(counts).toEqual(clubIds.map(() => 0));
-    expect((await countRemovals()) - before).toBeLessThan(10 * clubIds.length);
+    expect((await countSteps()) - before).toBe(2 * clubIds.length);
+  });
+
+  const rounds = 60;
+  const addClub = async () => Number(await run((db) => db.clubs.add({ memberships: [{}] })));
+
+  test.each<[string, number, (round: number) => string]>([
+    ['repeat', 5, (round) => `tag ${round % 5}`],
+    ['differ', rounds, (round) => `Société 東京 ${round}`],
+    ['differ in case and accents', 5, (round) => `${round % 2 ? 'Café' : 'CAFE'} ${round % 5}`],
+    ['only the leader can equate', 5, (round) => `${round % 2 ? 'Việt' : 'VIET'} ${round % 5}`],
+    ['only a filter equates', 2, (round) => (round % 2 ? 'kıt' : 'KIT')],
+  ])('replays few steps for upserts by names that %s', async (_name, rowCount, toName) => {
+    const before = await countSteps();
+    const ids: Id[] = [];
+    const club = await run(async (db) => {
+      const id = await db.clubs.add({ memberships: [{}] });
+      for (const round of listNumbers(rounds))
+        ids.push(await db.tags.upsert({ clubId: id, name: toName(round) }, { by: ['clubId', 'name'] }));
+      return id;
+    });
+    expect((await countSteps()) - before).toBeLessThan(4 * rounds);
+    const storedIds = [...new Set(ids)];
+    expect(ids).toEqual(listNumbers(rounds).map((round) => storedIds[(round - 1) % rowCount]));
+    expect(await run((db) => db.tags.find({ filter: { clubId: { eq: club } } }))).toMatchObject(
+      storedIds.map((id) => ({ id })),
+    );
+  });
+
+  test('replays no step for 1,000 upserts at once', async () => {
+    const before = await countSteps();
+    const idCount = await run(async ({ notes }) => {
+      const ids = listNumbers(1_000).map((round) =>
+        notes.upsert({ slug: `at once ${round % 2}`, text: 'a' }, { by: 'slug' }),
+      );
+      return new Set(await Promise.all(ids.toReversed())).size;
+    });
+    expect([idCount, (await countSteps()) - before]).toEqual([2, 1_000]);
+  });
+
+  test('is told if replays have used up its time, and can use its key again', async () => {
+    using explain = vi.spyOn(Replays.prototype, 'explainTimeout');
+    explain.mockReturnValue('It loops');
+    const timeout = new ClusterUnavailableError({
+      summary: 'Late',
+      term: 1,
+      lastLeader: 'only',
+      waitedMs: 1,
+      hasExpiredWithLeader: true,
+    });
+    expect(await run(() => Promise.reject(timeout), { key: 'late' })).toMatch(
+      /^DEADLINE_EXCEEDED: .+\. It loops/,
+    );
+    expect(await run(() => 1, { key: 'late' })).toBe(1);
+  });
+
+  const setSupport = (value: boolean) =>
+    lua(`require('records.write.open_runs').are_supported = function() return ${value} end`);
+
+  describe('in a loop that reads its writes', needs('Tarantool 3'), () => {
+    /** Leaves room for a run that a stalled machine lets expire. Replays would apply 30 steps in each of 60 rounds. */
+    const maxStepsPerRound = 12;
+    type Round = (
+      db: Parameters<Script<SpaceName>>[0],
+      values: { clubId: number; number: number },
+    ) => Promise<unknown>;
+
+    test.each<[string, Round]>([
+      ['find and add', (db, values) => appendRows(db.cards, { clubId: values.clubId }, 1)],
+      [
+        'count',
+        (db, values) => db.cards.add(values).then(() => db.cards.count({ clubId: { eq: values.clubId } })),
+      ],
+      [
+        'groups',
+        async (db, values) => {
+          await db.cards.add(values);
+          return (await db.cards.groups({ filter: { clubId: { eq: values.clubId } }, by: ['number'] }))
+            .length;
+        },
+      ],
+      [
+        'search',
+        async (db, { number }) => {
+          await db.notes.add({ text: `w${number}w`, views: number });
+          return (await db.notes.find({ filter: { search: `w${number}w` } }))[0]?.['views'];
+        },
+      ],
+      [
+        'get of one row',
+        async ({ notes }) => {
+          const id = await notes.upsert({ slug: 'hot', text: 'a' }, { by: 'slug' });
+          await notes.update(id, {}, { increment: { views: 1 } });
+          return (await notes.get(id))?.['views'];
+        },
+      ],
+    ])('applies each step only a few times: %s', async (_name, visit) => {
+      const club = await addClub();
+      const before = await countSteps();
+      const results = await run(async (db) => {
+        const seen = [];
+        for (const number of listNumbers(rounds)) seen.push(await visit(db, { clubId: club, number }));
+        return seen;
+      });
+      expect(results).toEqual(listNumbers(rounds));
+      expect((await countSteps()) - before).toBeLessThan(maxStepsPerRound * rounds);
+      expect(await lua(countOpenRunsInLua)).toBe(0);
+    });
+
+    test('removes rows with chosen ids and cascades in a task', async () => {
+      const firstId = 500_000;
+      await lua(
+        `box.begin()
+        for id = ${firstId}, ${firstId + rounds - 1} do box.space.clubs:insert({id}) box.space.cards:insert({id, id, 1}) end
+        require('replicaset.leadership').commit()`,
+      );
+      const before = await countSteps();
+      const filter = { id: { gte: firstId } };
+      const removeAll: Script<SpaceName> = async ({ cards, clubs }) => {
+        for (let round = 0; round < rounds; round += 1)
+          for (const card of await cards.find({ filter, first: 1 })) await clubs.remove(card.id);
+      };
+      await run(removeAll, { mutation: 'enqueue' });
+      await waitFor(
+        'the task has committed',
+        async () => (await run((db) => db.clubs.count(filter), { mutation: 'unisolated' })) === 0,
+      );
+      expect((await countSteps()) - before).toBeLessThan(maxStepsPerRound * rounds);
+    });
+
+    test('holds up no writer of the same key, and hides its rows from other loops', async () => {
+      const values = { clubId: await addClub() };
+      let otherResult: unknown;
+      const result = await run(async ({ cards }) => {
+        await appendRows(cards, values, roundsToOpen);
+        otherResult ??= await run((db) => appendRows(db.cards, values, roundsToOpen));
+        return appendRows(cards, values, 1);
+      });
+      expect([otherResult, result]).toEqual([roundsToOpen, 2 * roundsToOpen + 1]);
+    });
+
+    test.each<[string, (club: Id) => Promise<unknown>]>([
+      ['a write to a referenced row', (club) => run((db) => db.clubs.update(club, { secret: 'new' }))],
+      [
+        'a schema change',
+        () => lua(`box.space.cards:create_index('passing', {parts = {'number'}, unique = false}):drop()`),
+      ],
+      ['a pause', () => waitFor('the run has expired', async () => (await lua(countOpenRunsInLua)) === 0)],
+    ])('goes on after %s', async (_name, disturb) => {
+      const values = { clubId: await addClub() };
+      const before = await countSteps();
+      const result = await run(async ({ cards }) => {
+        await appendRows(cards, values, roundsToOpen);
+        await disturb(values.clubId);
+        return appendRows(cards, values, rounds - roundsToOpen);
+      });
+      expect(result).toBe(rounds);
+      expect((await countSteps()) - before).toBeLessThan(maxStepsPerRound * rounds);
+    });
+
+    test.each([
+      [1, 128],
+      [1_000, 16],
+    ])('keeps open only the oldest runs with %i rows each, at most %i', async (rowCount, maxRuns) => {
+      const openNumbers = await lua(`local open_runs = require('records.write.open_runs')
+        local numbers = {}
+        for number = 1, 130 do
+          local place = {id = 'run ' .. number, from = 0, to = 1}
+          local run = open_runs.take(place)
+          if run then open_runs.continue(run, place, function() return true, {}, ${rowCount} end) end
+          if open_runs.is_open(place.id) then table.insert(numbers, number) end
+        end
+        for _, number in ipairs(numbers) do open_runs.close('run ' .. number) end
+        return numbers`);
+      expect(openNumbers).toEqual(listNumbers(maxRuns));
+    });
+
+    test('goes on with a leader that ignores open runs, as older versions do', async () => {
+      const values = { clubId: await addClub() };
+      const result = await run(async ({ cards }) => {
+        await appendRows(cards, values, roundsToOpen);
+        await setSupport(false);
+        return cards.count({ clubId: { eq: values.clubId } });
+      });
+      await setSupport(true);
+      expect(result).toBe(roundsToOpen);
+    });
+
+    test('is told the position of a refused write', async () => {
+      const values = { clubId: await addClub() };
+      const result = await run(async ({ cards }) => {
+        await appendRows(cards, values, roundsToOpen);
+        await cards.add({ ...values, number: 1 });
+        return cards.count();
+      });
+      expect(result).toMatch(/^CARD_EXISTS.+write 16 of/);
+    });
   });
 
   test('reads more written rows than one reply has, and retries get a large result', async () => {

@@ -5,6 +5,7 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { alsoOnTarantool2, scaleCases } from '../../../support/needs.js';
+import { listNumbers, roundsToOpen } from './loops.js';
 import { createState, modelSpaces, ModelTable, Refusal, type State } from './model.js';
 import { Program } from './programs.js';
 import { buildOperations, runScript, type Script, type ScriptOptions } from './scripts.js';
@@ -157,9 +158,20 @@ describe('generated programs', alsoOnTarantool2, () => {
   const addOnce = () =>
     run(async (db) => db.teams.get(await db.teams.add({ name: 'once' })), { key: 'once' });
 
-  test('get their first result in a retry after a failover', async () => {
+  test('go on after a failover in the middle of a loop, and get their first result in a retry after it', async () => {
     const first = await addOnce();
-    await cluster().kill(await cluster().waitForLeader());
+    const leader = await cluster().waitForLeader();
+    const rounds = listNumbers(2 * roundsToOpen);
+    const counts: number[] = [];
+    await run(async ({ teams }) => {
+      for (const round of rounds) {
+        await teams.add({ id: 1e6 + round, name: `round ${round}` });
+        counts.push((await teams.count()) - 1);
+        if (counts.length === roundsToOpen) await cluster().kill(leader);
+      }
+    });
+    expect(counts).toEqual(rounds);
+    expect(await run((db) => db.teams.count())).toBe(rounds.length + 1);
     expect(first).toMatchObject({ name: 'once' });
     expect(await addOnce()).toEqual(first);
   });

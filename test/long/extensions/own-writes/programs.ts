@@ -10,6 +10,7 @@ export class Program {
   readonly #random: SeededRandom;
   readonly #db: Tables;
   readonly #knownIds: Record<ModelSpace, Id[]> = { teams: [], members: [] };
+  readonly #usedNames: string[] = [];
 
   constructor(seed: number, db: Tables) {
     this.#random = new SeededRandom(seed);
@@ -25,6 +26,7 @@ export class Program {
         first: 2,
       }),
     ];
+    if (this.#random.next() < 0.2) seen.push(await this.#openDryRun());
     for (let left = this.#random.between(2, 16); left > 0; left -= 1) {
       const action = this.#random.pick([
         ...this.#listReads(),
@@ -40,8 +42,27 @@ export class Program {
     return [await this.#find('teams', {}), await this.#find('members', {})];
   }
 
+  /** Replays so many steps that Tarantool 3 serves the rest of the program from a dry run that stays open. */
+  async #openDryRun(): Promise<readonly number[]> {
+    const name = this.#drawName();
+    for (let step = 0; step < 16; step += 1) await this.#upsertTeam(name);
+    const counts = [];
+    for (let read = 0; read < 5; read += 1) counts.push(await this.#db.teams.count());
+    return counts;
+  }
+
+  #upsertTeam(name: string): Promise<unknown> {
+    this.#usedNames.push(name);
+    const spelling = this.#random.pick([name, name.toUpperCase()]);
+    return this.#maybeAwait('teams', this.#db.teams.upsert({ name: spelling, isOpen: true }, { by: 'name' }));
+  }
+
+  #pickUsedName(): string {
+    return this.#random.pick([this.#drawName(), ...this.#usedNames.slice(-3)]);
+  }
+
   #listReads(): [Action, ...Action[]] {
-    const { members } = this.#db;
+    const { teams, members } = this.#db;
     const filter = this.#random.pick<Values>([
       {},
       { score: { gte: 5 } },
@@ -54,6 +75,8 @@ export class Program {
       () =>
         this.#find('members', { filter, orderBy: 'score', thenBy: [{ field: 'name' }], offset: 1, first: 3 }),
       () => members.count(filter),
+      () => this.#find('teams', { filter: { name: { eq: this.#pickUsedName() } } }),
+      () => teams.count({ id: { eq: this.#pickId('teams') ?? 1e9 }, isOpen: { eq: true } }),
       async () => (await members.groups({ filter, by: ['score'] })).map(({ by, count }) => [by, count]),
       () =>
         Promise.all(this.#knownIds.members.map((id) => members.get(id))).then((rows) =>
@@ -65,14 +88,20 @@ export class Program {
   #listTeamActions(): Action[] {
     const { teams, members } = this.#db;
     const name = this.#drawName();
-    const upsert = () => this.#maybeAwait('teams', teams.upsert({ name, isOpen: true }, { by: 'name' }));
+    const upsert = () => this.#upsertTeam(this.#pickUsedName());
     const teamId = this.#pickId('teams');
     if (teamId === undefined) return [upsert];
     return [
       upsert,
+      upsert,
+      () => teams.update(teamId, { name }),
       () => this.#maybeAwait('teams', teams.add({ name, members: [{ name }] })),
       () => this.#maybeAwait('members', members.add({ name, teamId })),
-      () => this.#maybeAwait('members', members.upsert({ name, teamId, score: 3 }, { by: 'name' })),
+      () =>
+        this.#maybeAwait(
+          'members',
+          members.upsert({ name: this.#pickUsedName(), teamId, score: 3 }, { by: 'name' }),
+        ),
       async () => this.#show('teams', await teams.get(teamId)),
       () => teams.update(teamId, { isOpen: this.#random.next() < 0.8 }),
       () => teams.remove(teamId),
@@ -124,6 +153,6 @@ export class Program {
     if (row === null) return null;
     const { id, name, score, isOpen, teamId, mentorId } = row;
     const ids = [this.#learn(space, id), this.#learn('teams', teamId), this.#learn('members', mentorId)];
-    return JSON.stringify([name, score ?? isOpen, ...ids]);
+    return JSON.stringify([String(name).toLowerCase(), score ?? isOpen, ...ids]);
   }
 }

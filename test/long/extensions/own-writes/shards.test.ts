@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useShardedCluster } from '../../../support/sharded-cluster.js';
+import { appendRows, roundsToOpen } from './loops.js';
 import { buildOperations, runQuery, runScript, type Script, type ScriptOptions } from './scripts.js';
 
 /* The bucket of an id is `id % 30 + 1`, and shard-a begins with the buckets 1 to 15. */
@@ -96,6 +97,17 @@ test('a serializable query reads either shard, but not both', async () => {
     /^NOT_AVAILABLE: This query is serializable, but its read of orders needs a different shard/;
   expect(await readOrders(1, 21)).toMatch(refusal);
   expect(await runQuery<'orders'>(caller, ({ orders }) => orders.count())).toMatch(refusal);
+});
+
+test('a loop reads its writes on one shard, and then on the shard to which its bucket has moved', async () => {
+  const values = { orderId: 25, price: 1 };
+  const result = await run(async ({ orders, items }) => {
+    await orders.add({ id: values.orderId });
+    await appendRows(items, values, roundsToOpen);
+    await cluster().moveBucket(26, 'shard-a');
+    return appendRows(items, values, roundsToOpen);
+  });
+  expect(result).toBe(2 * roundsToOpen);
 });
 
 test('a bucket can move while the code runs', async () => {

@@ -165,6 +165,7 @@ return {
     resume = resume,
     count = function() return statement_count end,
     observe_at_once = observe_at_once,
+    has_foreign = function() return has_events and foreign_triggers.exist(TRIGGER_NAME) end,
     is_observed_at_once = function() return not has_events or observed_at_once == transaction_id() end,
     -- Hides the open transaction from the observers. Must precede its statements.
     skip_transaction = function() hidden = transaction_id() end,

@@ -267,12 +267,20 @@ local function sort_distinct(ranges, compare)
     return ranges
 end
 
+-- True if `gte` and `lte` leave one value, which matches. An upsert looks up its key in this way, which needs no other spellings.
+local function has_one_value(compiled)
+    local low, high = compiled.bounds.low, compiled.bounds.high
+    return low ~= nil and high ~= nil and low.value == high.value and conditions.matches(compiled, low.value)
+end
+
 -- The ascending ranges (read/paths.lua) of a column of an index that contain all matches: {} if no row can match, nil if
 -- any row can. The list has `are_values` if each range is one value. `prefixes` has the values of the columns before it.
 function conditions.ranges(compiled, index, column, prefixes)
     local bounds, ranges = compiled.bounds, {}
     local is_spelled = column.field.collation ~= nil and (bounds.values or bounds.prefixes or {})[1] ~= nil
-    if is_spelled then
+    if is_spelled and column.collation == column.field.collation and has_one_value(compiled) then
+        bounds = {values = {bounds.low.value}}
+    elseif is_spelled then
         bounds = spellings.of_bounds(bounds, {index = index, column = column, prefixes = prefixes})
     end
     if bounds.values ~= nil then

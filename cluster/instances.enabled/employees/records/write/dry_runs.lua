@@ -1,9 +1,11 @@
 -- A dry run shows custom code its own writes. In one call, the leader applies the steps of a write, answers its `reads`, and rolls back.
 -- It stores no outcome, and the change log does not see it. A dry run can also draw ids (write/drawn_ids.lua).
+-- With `extras.open_run`, the rollback is put off, so that the next call can build on these steps (write/open_runs.lua).
 local calls = require('records.read.calls')
 local drawn_ids = require('records.write.drawn_ids')
 local leadership = require('replicaset.leadership')
 local long_writes = require('records.storage.long_writes')
+local open_runs = require('records.write.open_runs')
 local repeated_reads = require('records.write.repeated_reads')
 local stamps = require('records.values.stamps')
 local transactions = require('records.write.transactions')
@@ -56,10 +58,12 @@ local function answer_reads(reads, scope)
 end
 
 --- Does the work of a dry run in the open transaction, and returns the reply.
----@param transaction CodeTransaction
+---@param write Write
 ---@param scope ReadScope
-function dry_runs.apply(request, transaction, scope)
-    if not triggers.is_observed_at_once() and #transaction.targets > 0 and has_search(request.reads) then
+function dry_runs.apply(write, scope)
+    local request, transaction = write.request, write.step.transaction
+    local has_steps = #transaction.targets > 0 or write.extras.open_run ~= nil
+    if not triggers.is_observed_at_once() and has_steps and has_search(request.reads) then
         return validation.not_available('While a space has a trigger of another program, code cannot search after it has written')
     end
     transaction.given.now = transaction.given.now or stamps.now_ms()
@@ -79,21 +83,69 @@ function dry_runs.apply(request, transaction, scope)
     return {status = 'ok', answers = answers, new_ids = new_ids, issuer = drawn_ids.get_issuer(), now = transaction.given.now}
 end
 
---- Like pcall(write.apply), in a transaction that is rolled back.
-function dry_runs.roll_back_after(write)
+-- Like pcall(write.apply), in the open transaction.
+local function apply_unrecorded(write)
+    if write.is_vinyl then
+        return pcall(write.apply)
+    end
+    -- The triggers know only one transaction at a time, so each call of an open run tells them again.
+    long_writes.disturb()
+    triggers.skip_transaction()
+    triggers.observe_at_once()
+    return pcall(long_writes.apply, write, write.apply)
+end
+
+local function apply_and_roll_back(write)
     -- Like the commit, a dry run sees the writes that wait for their quorum. They would otherwise abort it.
     box.begin({txn_isolation = 'read-committed'})
-    local is_done, reply
-    if write.is_vinyl then
-        is_done, reply = pcall(write.apply)
-    else
-        -- The triggers know only one transaction at a time.
-        long_writes.disturb()
-        triggers.skip_transaction()
-        triggers.observe_at_once()
-        is_done, reply = pcall(long_writes.apply, write, write.apply)
-    end
+    local is_done, reply = apply_unrecorded(write)
     box.rollback()
+    return is_done, reply
+end
+
+-- Does the work of a call in an open run: see OpenRunWork.
+local function apply_and_count_rows(write)
+    local earlier_statements = triggers.count()
+    local is_done, reply = apply_unrecorded(write)
+    if not is_done or reply.status ~= 'ok' then
+        return is_done, reply, nil
+    end
+    local examined = 0
+    for _, answer in ipairs(reply.answers) do
+        examined = examined + answer.examined
+    end
+    -- The statements include cascades, but only on observed spaces. A loop mostly reads the rows that it writes.
+    return true, reply, math.max(#write.step.transaction.targets, triggers.count() - earlier_statements, examined)
+end
+
+-- If the run is lost, the call is an ordinary dry run, as on an older node. The reply then says that its answers lack the earlier steps.
+---@param place OpenRunPlace
+local function apply_in_open_run(write, place)
+    local run = open_runs.take(place)
+    local is_done, reply
+    if run ~= nil then
+        is_done, reply = open_runs.continue(run, place, function() return apply_and_count_rows(write) end)
+    end
+    local is_open = is_done ~= nil and open_runs.is_open(place.id)
+    if is_done == nil then
+        is_done, reply = apply_and_roll_back(write)
+    end
+    if is_done and reply.status == 'ok' then
+        reply.is_open = is_open
+    end
+    return is_done, reply
+end
+
+--- Like pcall(write.apply), in a transaction that never commits.
+---@param write Write
+function dry_runs.roll_back_after(write)
+    local place = write.extras.open_run
+    local is_done, reply
+    if place ~= nil and not write.is_vinyl and open_runs.are_supported() then
+        is_done, reply = apply_in_open_run(write, place)
+    else
+        is_done, reply = apply_and_roll_back(write)
+    end
     if not leadership.confirm_reads() then
         return true, table.copy(UNCONFIRMED)
     end

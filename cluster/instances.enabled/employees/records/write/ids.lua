@@ -7,6 +7,7 @@
 -- An id of a sharded space names its bucket, `id % bucket_count + 1`, and grows with the time, so that new rows come last
 -- without a central sequence. The last id of each bucket is stored in it: no clock can repeat an id.
 local buckets = require('records.catalog.buckets')
+local fiber = require('fiber')
 local fun = require('fun')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
@@ -233,9 +234,16 @@ function ids.store_drawn(space, id)
     end
 end
 
+-- Makes ids.retire() do nothing in this fiber, which must never commit. Retiring uses system spaces, which would abort its transaction.
+function ids.stop_retiring()
+    fiber.self().storage.retires_no_ids = true
+end
+
 -- Keeps the ids of removed rows from being generated. Must run in the transaction that removes the rows.
 function ids.retire(space, list)
-    if space.sharding_key ~= nil then
+    if fiber.self().storage.retires_no_ids then
+        return
+    elseif space.sharding_key ~= nil then
         for _, id in ipairs(list) do
             yield_points.pass()
             retire_in_bucket(space, id)

@@ -82,7 +82,7 @@ local function apply_probe(write)
 end
 
 local function apply_dry_run(write)
-    return authorize(write) or dry_runs.apply(write.request, write.step.transaction, new_read_scope(write))
+    return authorize(write) or dry_runs.apply(write, new_read_scope(write))
 end
 
 local function apply_import(write)

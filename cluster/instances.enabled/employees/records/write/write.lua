@@ -12,6 +12,7 @@ local given_ids = require('records.write.given_ids')
 local guards = require('records.write.guards')
 local leadership = require('replicaset.leadership')
 local modes = require('records.write.modes')
+local open_runs = require('records.write.open_runs')
 local ownership = require('records.catalog.ownership')
 local placement = require('records.write.placement')
 local readiness = require('replicaset.readiness')
@@ -98,14 +99,17 @@ end
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
 -- `author` is {subject, operation, depth of a task}: an argument, because older nodes ignore those, and refuse unknown keys. So is
--- `extras`: {presets, used_fields, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references}, which
--- src/records/query/write.ts describes.
+-- `extras`: {presets, used_fields, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references, open_run,
+-- closes_run}, which src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
     extras = extras or {}
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
     if request.dry_run ~= nil then
         expires_at = clock.monotonic() + DRY_RUN_TIMEOUT
+    end
+    if extras.closes_run ~= nil then
+        open_runs.close(extras.closes_run)
     end
     local step, refusal = validation.parse(parse, request, options, hash)
     if refusal ~= nil then
