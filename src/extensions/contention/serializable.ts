@@ -22,7 +22,7 @@ import type { Turn } from './turns.js';
  *
  * 1. After a refusal, for the read that has changed. Its run has shown which fields it uses and changes there: its "claim".
  * 2. Before a commit that would invalidate the turn of another call.
- * 3. Before a read for which other calls of its operation wait one by one. It guesses that it will do the same as they.
+ * 3. Before a read for which other calls of its operation wait one by one, or lately did. It guesses that it will do the same as they.
  */
 
 /**
@@ -124,7 +124,11 @@ class SerializableCall<T> {
     this.#finishedRun = undefined;
     this.#resumedAt = this.#options.clock.now();
 
-    const finishedRun = await this.#run({ reads: this.#reads, before: (read) => this.#queueByGuess(read) });
+    const finishedRun = await this.#run({
+      reads: this.#reads,
+      refusedReads: this.#previousReads,
+      before: (read) => this.#queueByGuess(read),
+    });
     this.#finishedRun = finishedRun;
     if (this.#turn !== undefined || !this.#options.contention.turns.isEmpty) await this.#waitToCommit();
     const result = await finishedRun.commit();
@@ -136,9 +140,9 @@ class SerializableCall<T> {
   #queueByGuess(read: Read): Promise<unknown> | undefined {
     const { name, contention } = this.#options;
     // Code that has missed its deadline can still read, and nothing would end its turn.
-    if (this.#turn === undefined && !this.#hasEnded && !contention.turns.isEmpty) {
+    if (this.#turn === undefined && !this.#hasEnded && contention.turns.canGuess(name)) {
       const key = toReadRowsKey(read);
-      const claim = contention.turns.findExclusiveClaim(name, key);
+      const claim = contention.turns.guessExclusiveClaim(name, key);
       if (claim === undefined) return undefined;
       this.#contendedSpace = claim.space;
       this.#replaceTurn({ claims: new Map([[key, claim]]), isGuess: true });

@@ -1,4 +1,5 @@
 import { excludeEachOther, invalidates, isExclusive, type Claim, type Claims } from './claims.js';
+import { RecentClaims } from './recent-claims.js';
 
 /** A lock on some reads, held or still waited for. */
 export interface Turn {
@@ -25,10 +26,16 @@ interface ReadQueue {
  */
 export class TurnQueue {
   readonly #queues = new Map<string, ReadQueue>();
+  readonly #recentClaims = new RecentClaims();
   #lastTicket = 0;
 
   get isEmpty(): boolean {
     return this.#queues.size === 0;
+  }
+
+  /** False if `guessExclusiveClaim` has no result for any read. */
+  canGuess(operation: string): boolean {
+    return !this.isEmpty || this.#recentClaims.has(operation);
   }
 
   drawTicket(): number {
@@ -45,12 +52,12 @@ export class TurnQueue {
     return [...turn.claims.keys()].some((key) => this.#queues.get(key)?.running.has(turn));
   }
 
-  /** Returns the claim with which calls of an operation queue for a read, if they exclude each other. */
-  findExclusiveClaim(operation: string, key: string): Claim | undefined {
+  /** Returns the claim with which calls of an operation queue for a read, or have queued lately, if they exclude each other. */
+  guessExclusiveClaim(operation: string, key: string): Claim | undefined {
     const { running = [], waiting = [] } = this.#queues.get(key) ?? {};
     const isOfOperation = (turn: Turn) => turn.operation === operation;
     const latest = waiting.findLast(isOfOperation) ?? [...running].findLast(isOfOperation);
-    const claim = latest?.claims.get(key);
+    const claim = latest?.claims.get(key) ?? this.#recentClaims.take(operation, key);
     return claim !== undefined && isExclusive(claim) ? claim : undefined;
   }
 
@@ -73,6 +80,8 @@ export class TurnQueue {
       queue.waiting.splice(position, 0, turn);
     }
     this.#beginIfFree(turn);
+    const showsContention = !turn.isGuess || !this.isRunning(turn);
+    if (showsContention) this.#recentClaims.add(turn.operation, turn.claims);
     if (previous !== undefined) this.#beginSuccessors(previous);
   }
 
@@ -84,6 +93,7 @@ export class TurnQueue {
 
   /** Ends a turn whose guess was wrong, and lets the calls that wait because of the same guess go on without a turn. */
   dismissGuess(wrong: Turn): void {
+    for (const key of wrong.claims.keys()) this.#recentClaims.delete(wrong.operation, key);
     for (const turn of this.#listWaitingRivals(wrong)) {
       if (!turn.isGuess || turn.operation !== wrong.operation) continue;
       this.#remove(turn);

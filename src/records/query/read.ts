@@ -164,6 +164,8 @@ export class ReadsChangedError extends Error {
 /** Collects the reads on which a write depends. */
 export interface ReadLog {
   readonly reads: SeenRead[];
+  /** The reads of the previous run, if the leader has refused its commit. */
+  readonly refusedReads?: readonly SeenRead[];
   /** Called before each read. If it returns a promise, the read waits for that promise. */
   readonly before: (read: Read) => Promise<unknown> | undefined;
 }

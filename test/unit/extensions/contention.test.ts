@@ -120,6 +120,21 @@ test('a queue for one field does not hold up the writers of another', async () =
   expect(row).toEqual([200, 200]);
 });
 
+test('a hot row costs no new conflict each time its queue has run empty', async () => {
+  for (const delayMs of [100, 101, 200, 201, 300, 301]) void call(delayMs, writer);
+  await vi.runAllTimersAsync();
+  expect(row[tax]).toBe(6);
+  expect(conflicts).toHaveLength(1);
+});
+
+test('calls take no turns for a row that has cooled down', async () => {
+  void call(1, writer);
+  void callEvery(100, writer);
+  await vi.runAllTimersAsync();
+  expect(conflicts).toHaveLength(1);
+  expect(contention.turns.canGuess(writer.name)).toBe(false);
+});
+
 test('calls that cannot finish give up their turns, and end as conflicts', async () => {
   const calls = callEvery(100, { ...writer, durationMs: 300 });
   await vi.runAllTimersAsync();

@@ -30,6 +30,7 @@ import type { GrowingWrite, IdDrawer } from '../sharded/sharded-writes.js';
 import type { StoreServices } from '../store-services.js';
 import { DryRuns, type StepChooser } from './dry-runs.js';
 import { isUpsertBySecondaryKey, PendingSteps } from './pending-steps.js';
+import { ReadAhead } from './read-ahead.js';
 import { ReadRows } from './read-rows.js';
 import { findUpsertedRow } from './upserted-rows.js';
 
@@ -76,12 +77,15 @@ export class StoreTransaction {
   readonly #readRows = new ReadRows();
   /** The results of `resolveId`, by the index of their step. */
   readonly #ids = new Map<number, Promise<Id>>();
+  readonly #readAhead: ReadAhead | null;
   #failure: { readonly error: unknown } | null = null;
 
   constructor(options: TransactionOptions, scope: TransactionScope) {
     const { shardedWrites, spaces } = scope.services;
     this.#options = options;
     this.#scope = scope;
+    const { refusedReads = [] } = options.log;
+    this.#readAhead = options.isSerializable && refusedReads.length > 1 ? new ReadAhead(refusedReads) : null;
     this.#pending = new PendingSteps(spaces);
     this.drawRandomId = shardedWrites?.createIdDrawer(this.#placement) ?? ((_space, draw) => draw());
     this.#dryRuns = new DryRuns(this.#pending, {
@@ -215,7 +219,7 @@ export class StoreTransaction {
     const { space, id, rule = everyRow } = read;
     const choice = this.#pending.chooseForRow(space, id, stepCount);
     if (choice === null && !this.#pending.canChangeRelatedRows(read, stepCount))
-      return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
+      return this.#logIfSerializable({ read, stepCount }, await this.#readStoredRow(read));
 
     if (choice !== null && rule === everyRow) return this.#readInDryRun({ read, stepCount }, () => choice);
 
@@ -268,6 +272,17 @@ export class StoreTransaction {
     return rows.filter((row) => row !== null);
   }
 
+  #readStoredRow(read: Read<'row'>): Promise<Row | null> {
+    if (this.#readAhead === null) return this.#readStored(read);
+    const { services, operation } = this.#scope;
+    // With the copy, a row that is read twice counts once for the limit of bytes.
+    const readEarly = (expected: Read<'row'>) =>
+      services.reader.read<'row'>({ ...expected, mode: repeatableMode }, { ...operation });
+    return this.#readAhead
+      .take(read, readEarly)
+      .then((row) => (row === undefined ? this.#readStored(read) : row));
+  }
+
   #readStored<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]> {
     const { services, operation } = this.#scope;
     return services.reader.read<Kind>(
@@ -281,7 +296,7 @@ export class StoreTransaction {
     result: Result,
   ): Result {
     if (!this.#options.isSerializable) return result;
-    return this.#log({ ...placed, result: digestReadResult(result) }, result);
+    return this.#log({ result: digestReadResult(result), ...placed }, result);
   }
 
   /** Logs a read for the commit. Returns its result, with rows that record the use of their fields. */
@@ -293,7 +308,7 @@ export class StoreTransaction {
       return result;
     }
     const use = observeRows(seen.read.space, result instanceof Row ? [result] : result.rows);
-    reads.push({ ...seen, use });
+    reads.push({ use, ...seen });
     return result instanceof Row ? (use.observedRows[0] ?? null) : { ...result, rows: use.observedRows };
   }
 

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { waitForMicrotasks } from '../../../../src/base/microtasks.js';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
@@ -60,6 +61,20 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
     caller = await gateway.as({ sub: 'ann' });
   });
   afterAll(() => gateway?.stop());
+
+  test('a repeated run gets its rows together, but reads anew after it has waited for something else', async () => {
+    const [first, second, third] = [await addShop(), await addShop(), await addShop()];
+    const waits: boolean[] = [];
+    const result = await run(async (db) => {
+      await db.shops.get(first);
+      const reading = db.shops.get(second);
+      waits.push(await Promise.race([reading.then(() => false), waitForMicrotasks().then(() => true)]));
+      await reading;
+      if (waits.length <= 2) await update(waits.length === 1 ? first : third, { views: 7 });
+      return (await db.shops.get(third))?.['views'];
+    });
+    expect({ result, waits }).toEqual({ result: 7, waits: [true, false] });
+  });
 
   /** Counts the runs of code whose row is changed between its first run and its commit. */
   async function countRuns(use: Use, changes: Values, options?: ScriptOptions): Promise<number> {
