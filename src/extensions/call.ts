@@ -51,11 +51,12 @@ export const createPublicCaller = ({ subject, claims, permissions }: Identity): 
 export const createCallContext = (
   { rows }: Pick<CustomOperation, 'rows'>,
   context: CustomOperationContext,
-): CustomCallContext => ({
-  ...context,
-  store: rows === 'all' ? context.store.withAllRows() : context.store,
-  plainRows: new PlainRows(context.store),
-});
+): CustomCallContext =>
+  // In Node.js 20, a new key after a leading spread gives each object its own hidden class, which slows down all code that reads it.
+  Object.assign({}, context, {
+    store: rows === 'all' ? context.store.withAllRows() : context.store,
+    plainRows: new PlainRows(context.store),
+  });
 
 /** Resolves to the result of `call`. Rejects with the error of `call`, or with OperationDeadlineError. */
 export async function callWithDeadline<T>(

@@ -70,7 +70,7 @@ export async function commitCall<Value, Outcome>(
 ): Promise<Outcome> {
   const { operation, args, context, idempotencyKey } = call;
   async function run(log: ReadLog): Promise<FinishedRun<Outcome>> {
-    const work = new UnitOfWork(operation, args, { ...context, commit: { log, start: { idempotencyKey } } });
+    const work = new UnitOfWork(operation, args, { commit: { log, start: { idempotencyKey } }, ...context });
     const attempt = await runAttempt(call, work);
     return { toClaim: (seen) => work.toClaim(seen), commit: () => apply(attempt) };
   }

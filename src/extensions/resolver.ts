@@ -121,10 +121,10 @@ function executeWithStoredResult(
   }
 
   const { idempotencyKey } = mutation;
-  const committing = commitCall({ ...call, idempotencyKey, run }, contention, async ({ result, write }) => {
+  const committing = commitCall({ idempotencyKey, run, ...call }, contention, async ({ result, write }) => {
     const own = 'value' in result ? result.value : undefined;
     const replay = { kind: 'result', encoded: own?.json } as const;
-    const commit = await applyAttempt({ result, write: { ...write, replay } }, mutation);
+    const commit = await applyAttempt({ result, write: { replay, ...write } }, mutation);
     return own !== undefined && commit.result === own.json ? own.checked : parseResult(commit);
   });
   return committing.catch(async (error: unknown) =>
@@ -171,7 +171,7 @@ async function applyAttempt(
   { idempotencyKey, apply }: MutationCall,
 ): Promise<Commit> {
   const { rows, ...outcome } = await apply(write);
-  if (rows !== null) return { ...outcome, rows };
+  if (rows !== null) return { rows, ...outcome };
 
   // Null rows mean that the stored outcome is a failure, of this call or of an earlier call with the same key.
   // If `run` has succeeded this time, that failure belongs to an earlier call, so the client needs a new key.

@@ -3,13 +3,19 @@ import { relative } from 'node:path';
 /** Captures the file and the line in a frame such as `at run (FILE:3:5)`, or in a frame without a name. */
 const framePattern = /^\s+at (?:async )?(?:[^(/\n]* \()?(.+):(\d+):\d+\)?$/m;
 
+/** Each frame costs time for each write. The first frame has no file if it is a built-in function, such as `forEach`. */
+const capturedFrames = 2;
+
 /** The line of a project's code that has called the gateway. */
 export class CallSite {
   readonly #trace: { stack?: string } = {};
 
   /** `callee` is the running function that the project has called. */
   constructor(callee: (...args: never[]) => unknown) {
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = capturedFrames;
     Error.captureStackTrace(this.#trace, callee);
+    Error.stackTraceLimit = stackTraceLimit;
   }
 
   /** Returns the file and line, such as `operations/salaries.ts:3`. */

@@ -1,8 +1,9 @@
 import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { LazyPromise } from '../../base/lazy-promise.js';
+import { memoize } from '../../base/memoize.js';
 import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
-import { formatId, toCanonicalIdKey, parseId, type Id } from '../../records/model/ids.js';
+import { formatId, listIdParts, toCanonicalIdKey, parseId, type Id } from '../../records/model/ids.js';
 import { listGraphqlNames } from '../../records/model/names.js';
 import { findSpace, hasSerialIds, type Space, type SpaceField } from '../../records/model/space.js';
 import { toEqualityKey } from '../../records/model/values.js';
@@ -69,10 +70,11 @@ export function assertNoDerivedField(space: Space, values: Input): void {
   }
 }
 
+const listPropertyNames = memoize(({ fields }: Space) => [...new Set(['id', ...listGraphqlNames(fields)])]);
+
 function checkFieldNamesAndTypes(space: Space, row: Input): void {
   assertNoDerivedField(space, row);
-  const fieldNames = new Set(['id', ...listGraphqlNames(space.fields)]);
-  assertKnownKeys(row, [...fieldNames], `field of ${space.name}`);
+  assertKnownKeys(row, listPropertyNames(space), `field of ${space.name}`);
 
   for (const field of space.fields) {
     // Operations use the stored strings of an enum, not its GraphQL names. The parser of the row checks these strings later.
@@ -80,9 +82,10 @@ function checkFieldNamesAndTypes(space: Space, row: Input): void {
     if (isEnum) continue;
 
     const value = row[field.graphqlName];
+    if (value == null) continue;
     assertAwaited(value, field.graphqlName);
     const { scalar } = getFieldType(field);
-    if (value == null || isAcceptedBy(scalar, toPlainValue(value))) continue;
+    if (isAcceptedBy(scalar, toPlainValue(value))) continue;
     const path = `${space.names.one}.${field.graphqlName}`;
     throw new BadInputError(path, `must be of type ${scalar.name}${suggestFormat(field, value)}`);
   }
@@ -151,8 +154,7 @@ function hasDifferentId(space: Space, values: Input, id: Id): boolean {
 }
 
 function hasDifferentKeyField(space: Space, values: Input, id: Id): boolean {
-  // The id of a composite key is a list, with one part for each field of the key.
-  const idParts = [id].flat();
+  const idParts = listIdParts(id);
   return space.key.some((field, index) => {
     const value = toPlainValue(values[field.graphqlName]);
     if (value == null) return false;

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { memoize } from '../../base/memoize.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
 import type { FieldUse } from '../../records/query/field-use.js';
@@ -54,20 +55,31 @@ function copyValues(this: ObservedRow): object {
   return Object.fromEntries(entries);
 }
 
-/** All rows of a space share their accessors, and so their hidden class. */
-const propertiesBySpace = new WeakMap<Space, PropertyDescriptorMap>();
-
-function createProperties({ fields }: Space): PropertyDescriptorMap {
-  const properties: PropertyDescriptorMap = {
-    id: createAccessor('id', fields.length, (row) => row.id),
-    [inspect.custom]: { value: copyValues, configurable: true },
-  };
+/** Returns a function that creates an object with the accessors of a space. */
+const getRowFactory = memoize(({ fields }: Space): (() => Record<string, unknown>) => {
+  const properties = new Map<string | symbol, PropertyDescriptor>([
+    ['id', createAccessor('id', fields.length, (row) => row.id)],
+    [inspect.custom, { value: copyValues, configurable: true }],
+  ]);
   for (const field of fields) {
     const name = field.graphqlName;
-    properties[name] = createAccessor(name, field.index, (row) => readPlainValue(row, field));
+    properties.set(
+      name,
+      createAccessor(name, field.index, (row) => readPlainValue(row, field)),
+    );
   }
-  return properties;
-}
+
+  // Creates plain objects with a hidden class of their own. With `{}`, the different accessors for `id` in two spaces make V8 turn
+  // each row into a dictionary, which takes twice as long.
+  // oxlint-disable-next-line unicorn/consistent-function-scoping -- Each space needs its own constructor.
+  function PlainObject(): void {}
+  PlainObject.prototype = Object.prototype;
+  return () => {
+    const plain: Record<string, unknown> = Reflect.construct(PlainObject, []);
+    properties.forEach((descriptor, name) => Object.defineProperty(plain, name, descriptor));
+    return plain;
+  };
+});
 
 /** Like `toPlainRow`. The `derived` fields count as used, because the code has asked for them. */
 export function toObservedPlainRow(
@@ -75,11 +87,10 @@ export function toObservedPlainRow(
   row: Row,
   { use, derived }: { readonly use: FieldUse; readonly derived: readonly SpaceField[] },
 ): Input {
-  const properties = propertiesBySpace.get(space) ?? createProperties(space);
-  propertiesBySpace.set(space, properties);
   use.isLock = derived.length === 0;
 
-  const plain = Object.defineProperties({}, properties);
+  const createRow = getRowFactory(space);
+  const plain = createRow();
   Object.defineProperty(plain, sourceKey, { value: { row, use, values: [] }, configurable: true });
   return copyPlainValues(plain, row, derived);
 }

@@ -4,7 +4,7 @@ import { listDeclaredSpaces, type Space, type SpaceField } from '../../records/m
 import type { Row } from '../../records/model/row.js';
 import { findFieldUse } from '../../records/query/field-use.js';
 import type { Input } from '../../records/query/inputs.js';
-import { unmaskRow, type MaskedRow } from '../../records/store/masks.js';
+import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { fromPlainRow, toPlainRow } from '../values.js';
 import { createAbsentFieldGuard, type FormerFieldSource } from './absent-fields.js';
@@ -36,7 +36,7 @@ export function createRowConverter(
 ): (row: Row) => Input {
   const guard = createAbsentFieldGuard(space, store);
   return (row) => {
-    const use = findFieldUse(unmaskRow(row));
+    const use = findFieldUse(row);
     const values = use ? toObservedPlainRow(space, row, { use, derived }) : toPlainRow(space, row, derived);
     const plain = recordDerivedValues(values, derived);
     return guard(addFormerProperties(space, plain));
@@ -97,6 +97,7 @@ const buildRowKey = ({ name, renamedTo }: Space, id: unknown): string => `${rena
 
 /** Adds each renamed field to `plain` under its former name too, and records the values as read. Returns `plain`. */
 export function addFormerProperties(space: Space, plain: Input): Input {
+  if (getFormerNameMap(space).size === 0) return plain;
   const renamings = [...getFormerNameMap(space)].filter(([, present]) => Object.hasOwn(plain, present));
   if (renamings.length === 0) return plain;
 

@@ -122,7 +122,11 @@ function queueUpdate(
     const expected = parseExpectedOption(space, options, id);
     return { kind: 'update', space, path, id, changes, increment, expected };
   };
-  const parentIndex = queue.addStep({ space, values: { ...values, id: givenId } }, parseStep, parent);
+  const parentIndex = queue.addStep(
+    { space, values: Object.assign({}, values, { id: givenId }) },
+    parseStep,
+    parent,
+  );
 
   for (const relation of childRelations) {
     queueChildren(relation, input[relation.name], { queue, parentIndex });
@@ -166,14 +170,16 @@ function queueRemove(
 }
 
 function parseExpectedOption(space: Space, options: WriteOptions, id: Id) {
-  const expected = normalizeValues(space, options.expected ?? {});
+  if (options.expected == null) return {};
+  const expected = normalizeValues(space, options.expected);
   checkValuesForRow(space, expected, id);
   return parseExpected(space, expected, space.names.one);
 }
 
 /** Returns the amounts of the option `increment`, after checking their field names and types. */
 function readIncrementOption(space: Space, options: WriteOptions, id: Id): Input {
-  const amounts = normalizeValues(space, options.increment ?? {});
+  if (options.increment == null) return {};
+  const amounts = normalizeValues(space, options.increment);
   const fieldNames = listIncrementableFields(space).map(({ graphqlName }) => graphqlName);
   assertNoDerivedField(space, amounts);
   assertKnownKeys(amounts, fieldNames, `numeric field of ${space.name}`);

@@ -44,7 +44,9 @@ const formerNameCache = new WeakMap<Space, ReadonlyMap<string, string>>();
 
 /** Returns a map from former to present GraphQL names, for the fields and relations of a space. */
 export function getFormerNameMap(space: Space): ReadonlyMap<string, string> {
-  const names = formerNameCache.get(space) ?? collectFormerNames(space);
+  const cached = formerNameCache.get(space);
+  if (cached !== undefined) return cached;
+  const names = collectFormerNames(space);
   formerNameCache.set(space, names);
   return names;
 }

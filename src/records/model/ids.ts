@@ -20,13 +20,26 @@ export type Id = StoredValue | readonly StoredValue[];
 const isLongInteger = (value: unknown): value is number =>
   typeof value === 'number' && Math.abs(value) > 2 ** 53 && Math.abs(value) < 1e20;
 
-const escapePart = (part: string): string => part.replaceAll('%', '%25').replaceAll(':', '%3A');
+const isIntegerField = ({ type }: SpaceField): boolean => type === 'unsigned' || type === 'integer';
+const isPositiveInteger = (value: unknown): value is number =>
+  Number.isSafeInteger(value) && Number(value) > 0;
+
+const reservedCharacters = /[%:]/;
+
+const escapePart = (part: string): string =>
+  reservedCharacters.test(part) ? part.replaceAll('%', '%25').replaceAll(':', '%3A') : part;
 const unescapePart = (part: string): string => part.replaceAll('%3A', ':').replaceAll('%25', '%');
+
+const isComposite = (id: Id): id is readonly StoredValue[] => Array.isArray(id);
+
+/** Returns one value for each field of the key. */
+export const listIdParts = (id: Id): readonly StoredValue[] => (isComposite(id) ? id : [id]);
 
 /** Formats an id, or one of its parts, as a string. */
 export function formatId(id: unknown): string {
-  if (Array.isArray(id)) return id.map((part) => escapePart(formatId(part))).join(':');
-  return String(isLongInteger(id) ? BigInt(id) : id);
+  if (!Array.isArray(id)) return String(isLongInteger(id) ? BigInt(id) : id);
+  if (id.every(Number.isSafeInteger)) return id.join(':');
+  return id.map((part) => escapePart(formatId(part))).join(':');
 }
 
 /**
@@ -45,8 +58,9 @@ export function parseId(space: Space, text: string, path: string): Id {
  * @throws BadInputError
  */
 export function splitId({ key }: Space, text: string, path: string): readonly string[] {
-  const parts = text.split(':').map(unescapePart);
-  if (parts.length !== key.length || formatId(parts) !== text) {
+  const hasEscapes = text.includes('%');
+  const parts = hasEscapes ? text.split(':').map(unescapePart) : text.split(':');
+  if (parts.length !== key.length || (hasEscapes && formatId(parts) !== text)) {
     const form = key.map(({ graphqlName }) => graphqlName).join(':');
     throw new BadInputError(path, `must have the form ${form}, with %3A for ":" and %25 for "%" in a part`);
   }
@@ -60,8 +74,10 @@ function parsePart(field: SpaceField, text: string, path: string): StoredValue {
 }
 
 /** Converts a valid value of a primary key field or a foreign key to the form that is sent to the nodes. */
-export const toIdPart = (field: SpaceField, value: unknown): StoredValue =>
-  getIdFieldType(field).write?.(formatId(value)) ?? null;
+export function toIdPart(field: SpaceField, value: unknown): StoredValue {
+  if (isIntegerField(field) && isPositiveInteger(value)) return value;
+  return getIdFieldType(field).write?.(formatId(value)) ?? null;
+}
 
 /** Parses a numeric id of the kind that the nodes generate. @throws BadInputError */
 export function parseSerialId(text: string, path: string): number {
@@ -73,7 +89,9 @@ export function parseSerialId(text: string, path: string): number {
 /** Returns a Map key that is identical for all spellings of a row's id, such as the decimals `1.5` and `1.50`. */
 export function toCanonicalIdKey({ key }: Space, id: Id): string | number {
   if (typeof id === 'number') return id;
-  const parts = [id].flat();
+  const parts = listIdParts(id);
+  const hasOneSpelling = key.every(isIntegerField) && parts.every(Number.isSafeInteger);
+  if (hasOneSpelling) return parts.join(':');
   const canonicalParts = key.map((field, index) => toEqualityKey(formatId(parts[index]), field));
   return formatId(canonicalParts);
 }

@@ -12,6 +12,11 @@ import { formatId, toIdPart, type Id } from './ids.js';
 import { hasSerialIds, isId, type Space, type SpaceField, isDerived } from './space.js';
 import { hasType } from './values.js';
 
+export interface RowObserver {
+  /** Called with the index of each field that is read. */
+  add(index: number): void;
+}
+
 /**
  * A row of a space. Each space has a subclass with a getter for each field, under its GraphQL name. The methods are static, because a
  * field could have the name of a method. Values stay in the array from the Tarantool node until a client selects them, so an invalid
@@ -19,8 +24,8 @@ import { hasType } from './values.js';
  */
 export class Row {
   readonly #values: readonly unknown[];
-  /** Collects the indexes of the fields that are read. Null unless the row is a copy that `Row.observed` has made. */
-  #usedIndexes: Set<number> | null = null;
+  /** Null unless the row is a copy that `Row.observed` has made. In a WeakMap, each observer would live until a full garbage collection. */
+  #observer: RowObserver | null = null;
   /** The fields whose values were removed. Null unless the row is a copy that `Row.without` has made. */
   #hiddenFields: readonly SpaceField[] | null = null;
   /** False if values behind the stored fields mean nothing: a newer node can send fields that this gateway does not know. */
@@ -41,13 +46,17 @@ export class Row {
     throw new TypeError('A row whose id is no number');
   }
 
-  /** Returns a copy of a row that adds the index of each field that is read to `used`. */
-  static observed(space: Space, row: Row, used: Set<number>): Row {
+  /** Returns a copy of a row that reports to an observer. */
+  static observed(space: Space, row: Row, observer: RowObserver): Row {
     const SpaceRow = getRowClass(space);
     const copy = new SpaceRow(row.#values);
     copy.#hasDerivedValues = row.#hasDerivedValues;
-    copy.#usedIndexes = used;
+    copy.#observer = observer;
     return copy;
+  }
+
+  static observerOf(row: Row): RowObserver | null {
+    return row.#observer;
   }
 
   /** Returns a copy of a row without the values of the hidden fields. They read as null, even if they have a default. */
@@ -57,7 +66,7 @@ export class Row {
     const SpaceRow = getRowClass(space);
     const copy = new SpaceRow(values);
     copy.#hasDerivedValues = row.#hasDerivedValues;
-    copy.#usedIndexes = row.#usedIndexes;
+    copy.#observer = row.#observer;
     copy.#hiddenFields = hidden;
     return copy;
   }
@@ -88,7 +97,7 @@ export class Row {
   }
 
   static #readAndTrack(row: Row, index: number): unknown {
-    row.#usedIndexes?.add(index);
+    row.#observer?.add(index);
     return row.#values[index];
   }
 

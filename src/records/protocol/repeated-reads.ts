@@ -49,21 +49,25 @@ export function observeRows(space: Space, rows: readonly Row[]): FieldUse {
 export function digestReadResult(result: ReadResults['row' | 'page' | 'count']): SeenRead['result'] {
   if (typeof result === 'number') return result;
   if (result === null) return '';
-  const rows = result instanceof Row ? [result] : result.rows;
-  return rows.map((row) => digestsByRow.get(row)).join('');
+  if (result instanceof Row) return digestsByRow.get(result) ?? '';
+  return result.rows.map((row) => digestsByRow.get(row)).join('');
 }
+
+type EncodedRead = ReturnType<typeof encodeKindAndRequest> & {
+  result?: SeenRead['result'];
+  step_count?: number;
+};
 
 /**
  * Encodes a read that the node repeats inside a serializable write, to verify that its result is unchanged:
  * write/repeated_reads.lua.
  */
-export function encodeRepeatedRead(placed: PlacedRead | SeenRead) {
-  return {
-    ...encodeKindAndRequest(placed.read),
-    ...('result' in placed && { result: placed.result }),
-    // Older nodes refuse this key.
-    ...(placed.stepCount > 0 && { step_count: placed.stepCount }),
-  };
+export function encodeRepeatedRead(placed: PlacedRead | SeenRead): EncodedRead {
+  const encoded: EncodedRead = encodeKindAndRequest(placed.read);
+  if ('result' in placed) encoded.result = placed.result;
+  // Older nodes refuse this key.
+  if (placed.stepCount > 0) encoded.step_count = placed.stepCount;
+  return encoded;
 }
 
 function encodeKindAndRequest(read: Read) {
@@ -72,7 +76,7 @@ function encodeKindAndRequest(read: Read) {
   // Nodes apply row-level rules and derived fields only to lists, so a read by id that has either is sent as a page of one row.
   const isUnrestricted = (read.rule ?? everyRow) === everyRow;
   if (read.kind === 'row' && isUnrestricted && read.viewpoint === undefined)
-    return { kind: read.kind, request: { ...buildRequestTarget(read.space), ids: [read.id] } };
+    return { kind: read.kind, request: Object.assign(buildRequestTarget(read.space), { ids: [read.id] }) };
   return { kind: 'page', request: buildPageRequest(read.kind === 'row' ? toPageRead(read) : read) };
 }
 

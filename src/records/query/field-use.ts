@@ -1,5 +1,5 @@
-import { Row } from '../model/row.js';
-import type { Space, SpaceField } from '../model/space.js';
+import { Row, type RowObserver } from '../model/row.js';
+import type { Space } from '../model/space.js';
 
 /** The indexes of some fields of a space. `all` also stands for the existence and the order of rows. */
 export type FieldSet = ReadonlySet<number> | 'all';
@@ -16,16 +16,17 @@ export function haveCommonField(first: FieldSet, second: FieldSet): boolean {
   return false;
 }
 
-const usesByRow = new WeakMap<Row, FieldUse>();
-
 /** Returns what records the use of a row's fields, if anything does. */
-export const findFieldUse = (row: Row): FieldUse | undefined => usesByRow.get(row);
+export function findFieldUse(row: Row): FieldUse | undefined {
+  const observer = Row.observerOf(row);
+  return observer instanceof FieldUse ? observer : undefined;
+}
 
 /**
  * Records which fields of the rows of one read are used, by custom code or by a rule that the gateway evaluates. A change of any other
  * field is no conflict. The filter and the order of the read need no record, because the commit repeats the read.
  */
-export class FieldUse {
+export class FieldUse implements RowObserver {
   /** The rows as they were read. Reading their fields is no use. */
   readonly rows: readonly Row[];
   /** The copies of `rows` whose use is recorded. */
@@ -37,12 +38,11 @@ export class FieldUse {
   constructor(space: Space, rows: readonly Row[]) {
     this.#indexes = new Set(space.key.map(({ index }) => index));
     this.rows = rows;
-    this.observedRows = rows.map((row) => Row.observed(space, row, this.#indexes));
-    for (const row of this.observedRows) usesByRow.set(row, this);
+    this.observedRows = rows.map((row) => Row.observed(space, row, this));
   }
 
-  add(fields: readonly SpaceField[]): void {
-    for (const { index } of fields) this.#indexes.add(index);
+  add(index: number): void {
+    this.#indexes.add(index);
   }
 
   /** The fields that were used so far, and the primary key. */

@@ -93,15 +93,19 @@ export const meterServices = (services: StoreServices, meter: ReadMeter): StoreS
   sendDryRun: meterDryRuns(services.sendDryRun, meter),
 });
 
+/** All metered operations share these functions. New accessors for each would keep its request in memory until a full garbage collection. */
+const bytesOfWhole: PropertyDescriptor & ThisType<{ readonly whole: StoreOperation }> = {
+  enumerable: true,
+  get() {
+    return this.whole.bytes;
+  },
+  set(bytes: number) {
+    this.whole.bytes = bytes;
+  },
+};
+
 /** Returns the part of an operation whose reads report to a meter. Their bytes still count for the whole operation. */
-export const meterOperation = (whole: StoreOperation, meter: ReadMeter): StoreOperation => ({
-  ...whole,
-  meter,
-  recentTallies: [],
-  get bytes() {
-    return whole.bytes;
-  },
-  set bytes(bytes) {
-    whole.bytes = bytes;
-  },
-});
+export function meterOperation(whole: StoreOperation, meter: ReadMeter): StoreOperation {
+  const part = Object.assign({}, whole, { whole, meter, recentTallies: [] });
+  return Object.defineProperty(part, 'bytes', bytesOfWhole);
+}

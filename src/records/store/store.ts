@@ -129,6 +129,7 @@ export class Store {
   /** Returns the names that fields of a space had earlier, as config.yaml spelled them. A name can be in use again. */
   listFormerFieldNames(space: Space): readonly string[] {
     const { nodes } = this.#services.cluster.home.view;
+    if (!nodes.some(({ status }) => status?.declaration?.formerFields?.length)) return space.removedFields;
     const reported = nodes.flatMap(({ status }) => status?.declaration?.formerFields ?? []);
     const storedNames = reported.flatMap((entry) => (isNameOfSpace(entry.space, space) ? entry.names : []));
     return [...new Set([...space.removedFields, ...storedNames])];

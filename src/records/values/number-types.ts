@@ -65,12 +65,18 @@ function createIntegerType(lowest: bigint, highest: bigint): FieldType {
     return isIntegerText && check(text, noLimits) === null;
   };
 
+  const parseId = (text: string): NonNullValue | null => {
+    if (!isPlainInteger(text)) return null;
+    const id = toNumberIfSafe(text);
+    return accepts(id) ? id : null;
+  };
+
   const shared = {
     operators: ['equality', 'list', 'range'],
     accepts,
     check,
     compare: compareExactly,
-    parseId: (text: string) => (isPlainInteger(text) && accepts(text) ? toNumberIfSafe(text) : null),
+    parseId,
   } as const;
   return {
     ...shared,

@@ -48,7 +48,7 @@ export async function callForRow(
   if (context.kind.isolation === 'serializable') {
     const read = source.completeRead(createReadOfRow(space, row));
     const use = observeRows(space, [row]);
-    use.add(source.testedFields);
+    for (const { index } of source.testedFields) use.add(index);
     log.reads.push({ read, stepCount: 0, result: digestReadResult(row), use });
     givenRow = use.observedRows[0] ?? row;
   }

@@ -211,6 +211,8 @@ export class PendingSteps {
 
   /** Lists the spaces that the filter, the rule and the derived fields of a read reach by relations. */
   listRelatedSpaces(read: Read): readonly Space[] {
+    const isPlain = read.filter === everyRow && read.rule === undefined && read.viewpoint === undefined;
+    if (isPlain) return [];
     return [toDependencyFilter(read), read.rule ?? everyRow]
       .flatMap(listRelatedNames)
       .map((name) => findSpace(name, this.#spaces));

@@ -26,10 +26,27 @@ local NEW_ROW = 6
 local SUBJECT = 8
 local OPERATION = 9
 
+-- Lua prints an integer below this limit with all its digits.
+local MAX_PRINTED_INTEGER = 1e14
+
+-- True if all parts of a key are small integers, as most keys are.
+local function has_only_small_integers(space, key)
+    for i, field in ipairs(space.key) do
+        local part = key[i]
+        if field.type.number_kind ~= 'integer' or type(part) ~= 'number' or part < 1 or part >= MAX_PRINTED_INTEGER then
+            return false
+        end
+    end
+    return true
+end
+
 -- Takes an id from a request, and returns its primary key as a comparable string. Returns nil if no row can have the id.
 function history.encode_id(space, id)
-    -- values.key_of() takes a row, so this builds a row of only the key fields. An invalid id leaves the row empty, which gives nil.
     local key = wire.parse_id(space, id)
+    if key and has_only_small_integers(space, key) then
+        return table.concat(key, ':')
+    end
+    -- values.key_of() takes a row, so this builds a row of only the key fields. An invalid id leaves the row empty, which gives nil.
     local row = {}
     if key then
         -- The tuple gives the values the Lua types that they have in a stored row.

@@ -26,6 +26,7 @@ local kinds = {}
 ---@class ConstrainedWrite The state of the write of one row.
 ---@field written table? Set by an undo, which stores its rows before it tests them.
 ---@field known table? {reference -> its row, true or false} for the rows that the transaction cannot read: see write/constraints.lua.
+---@field applied_changes table<integer, any>? What an update writes, by field number: also its sums, times and authors.
 ---@field skips_transitions boolean? True for the operator's import and undo.
 ---@field completes_references boolean? True while an import sets the references between the rows that it has added.
 

@@ -7,6 +7,7 @@
 local advice = require('records.read.advice')
 local answers = require('records.read.answers')
 local calls = require('records.read.calls')
+local digested_rows = require('records.read.digested_rows')
 local digests = require('records.values.digests')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
@@ -73,6 +74,17 @@ local function read_rows(query)
         end
     end
     return {rows = rows, columns = answer.columns, buckets = answer.buckets, bytes = to_reported_bytes(answer.bytes)}
+end
+
+local function read_rows_with_digests(query)
+    local reply = digested_rows.read(query, calls.BYTES)
+    if reply ~= nil then
+        reply.bytes = to_reported_bytes(reply.bytes)
+        return reply
+    end
+    local metered_reply = read_rows(query)
+    metered_reply.digests = metered_reply.rows and digests.of(metered_reply.rows)
+    return metered_reply
 end
 
 -- Answers a list within a meter, and within the `budget` of the request: the rows that it may examine for lack of an index.
@@ -223,9 +235,11 @@ local function serve_lists(read, request, options, hash)
 end
 
 local function read_ids(request, options, catalog)
-    local reply = read_rows(parse('rows', request, catalog))
-    reply.digests = options.digests and reply.rows and digests.of(reply.rows) or nil
-    return reply
+    local query = parse('rows', request, catalog)
+    if options.digests then
+        return read_rows_with_digests(query)
+    end
+    return read_rows(query)
 end
 
 function single_reads.get(request, options, hash)
@@ -257,8 +271,10 @@ local MAX_EXPECTED_ROWS = 201
 -- Returns nil if the read exceeds a limit.
 local function read_within(query, max_rows)
     if query.kind == 'rows' then
-        local reply = read_rows(query)
-        return reply.rows and {rows = reply.rows, columns = reply.columns, examined = #query.request.ids, bytes = reply.bytes or 0}
+        local reply = read_rows_with_digests(query)
+        return reply.rows and {
+            rows = reply.rows, digests = reply.digests, columns = reply.columns, examined = #query.request.ids, bytes = reply.bytes or 0,
+        }
     end
     query.expected_rows = query.limit and math.min(query.limit, MAX_EXPECTED_ROWS)
     local answer = answer_at_once(query, {rows = max_rows, seconds = LONG.seconds, bytes = LONG.bytes})
@@ -289,7 +305,7 @@ function single_reads.read_in_transaction(read, scope)
     if answer == nil then
         return nil, 'scan'
     elseif answer.rows ~= nil then
-        answer.digests = digests.of(answer.rows)
+        answer.digests = answer.digests or digests.of(answer.rows)
         answer.result = table.concat(answer.digests)
     elseif answer.groups ~= nil then
         -- Many groups are packed already (read/packing.lua).

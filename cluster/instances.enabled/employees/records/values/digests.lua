@@ -8,12 +8,17 @@ local digests = {}
 -- A digest is the first 96 bits of a SHA-1 hash.
 local DIGEST_BYTES = 12
 
--- Returns the digest of each row, in Base64.
+-- Returns the digest of a row, in Base64. It is too short for a line break.
+function digests.of_row(row)
+    local hash = digest.sha1(msgpack.encode(row))
+    return (digest.base64_encode(hash:sub(1, DIGEST_BYTES)))
+end
+
+-- Returns the digest of each row.
 function digests.of(rows)
     local list = {}
     for i, row in ipairs(rows) do
-        local hash = digest.sha1(msgpack.encode(row))
-        list[i] = digest.base64_encode(hash:sub(1, DIGEST_BYTES), {nowrap = true})
+        list[i] = digests.of_row(row)
     end
     return list
 end

@@ -8,6 +8,7 @@
 local bit = require('bit')
 local ffi = require('ffi')
 local hot_loops = require('records.values.hot_loops')
+local msgpack = require('msgpack')
 
 hot_loops.add_module()
 
@@ -322,6 +323,13 @@ function tuple_fields.read_all(tuple)
         values[number] = rawequal(value, nil) and box.NULL or value
     end
     return values
+end
+
+--- Like read_all(), but in C, and a time keeps its zone. LuaJIT seldom compiles the work on a single row, and one interpreted call of
+--- read() takes as long as this function.
+---@return any[]
+function tuple_fields.decode(tuple)
+    return (msgpack.decode(msgpack.encode(tuple)))
 end
 
 --- Returns the size of a tuple in bytes.

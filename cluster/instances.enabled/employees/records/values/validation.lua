@@ -37,7 +37,10 @@ end
 
 -- Refuses a key of `given` that is not in the set `known`. `given` may be nil or null.
 function validation.check_keys(given, known, where)
-    for key in pairs(given ~= nil and given or {}) do
+    if given == nil or given == false then
+        return
+    end
+    for key in pairs(given) do
         if not known[key] then
             validation.refuse('%s in %s', tostring(key), where)
         end

@@ -4,6 +4,8 @@ local stamps = require('records.values.stamps')
 
 local values = {}
 
+local KEY_ESCAPES = {['%'] = '%25', [':'] = '%3A'}
+
 local function type_problem(field)
     return ('must be of type %s%s'):format(field.type_name, field.type.example and (', such as "%s"'):format(field.type.example) or '')
 end
@@ -103,7 +105,7 @@ function values.key_of(fields, row)
         end
         local key = field.type.key(value)
         key = type(key) == 'number' and ('%.17g'):format(key) or key
-        text = #fields == 1 and key or (text and text .. ':' or '') .. key:gsub('[%%:]', {['%'] = '%25', [':'] = '%3A'})
+        text = #fields == 1 and key or (text and text .. ':' or '') .. key:gsub('[%%:]', KEY_ESCAPES)
     end
     return text
 end

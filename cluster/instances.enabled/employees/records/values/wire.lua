@@ -81,7 +81,10 @@ end
 function wire.tuple(space, tuple)
     -- Cutting a field out of a tuple takes a fifth of the time of decoding it.
     local only_hides_bucket = not space.is_existing and next(space.text_types) == nil
-    return only_hides_bucket and tuple:transform(space.bucket_number, 1) or wire.row(space, tuple_fields.read_all(tuple))
+    if only_hides_bucket then
+        return tuple:transform(space.bucket_number, 1)
+    end
+    return wire.row(space, space.is_existing and tuple_fields.read_all(tuple) or tuple_fields.decode(tuple))
 end
 
 function wire.rows(space, tuples)

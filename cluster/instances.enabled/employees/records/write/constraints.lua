@@ -152,7 +152,10 @@ end
 -- Makes both checks, and tests the declared constraints. `write` is the state of the row's write, with `known` and `guard`.
 function constraints.check(space, row, previous, write)
     local duplicate = constraints.check_indexes(space, row, previous, write.guard)
-    local missing = constraints.check_references(space, row, previous, write.known, write.guard)
+    local missing
+    if row_constraints.can_change(space.reference_fields, previous, write) then
+        missing = constraints.check_references(space, row, previous, write.known, write.guard)
+    end
     local violation = row_constraints.check(space, row, previous, write, missing)
     return rejections.join(rejections.join(violation, duplicate), missing)
 end

@@ -34,6 +34,28 @@ local function changes_any(fields, row, previous)
     return false
 end
 
+--- False if an update writes none of these fields. That is cheaper to tell than whether their values differ.
+---@param write ConstrainedWrite
+function row_constraints.can_change(fields, previous, write)
+    local changes = write.applied_changes
+    if previous == nil or changes == nil then
+        return true
+    end
+    for _, field in ipairs(fields) do
+        if not rawequal(changes[field.number], nil) then
+            return true
+        end
+    end
+    return false
+end
+
+local function is_affected(constraint, row, previous, write)
+    if constraint.tests_each_update then
+        return true
+    end
+    return row_constraints.can_change(constraint.fields, previous, write) and changes_any(constraint.fields, row, previous)
+end
+
 local function reject(constraint)
     return {status = 'rejected', code = 'CONSTRAINT_VIOLATED', constraint = constraint.name}
 end
@@ -47,7 +69,7 @@ function row_constraints.check(space, row, previous, write, missing_reference)
     local rejection
     for _, constraint in ipairs(row_constraints.list(space)) do
         local is_skipped = (constraint.reference ~= nil or constraint.is_tree) and missing_reference ~= nil
-        local applies = not is_skipped and (constraint.tests_each_update or changes_any(constraint.fields, row, previous))
+        local applies = not is_skipped and is_affected(constraint, row, previous, write)
         if applies and constraint.is_violated(row, previous, write) then
             -- Such a row is refused as a duplicate. A cycle would tell that the stored row, which can be hidden, is an ancestor.
             local is_duplicate = constraint.is_tree and previous == nil and write.written == nil and trees.is_id_taken(space, row)

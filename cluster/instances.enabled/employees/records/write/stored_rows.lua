@@ -113,7 +113,7 @@ end
 -- A client that edits a JSON value sends all of it back, which would change the type of the parts that JSON lacks.
 local function check_json(space, row, changes)
     for number, field in ipairs(space.fields) do
-        local part = changes[number] ~= nil and field.type.shown_as_text and field.type.shown_as_text(row[number])
+        local part = field.type.shown_as_text and changes[number] ~= nil and field.type.shown_as_text(row[number])
         if part then
             return rejections.invalid(('the stored %s has %s, which JSON would turn into a string; change it in Tarantool')
                 :format(field.name, part))
@@ -186,6 +186,7 @@ local function update_row(space, write, found)
         return nil, rejection
     end
     local changed = spaces.change(row, changes)
+    write.applied_changes = changes
     rejection = constraints.check(space, changed, row, write)
     if rejection ~= nil then
         return nil, rejection

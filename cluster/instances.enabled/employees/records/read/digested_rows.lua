@@ -1,0 +1,70 @@
+-- Reads rows by id with their digests, without a meter. Serializable code reads each row twice: for the code, and in its commit.
+--
+-- Each read looks up the present tuple. A tuple never changes, so its conversion and its digest are computed only once.
+local digests = require('records.values.digests')
+local ffi = require('ffi')
+local indexes = require('records.catalog.indexes')
+local residuals = require('records.read.residuals')
+local tuple_fields = require('records.values.tuple_fields')
+local wire = require('records.values.wire')
+
+local digested_rows = {}
+
+---@class DigestedRow
+---@field tuple any Keeps the address from being reused.
+---@field space table The served space for which the tuple was converted.
+---@field row table As the gateway gets it.
+---@field digest string
+---@field bytes integer
+
+-- More rows need the garbage collection of a meter.
+local MAX_IDS = 50
+local POINTER = ffi.typeof('const void *')
+local ADDRESS = ffi.typeof('uintptr_t')
+
+--- The values are weak: each cycle of the garbage collector empties this cache, so it holds only what would be garbage anyway.
+---@type table<number, DigestedRow>
+local by_address = setmetatable({}, {__mode = 'v'})
+
+---@return DigestedRow
+local function digest_tuple(space, tuple)
+    local address = tonumber(ffi.cast(ADDRESS, ffi.cast(POINTER, tuple))) --[[@as number]]
+    local known = by_address[address]
+    if known ~= nil and known.space == space then
+        return known
+    end
+    local row = space.is_sent_as_stored and tuple or wire.tuple(space, tuple)
+    local digested = {tuple = tuple, space = space, row = row, digest = digests.of_row(row), bytes = tuple_fields.measure(tuple)}
+    by_address[address] = digested
+    return digested
+end
+
+--- Returns nil for a query that needs read/answers.lua: with buckets, with a rule, in vinyl, or with many or large rows.
+---@param query Query
+---@param max_bytes integer
+---@return {rows: table[], digests: string[], columns: integer[]?, bytes: integer?}?
+function digested_rows.read(query, max_bytes)
+    local space = query.space
+    local ids = query.request.ids
+    if query.coverage ~= nil or space.is_vinyl or #ids > MAX_IDS or not residuals.matches_all(query.filter) then
+        return nil
+    end
+
+    local reply = {rows = {}, digests = {}, columns = space.columns, bytes = 0}
+    for i = 1, #ids do
+        local key = wire.parse_id(space, ids[i])
+        local tuple = key and indexes.get(space.name, key)
+        if tuple then
+            local digested = digest_tuple(space, tuple)
+            table.insert(reply.rows, digested.row)
+            table.insert(reply.digests, digested.digest)
+            reply.bytes = reply.bytes + digested.bytes
+        end
+        if reply.bytes > max_bytes then
+            return nil
+        end
+    end
+    return reply
+end
+
+return digested_rows
