@@ -17,6 +17,7 @@ export type BenchArguments =
   | { readonly kind: 'files'; readonly rows: number }
   | { readonly kind: 'filters'; readonly rounds: number }
   | { readonly kind: 'memory' }
+  | ({ readonly kind: 'orders' } & ComparePlan)
   | ({ readonly kind: 'pages' } & PagesPlan)
   | ({ readonly kind: 'scans' } & ScansPlan)
   | ({ readonly kind: 'shards' } & ComparePlan)
@@ -28,6 +29,8 @@ export type BenchArguments =
 /** Many short rounds: other load on the machine then affects neighbouring measurements alike, and not the median. */
 const full = { rounds: 15, seconds: 0.5, warmUpFactor: 10 };
 const quick = { rounds: 3, seconds: 0.25, warmUpFactor: 2 };
+/** A round must be far longer than a response to one of 64 clients. */
+const orders = { rounds: 3, seconds: 3, warmUpFactor: 7 };
 
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
        npm run bench -- --archive [--rounds N] [--seconds S] [--rows N]
@@ -37,6 +40,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --files [--rows N]
        npm run bench -- --filters [--rounds N]
        npm run bench -- --memory
+       npm run bench -- --orders [--rounds N] [--seconds S]
        npm run bench -- --pages [--quick] [--parts A,B] [--only A,B] [--rounds N] [--seconds S]
        npm run bench -- --scans [--parts A,B] [--rows N] [--rounds N]
        npm run bench -- --shards [--rounds N] [--seconds S]
@@ -62,6 +66,7 @@ Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
   --rows N        the rows to import, the rows and changes to restore, or the waiting tasks, up to 1,000,000 (the default)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
   --memory        measures the bytes of rows, indexes, the change log and stored results, instead; needs Tarantool 3
+  --orders        compares custom code for order entry with PostgreSQL instead, in ${orders.rounds} rounds of ${orders.seconds} s; then kills leaders
   --shards        compares requests by key without sharding, on one shard and on two, instead
   --writes        compares increments, upserts, transactions, cascades and custom mutations with an update, instead
   --soak          runs a long load instead; fails if the heap of the gateway grows
@@ -86,6 +91,7 @@ const optionsByMode = {
   files: ['rows'],
   filters: ['rounds'],
   memory: [],
+  orders: ['rounds', 'seconds'],
   shards: ['rounds', 'seconds'],
   writes: ['rounds', 'seconds'],
   soak: ['minutes'],
@@ -108,6 +114,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
         'files',
         'filters',
         'memory',
+        'orders',
         'shards',
         'tasks',
         'writes',
@@ -117,7 +124,8 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const flags = [`--${mode}`, ...(isQuick ? ['--quick'] : [])];
   const rest = args.filter((arg) => !flags.includes(arg));
   const given = readOptions(rest, { withValue: optionsByMode[mode] }, problems);
-  const { rounds: usualRounds, seconds: usualSeconds, warmUpFactor } = isQuick ? quick : full;
+  const defaults = mode === 'orders' ? orders : full;
+  const { rounds: usualRounds, seconds: usualSeconds, warmUpFactor } = isQuick ? quick : defaults;
   const usual = mode === 'fan-out' ? 5 : usualRounds;
   const rounds = readInteger(given, 'rounds', { usual, from: 1, to: 100 }, problems);
   const seconds = readPositiveNumber(given, 'seconds', { usual: usualSeconds, upTo: 60 }, problems);
@@ -135,7 +143,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const measureMs = seconds * 1_000;
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
   if (mode === 'archive' || mode === 'tasks') return { kind: mode, ...plan, rows };
-  if (mode === 'shards' || mode === 'writes') return { kind: mode, ...plan };
+  if (mode === 'orders' || mode === 'shards' || mode === 'writes') return { kind: mode, ...plan };
   const changes = { ...plan, subscribers };
   return mode === 'changes' || mode === 'live'
     ? { kind: mode, ...changes }

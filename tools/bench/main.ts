@@ -21,6 +21,7 @@ import { filterSpaces, measureFilters } from './filters.js';
 import { renderClusters } from './harness/format-results.js';
 import { measurePages } from './measure-pages.js';
 import { measureMemory } from './memory/measure-memory.js';
+import { measureOrders } from './orders/measure-orders.js';
 import {
   renderByWorkload,
   renderDelivery,
@@ -96,6 +97,7 @@ function measure(
   output: Output,
 ): Promise<string> {
   if (plan.kind === 'pages') return measurePages(plan, options, output);
+  if (plan.kind === 'orders') return measureOrders(plan, options, output);
   if (plan.kind === 'scans') return measureScans(plan, options, output);
   if (plan.kind === 'archive') return measureArchive(plan, options, output);
   if (plan.kind === 'tasks') return measureTasks(plan, options, output);
@@ -105,7 +107,10 @@ function measure(
 
 /** For the modes that begin with one cluster of employees. Resolves to the report. */
 async function measureOnCluster(
-  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' | 'scans' | 'archive' | 'memory' | 'tasks' }>,
+  plan: Exclude<
+    BenchArguments,
+    { kind: 'help' | 'orders' | 'pages' | 'scans' | 'archive' | 'memory' | 'tasks' }
+  >,
   { tarantool, directory, releases }: ClusterOptions,
   output: Output,
 ): Promise<string> {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
@@ -64,16 +65,20 @@ export class BenchCluster {
     {
       walMode = 'write',
       memoryBytes,
+      names,
       ...settings
     }: {
       readonly walMode?: string;
       readonly memoryBytes?: number;
+      /** Of the nodes. Default: three. */
+      readonly names?: readonly string[];
       readonly spaces?: object;
       readonly [setting: string]: unknown;
     } = {},
   ): Promise<BenchCluster> {
     const cluster = await PrivateCluster.start({
       tarantool,
+      names,
       directory: join(directory, 'cluster'),
       adjust: (config) => {
         sectionOf(config, 'replication')['timeout'] = replicationTimeout;
@@ -119,6 +124,11 @@ export class BenchCluster {
       await cluster.stop();
       throw error;
     }
+  }
+
+  /** For faults. The other members of this class know only the first leader. */
+  get nodes(): PrivateCluster {
+    return this.#cluster;
   }
 
   /** For a gateway. */
@@ -167,6 +177,11 @@ export class BenchCluster {
       await this.#cluster.evaluate(this.#leader, replace, added + 1, Math.min(count, added + changesPerCall));
   }
 
+  /** Adds rows as a gateway does. Each row has its values in the declared order. */
+  writeRows(space: string, rows: readonly unknown[]): Promise<void> {
+    return sendWrites(this.#cluster, this.#leader, listAdditions(space, rows));
+  }
+
   /** The cursors of the newest changes, newest first. */
   async readCursors(count: number): Promise<readonly string[]> {
     const positions = await this.#cluster.evaluate(this.#leader, newestPositions, count);
@@ -190,23 +205,28 @@ const sharded =
 async function fill(cluster: PrivateCluster, leader: string): Promise<void> {
   // The two sample employees are created with the schema.
   await waitForSchema(cluster);
-  const removals = [1, 2].map((id) => ({ operation: 'remove', arguments: { id } }));
-  const additions = Array.from({ length: employeeCount / rowsPerWrite }, (_, index) => {
-    const rows = employees(rowsPerWrite, index * rowsPerWrite);
-    return {
-      operation: 'add',
-      arguments: { rows: rows.map(({ id, name, position, salary }) => [id, name, position, salary]) },
-    };
-  });
-  for (const [index, write] of [...removals, ...additions].entries()) {
-    const request = {
-      space: 'employees',
-      request_id: `fill-${index}`,
-      deadline: Date.now() + writeTimeoutMs,
-      ...write,
-    };
+  const removals = [1, 2].map((id) => ({ space: 'employees', operation: 'remove', arguments: { id } }));
+  const rows = employees(employeeCount, 0).map(({ id, name, position, salary }) => [
+    id,
+    name,
+    position,
+    salary,
+  ]);
+  await sendWrites(cluster, leader, [...removals, ...listAdditions('employees', rows)]);
+  await cluster.evaluate(leader, 'box.sequence.employee_ids:set(...)', firstNewId);
+}
+
+function listAdditions(space: string, rows: readonly unknown[]): readonly object[] {
+  const writes: object[] = [];
+  for (let start = 0; start < rows.length; start += rowsPerWrite)
+    writes.push({ space, operation: 'add', arguments: { rows: rows.slice(start, start + rowsPerWrite) } });
+  return writes;
+}
+
+async function sendWrites(cluster: PrivateCluster, leader: string, writes: readonly object[]): Promise<void> {
+  for (const write of writes) {
+    const request = { request_id: randomUUID(), deadline: Date.now() + writeTimeoutMs, ...write };
     const reply = await cluster.call(leader, 'records.write', request);
     if (reply.status !== 'ok') throw new Error(`The cluster cannot be filled: ${JSON.stringify(reply)}`);
   }
-  await cluster.evaluate(leader, 'box.sequence.employee_ids:set(...)', firstNewId);
 }

@@ -1,0 +1,49 @@
+import { groupBy } from '../../../src/base/group-by.js';
+import { alignColumns } from '../../../src/base/terminal.js';
+import { percentile } from '../../testkit/percentile.js';
+import { gatewayName } from '../harness/bench-targets.js';
+import { format } from '../harness/format-results.js';
+import { geometricMean, median } from '../harness/results.js';
+import type { Round } from './rounds.js';
+
+/** Returns a string such as `2 CONFLICT`, or `0`. */
+export function formatFailures(failures: readonly string[]): string {
+  const counts = Array.from(groupBy(failures, String), ([failure, all]) => `${all.length} ${failure}`);
+  return counts.join(', ') || '0';
+}
+
+const computeRate = (rounds: readonly Round[]): number => median(rounds.map(({ perSecond }) => perSecond));
+const groupByClients = (rounds: readonly Round[]) => groupBy(rounds, ({ clientCount }) => clientCount);
+const groupBySystem = (rounds: readonly Round[]) => groupBy(rounds, ({ system }) => system);
+const computeMeanRate = (rounds: readonly Round[]): number =>
+  geometricMean(Array.from(groupByClients(rounds).values(), computeRate));
+
+function formatCells(rounds: readonly Round[]): string[] {
+  const latenciesMs = rounds.flatMap((round) => round.latenciesMs);
+  return [
+    format(computeRate(rounds)),
+    median(latenciesMs).toFixed(1),
+    format(percentile(latenciesMs, 0.99)),
+    median(rounds.map((round) => round.serverCpuMs)).toFixed(1),
+    median(rounds.map((round) => round.databaseCpuMs)).toFixed(1),
+    formatFailures(rounds.flatMap((round) => round.failures)),
+  ];
+}
+
+export function renderRounds(rounds: readonly Round[]): string {
+  const table = [
+    ['', 'clients', 'per second', 'p50 ms', 'p99 ms', 'server CPU ms', 'database CPU ms', 'failed'],
+  ];
+  for (const [clientCount, alike] of groupByClients(rounds)) {
+    for (const [system, own] of groupBySystem(alike))
+      table.push([system, String(clientCount), ...formatCells(own)]);
+  }
+
+  const lines = ['', ...alignColumns(table), ''];
+  const gatewayRate = computeMeanRate(rounds.filter(({ system }) => system === gatewayName));
+  for (const [system, own] of groupBySystem(rounds)) {
+    const ratio = gatewayRate / computeMeanRate(own);
+    if (system !== gatewayName) lines.push(`Geometric mean: ${ratio.toFixed(2)} times ${system}`);
+  }
+  return lines.join('\n');
+}
