@@ -45,6 +45,15 @@ const newShop = {
 
 type Use = (shops: Table, id: Id) => Promise<unknown>;
 
+const getField =
+  (name: string, options?: Values): Use =>
+  async (shops, id) =>
+    (await shops.get(id, options))?.[name];
+const findTaxes: Use = async (shops, id) => {
+  const found = await shops.find({ filter: { id: { eq: id }, name: { eq: 'A' } } });
+  return found.map(({ tax }) => tax);
+};
+
 describe('custom code beside other writers', alsoOnTarantool2, () => {
   const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces }) });
   let gateway: GatewayWithTokens;
@@ -90,14 +99,6 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
     return runs;
   }
 
-  const getField =
-    (name: string, options?: Values): Use =>
-    async (shops, id) =>
-      (await shops.get(id, options))?.[name];
-  const findTaxes: Use = async (shops, id) => {
-    const found = await shops.find({ filter: { id: { eq: id }, name: { eq: 'A' } } });
-    return found.map(({ tax }) => tax);
-  };
   const getAfterWrite: Use = async (shops, id) => {
     await shops.update(id, {}, { increment: { views: 1 } });
     return getField('tax')(shops, id);
