@@ -133,12 +133,13 @@ const deploymentCommands: CommandDefinitions = {
       },
       '--expose': {
         placeholder: 'path',
-        description: 'Forward this path besides /graphql and /routes, or / for all. Repeatable',
+        description:
+          'Forward this path besides /graphql and /routes, or / for all. Repeatable. Replaces the earlier paths',
         default: 'none',
       },
       '--staff': {
         placeholder: 'network',
-        description: 'Forward all paths for this network. Repeatable',
+        description: 'Forward all paths for this network. Repeatable. Replaces the earlier networks',
         default: 'none',
       },
       '--platform': {

@@ -22,6 +22,9 @@ const expensiveReadRows = 5_000;
 /** Clients choose the names of their operations, so names are truncated. */
 const maxNameLength = 100;
 
+const conflictMessage =
+  'Other writes kept changing the rows that custom code reads. Make the code faster, write with increment, or use fewer fields: copying or returning a row uses all of them';
+
 /** Errors that the operator has to fix, not the client. */
 const serviceErrors: ReadonlySet<string> = new Set([
   'CLUSTER_UNAVAILABLE',
@@ -57,7 +60,7 @@ export function logOperations({ logger, clock, slowMs }: OperationLogOptions): O
     conflicted(operation, { name, space, outcome }) {
       if (outcome !== 'failed') return;
       const buildDetails = () => ({ ...describeOperation(operation), customOperation: name, space });
-      logOperation('warn', buildDetails, 'Other writes kept changing the rows that custom code reads');
+      logOperation('warn', buildDetails, conflictMessage);
     },
 
     eventSent(operation, codes) {

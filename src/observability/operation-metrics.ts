@@ -109,7 +109,7 @@ function registerMetrics(registry: Registry) {
   });
   const repetitions = new Counter({
     name: `${metricPrefix}mutation_repetitions_total`,
-    help: 'Retries of serializable custom mutations after a conflict',
+    help: 'Retries of serializable custom code after a conflict',
     labelNames: ['operation'],
     registers: [registry],
   });

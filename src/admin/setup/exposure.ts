@@ -46,6 +46,10 @@ const omitNone = (values: readonly string[]) => values.filter((value) => value !
 
 function parsePath(text: string): string {
   const path = text === allPaths ? text : text.replace(/\/$/, '');
+  if (path === '/console')
+    throw new ConfigError('The console is not at /console', [
+      'open it to a network with --staff, or to all with --expose /',
+    ]);
   if (pathSchema.safeParse(path).success) return path;
   throw new ConfigError(`Invalid --expose ${JSON.stringify(text)}`, [
     'give one path such as /export, or / for all paths, or none',
@@ -87,5 +91,8 @@ export function describeExposure(exposure: Exposure | undefined): readonly strin
   const paths = listPublicPaths(exposure).join(', ');
   if (exposure.staff.length === 0)
     return [`The proxy forwards only ${paths}: give --staff for the console, or --expose for more paths`];
-  return [`The proxy forwards ${paths}, and all paths for ${exposure.staff.join(', ')}`];
+  return [
+    `The proxy forwards ${paths}, and all paths for ${exposure.staff.join(', ')}`,
+    'The console also needs CONSOLE_CLIENT_ID or WEB_UIS=console in gateway.env',
+  ];
 }

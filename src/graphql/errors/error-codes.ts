@@ -119,8 +119,8 @@ export const errorCodeGroups = {
     },
     CONFLICT: {
       cause:
-        'Other writes kept changing the rows that a [custom mutation](own-operations.md#isolation) reads. Or an import refers to a row that has changed meanwhile.',
-      remedy: 'Retry later.',
+        'Other writes kept changing the rows that [custom code](own-operations.md#isolation) reads. Or an import refers to a row that has changed meanwhile.',
+      remedy: 'Retry later. The log names the space.',
       retryable: true,
     },
   },

@@ -156,7 +156,7 @@ export class ConflictError extends StoreError {
   constructor(name: string) {
     super(
       'CONFLICT',
-      `Other writes kept changing the rows that ${name} reads; this attempt was not applied`,
+      `Other writes kept changing the rows that ${name} reads; this attempt was not applied. Retry later. If this persists, the gateway's log names the space and a remedy`,
       {},
     );
   }

@@ -259,8 +259,11 @@ function createIdListFilter({ key }: Space, idFilters: readonly RowFilter[]): Ro
 }
 
 /** Merges the filters that differ only in their `eq` of one field. */
-function mergeBranches(filters: readonly RowFilter[], fieldName: string): readonly RowFilter[] {
-  const branches = new Map<string, { others: RowFilter; values: StoredValue[] }>();
+function mergeBranches(
+  filters: readonly Record<string, FieldConditions>[],
+  fieldName: string,
+): readonly RowFilter[] {
+  const branches = new Map<string, { others: Record<string, FieldConditions>; values: StoredValue[] }>();
   for (const { [fieldName]: conditions, ...others } of filters) {
     const branchKey = JSON.stringify(others);
     const branch = branches.get(branchKey) ?? { others, values: [] };

@@ -61,6 +61,21 @@ async function queryFirstAcceptedFilter(
   return [];
 }
 
+/** Each reference adds a whole search to the filter, which can have 100 parts. */
+const maxSearchedReferences = 3;
+
+/** A row without a label, such as an order's line, is shown by the rows that it refers to. Returns the filter that searches those rows. */
+function buildReferencedRowsFilter(space: SpaceDescription, text: string): FilterVariable | null {
+  if (space.labelFields.length > 0) return null;
+  const filters = space.fields.flatMap(({ relation }) => {
+    const target = findKnownSpace(relation?.many);
+    if (relation?.canFilter !== true || target === undefined || target.labelFields.length === 0) return [];
+    const [strategy] = listSearchStrategies(target);
+    return [{ [relation.name]: buildSearchTextFilter(target, strategy, text) }];
+  });
+  return filters.length === 0 ? null : { [space.filterKeys.or]: filters.slice(0, maxSearchedReferences) };
+}
+
 /**
  * Searches for the text as the search box of a list does. Exact matches of the id and of the label have queries of their own, because
  * the search returns only its first few rows. Rejects with a retryable ApiError, or with the signal's reason.
@@ -109,6 +124,8 @@ export async function findReferenceCandidates(
   const rowWithId = idMatches[0];
   const otherRowsById = new Map([...labelMatches, ...searchMatches].map((row) => [row.id, row]));
   if (rowWithId !== undefined) otherRowsById.delete(rowWithId.id);
+  if (rowWithId === undefined && otherRowsById.size === 0 && !isPicked)
+    return { withId: undefined, others: await findRows([buildReferencedRowsFilter(space, trimmedText)]) };
   return { withId: rowWithId, others: [...otherRowsById.values()] };
 }
 

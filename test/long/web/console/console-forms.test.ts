@@ -118,6 +118,12 @@ test('the search finds words in any field and any case, and ids', async () => {
   }
 });
 
+test('a row without a label is found by the row that it refers to', async () => {
+  const page = await open('lines&edit=new');
+  await page.locator('dialog').getByLabel('Invoice').pressSequentially('McDonald');
+  await options(page).toEqual([expect.stringMatching(/^8/)]);
+});
+
 test('a text that is the id of one row and the label of another must be chosen', async () => {
   const page = await open('lines&invoiceId-eq=8&edit=new');
   const form = page.locator('dialog');
