@@ -1,10 +1,13 @@
 import { ConfigError } from '../../src/base/errors.js';
-import { readOptions, readInteger, readPositiveNumber } from '../command-options.js';
+import { readOptions, readInteger, readNames, readPositiveNumber } from '../command-options.js';
+import { disturbanceNames } from './overload/disturbances.js';
+import type { OverloadPlan } from './overload/overload-trial.js';
+import { workloadNames } from './overload/workloads.js';
 import type { RunPlan } from './run.js';
 import type { ScanPlan } from './scans/scan-trial.js';
 import { type FaultKind, faultDescriptions, faultKinds, isFaultKind } from './faults/schedule.js';
 
-export interface ChaosArguments<Plan = RunPlan | ScanPlan> {
+export interface ChaosArguments<Plan = RunPlan | ScanPlan | OverloadPlan> {
   readonly kind: 'run';
   readonly plan: Plan;
   /** File for the results; null for none. */
@@ -28,6 +31,8 @@ export const usage = {
   chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--archive]
                         [--tasks] [--clocks] [--json FILE] [--keep DIR]
        npm run chaos -- --scans [--minutes M] [--seed N] [--rows N] [--json FILE] [--keep DIR]
+       npm run chaos -- --overload [--workloads LIST] [--disturbances LIST] [--json FILE]
+                        [--keep DIR]
 
 Starts three nodes with a proxy on each link, a gateway and its clients, injects faults, and
 compares the responses that the clients received with the final state of the nodes.
@@ -49,6 +54,11 @@ ${Object.entries(faultDescriptions)
   --scans        injects no faults, but checks long reads on two shards under writes, removals,
                  releases and moving buckets
   --rows N       the rows of each scanned space, from 1,000 to 1,000,000 (default 100,000)
+  --overload     disturbs two gateways at half of their capacity, and times their recovery
+  --workloads LIST
+                 some of ${workloadNames.join()} (default: all)
+  --disturbances LIST
+                 some of ${disturbanceNames.join()} (default: all)
 ${commonUsage}`,
   drill: `Usage: npm run drill -- [--kills N] [--signal NAME] [--seconds S] [--json FILE] [--keep DIR]
 
@@ -69,6 +79,7 @@ ${commonUsage}`,
 const optionsByMode = {
   chaos: { withValue: ['minutes', 'seed', 'faults', 'starve'], flags: ['archive', 'tasks', 'clocks'] },
   scans: { withValue: ['minutes', 'seed', 'rows'], flags: ['scans'] },
+  overload: { withValue: ['workloads', 'disturbances'], flags: ['overload'] },
   drill: { withValue: ['kills', 'signal', 'seconds'], flags: [] },
 };
 
@@ -79,7 +90,8 @@ export function parseArguments(
   newSeed: () => number,
 ): ChaosArguments | { readonly kind: 'help' } {
   const problems: string[] = [];
-  const planMode = mode === 'chaos' && args.includes('--scans') ? 'scans' : mode;
+  const trial = (['scans', 'overload'] as const).find((name) => args.includes(`--${name}`));
+  const planMode = mode === 'chaos' ? (trial ?? mode) : mode;
   const { withValue, flags } = optionsByMode[planMode];
   const given = readOptions(args, { withValue: [...withValue, 'json', 'keep'], flags }, problems);
   if (given.has('help')) return { kind: 'help' };
@@ -92,7 +104,13 @@ function readPlan(
   given: ReadonlyMap<string, string>,
   { mode, newSeed }: { readonly mode: keyof typeof optionsByMode; readonly newSeed: () => number },
   problems: string[],
-): RunPlan | ScanPlan {
+): RunPlan | ScanPlan | OverloadPlan {
+  if (mode === 'overload')
+    return {
+      mode,
+      workloads: readNames(given, 'workloads', workloadNames, problems) ?? workloadNames,
+      disturbances: readNames(given, 'disturbances', disturbanceNames, problems) ?? disturbanceNames,
+    };
   if (mode === 'drill')
     return {
       mode,

@@ -10,6 +10,7 @@ import { type ChaosArguments, parseArguments, usage } from './arguments.js';
 import type { Check } from './checks/check.js';
 import { evaluate } from './evaluation.js';
 import { type Target, findBinary, findRunningCluster, startPrivateCluster } from './open-cluster.js';
+import { type OverloadPlan, runOverloadTrial } from './overload/overload-trial.js';
 import { renderChecks, renderReport, renderSummary } from './report.js';
 import { summarize } from './results.js';
 import { type Run, type RunPlan, runFaults } from './run.js';
@@ -29,7 +30,8 @@ await runCommand(async (shutdown) => {
     terminal.say(usage[mode]);
     return 0;
   }
-  if (wanted.plan.mode === 'scans') return runScans({ ...wanted, plan: wanted.plan }, terminal, signal);
+  if (wanted.plan.mode === 'scans' || wanted.plan.mode === 'overload')
+    return runTrial({ ...wanted, plan: wanted.plan }, terminal, signal);
   const { json } = wanted;
   const plan = await fitToEngine(wanted.plan, terminal, signal);
   if (plan.mode === 'chaos')
@@ -68,16 +70,20 @@ await runCommand(async (shutdown) => {
 });
 
 /** Resolves to the exit code. */
-async function runScans(
-  wanted: ChaosArguments<ScanPlan>,
+async function runTrial(
+  wanted: ChaosArguments<ScanPlan | OverloadPlan>,
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<number> {
   const { plan, json } = wanted;
   const tarantool = await findBinary(terminal, signal);
   const directory = await createDirectory(wanted.directory);
-  terminal.say(`Seed ${plan.seed}, ${plan.durationMs / 60_000} min of scans, in ${directory}`);
-  const checks = await runScanTrial(plan, { tarantool, directory, terminal, signal });
+  if (plan.mode === 'scans')
+    terminal.say(`Seed ${plan.seed}, ${plan.durationMs / 60_000} min of scans, in ${directory}`);
+  const options = { tarantool, directory, terminal, signal };
+  const checks = await (plan.mode === 'scans'
+    ? runScanTrial(plan, options)
+    : runOverloadTrial(plan, options));
   const passed = checks.every(({ problems }) => problems.length === 0);
   const results = `${JSON.stringify({ mode: plan.mode, passed, checks }, null, 2)}\n`;
   terminal.say(renderChecks(checks, terminal.paint).join('\n'));

@@ -1,11 +1,14 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import type { DisposeStack } from '../../src/base/dispose-stack.js';
 import { OperatorError } from '../../src/base/errors.js';
 import { type NodeProcess, startNode } from '../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
 import { bundledProgram } from './bundled-program.js';
+import { findFreePorts } from './free-ports.js';
 import { sectionOf } from './private-config.js';
+import { waitFor } from './wait-for.js';
 
 /* Runs real commands, such as `import` and `release`, for a private cluster. Their logs are beside its configuration. */
 
@@ -19,6 +22,8 @@ type Arguments = readonly [command: string, ...others: string[]];
 
 /** Enough to import millions of rows on a busy machine. */
 const timeoutMs = 30 * 60_000;
+/** Enough while all processes share one core. */
+const readyTimeoutMs = 120_000;
 
 /** The environment of this process is not inherited, except PATH. */
 export async function startCommand(
@@ -36,6 +41,26 @@ export async function startCommand(
     logPath: join(dirname(configPath), `${name}.log`),
   };
   return startNode(command, await findParentDeathWrapper());
+}
+
+/** Runs `serve` until it is released. Resolves to its URL once it is ready. */
+export async function startGateway(
+  project: Project,
+  {
+    releases,
+    settings,
+  }: { readonly releases: DisposeStack; readonly settings: Readonly<Record<string, string>> },
+): Promise<string> {
+  const [port] = await findFreePorts(1);
+  const gateway = await startCommand(project, ['serve'], { PORT: String(port), ...settings });
+  releases.push(async () => {
+    gateway.signal('SIGKILL');
+    await gateway.exited;
+  });
+  const url = `http://127.0.0.1:${port}`;
+  const isReady = async () => (await fetch(`${url}/readyz`)).ok;
+  await waitFor('the gateway is ready', isReady, { timeoutMs: readyTimeoutMs });
+  return url;
 }
 
 /** Rejects with an OperatorError that has the last output, unless the command exits with 0. */

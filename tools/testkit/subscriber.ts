@@ -34,8 +34,15 @@ export class Subscriber<Data, Event = Received<Data>> {
   }
 
   /** Opens a live query. `urls` are those of gateways, such as `http://127.0.0.1:4000`. */
-  static live<Data>(urls: readonly string[], query: string): Subscriber<Data> {
-    const subscription = { payloadAfter: () => ({ query }), eventOf: (result: Received<Data>) => result };
+  static live<Data>(
+    urls: readonly string[],
+    query: string,
+    variables: Record<string, unknown> = {},
+  ): Subscriber<Data> {
+    const subscription = {
+      payloadAfter: () => ({ query, variables }),
+      eventOf: (result: Received<Data>) => result,
+    };
     return new Subscriber(subscription).connect(urls);
   }
 

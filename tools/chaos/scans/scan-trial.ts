@@ -1,15 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { Terminal } from '../../../src/base/terminal.js';
-import { findLogErrors } from '../../testkit/log-errors.js';
 import { percentile } from '../../testkit/percentile.js';
 import { SeededRandom } from '../../testkit/random.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
 import type { Check } from '../checks/check.js';
+import { checkNodeErrors, type TrialOptions } from '../trial.js';
 import { itemsPerOwner } from './dataset.js';
 import { Disturbances } from './disturbances.js';
 import { type Outcome, Scanner, scanKinds } from './scanner.js';
-import { type Site, type SiteOptions, bucketCount, moveBucket, startSite } from './site.js';
+import { type Site, bucketCount, moveBucket, startSite } from './site.js';
 
 export interface ScanPlan {
   readonly mode: 'scans';
@@ -26,10 +26,6 @@ interface Activity {
   readonly step: () => Promise<Outcome | void>;
 }
 
-interface TrialOptions extends Omit<SiteOptions, 'releases'> {
-  readonly terminal: Terminal;
-}
-
 /** Short enough that most scans meet a write, and that two minutes have each kind of release. */
 const pausesMs = { scan: 100, write: 20, move: 1_000, release: 5_000 };
 /** An activity with this many problems ends the run, as does the exit of a node. */
@@ -37,7 +33,7 @@ const maxProblems = 100;
 
 /** `npm run chaos -- --scans`. The signal ends the run early. Rejects only if the cluster cannot be prepared. */
 export async function runScanTrial(plan: ScanPlan, options: TrialOptions): Promise<readonly Check[]> {
-  const { terminal, directory, tarantool } = options;
+  const { terminal, tarantool } = options;
   const releases = new DisposeStack();
   try {
     const starting = startSite(Math.ceil(plan.rows / itemsPerOwner), { ...options, releases });
@@ -46,15 +42,7 @@ export async function runScanTrial(plan: ScanPlan, options: TrialOptions): Promi
       starting,
     );
     const checks = await terminal.showProgress('Scanning', runActivities(site, { ...plan, terminal }));
-    const { lines } = await findLogErrors(directory, site.cluster.names);
-    return [
-      ...checks,
-      {
-        name: 'node errors',
-        basis: 'exits of nodes, and their logs',
-        problems: [...site.cluster.deaths, ...lines],
-      },
-    ];
+    return [...checks, await checkNodeErrors(site.cluster)];
   } finally {
     await releases.releaseAll();
   }

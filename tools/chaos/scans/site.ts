@@ -1,13 +1,10 @@
 import { join } from 'node:path';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { asObject } from '../../../src/base/json.js';
-import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
-import { findFreePorts } from '../../testkit/free-ports.js';
 import { writeTable } from '../../testkit/generated-table.js';
 import { GraphQLClient } from '../../testkit/graphql-client.js';
 import { PrivateCluster } from '../../testkit/private-cluster.js';
 import { type Adjust, sectionOf } from '../../testkit/private-config.js';
-import { type Project, runToEnd, startCommand } from '../../testkit/project-commands.js';
+import { type Project, runToEnd, startGateway } from '../../testkit/project-commands.js';
 import {
   groupByShard,
   nodeNames,
@@ -17,6 +14,7 @@ import {
 } from '../../testkit/sharded-nodes.js';
 import { Tokens } from '../../testkit/tokens.js';
 import { waitFor } from '../../testkit/wait-for.js';
+import type { SiteOptions } from '../trial.js';
 import { declareSpaces, families, firstShape, generateTables, member } from './dataset.js';
 
 export interface Caller {
@@ -31,13 +29,6 @@ export interface Site extends Project {
   /** Its gateway has no authentication, so no rule applies. */
   readonly operator: Caller;
   readonly member: Caller;
-}
-
-export interface SiteOptions {
-  readonly tarantool: TarantoolBinary;
-  readonly directory: string;
-  readonly releases: DisposeStack;
-  readonly signal: AbortSignal;
 }
 
 export const bucketCount = 60;
@@ -77,19 +68,7 @@ export async function startSite(
   for (const table of generateTables(ownerCount)) await writeTable(folder, table);
   await runToEnd(project, ['import', folder]);
 
-  async function startGateway(settings: Readonly<Record<string, string>>): Promise<string> {
-    const [port] = await findFreePorts(1);
-    const limits = { RATE_LIMIT: '0', REQUEST_TIMEOUT_MS: String(timeoutMs), SLOW_OPERATION_MS: '0' };
-    const gateway = await startCommand(project, ['serve'], { PORT: String(port), ...limits, ...settings });
-    releases.push(async () => {
-      gateway.signal('SIGKILL');
-      await gateway.exited;
-    });
-    const url = `http://127.0.0.1:${port}`;
-    await waitFor('the gateway is ready', async () => (await fetch(`${url}/readyz`)).ok, { timeoutMs });
-    return url;
-  }
-
+  const limits = { RATE_LIMIT: '0', REQUEST_TIMEOUT_MS: String(timeoutMs), SLOW_OPERATION_MS: '0' };
   const tokens = new Tokens();
   const permissions = families.map((family) => `${family}_items:read,${family}_owners:read`);
   const authentication = {
@@ -100,9 +79,9 @@ export async function startSite(
     ...project,
     cluster,
     ownerCount,
-    operator: { url: await startGateway({}), headers: {} },
+    operator: { url: await startGateway(project, { releases, settings: limits }), headers: {} },
     member: {
-      url: await startGateway(authentication),
+      url: await startGateway(project, { releases, settings: { ...limits, ...authentication } }),
       headers: { authorization: `Bearer ${tokens.sign(member)}` },
     },
   };

@@ -30,6 +30,13 @@ describe('The arguments of npm run chaos', () => {
     expect(parse('chaos')).toEqual({ kind: 'run', plan, json: null, directory: null });
   });
 
+  test('select cases of the overload trial', () => {
+    const args = ['--overload', '--workloads', 'routes', '--disturbances', 'surge,freeze'];
+    const plan = { mode: 'overload', workloads: ['routes'], disturbances: ['freeze', 'surge'] };
+    expect(parse('chaos', ...args)).toMatchObject({ plan });
+    expect(problemsOf('chaos', '--overload', '--workloads', 'rest')).toHaveLength(1);
+  });
+
   test('set the duration, the seed and the faults', () => {
     const args = [
       '--minutes',

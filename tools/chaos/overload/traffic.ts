@@ -1,0 +1,135 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { Client } from 'undici';
+import { isResult, isRetryable } from '../../../src/client/results.js';
+import { chooseBackoffMs, defaultRetryForMs, defaultTimeoutMs } from '../../../src/client/time.js';
+import type { LoadRequest, Workload } from './workloads.js';
+
+/** Each open request needs a socket. Further arrivals are dropped, as by a full load balancer, and count as failed. */
+const maxOpenRequests = 8_000;
+const maxBackoffMs = 2_000;
+const arrivalTickMs = 5;
+
+/** One request, with all its attempts. */
+export interface Arrival {
+  /** When the request was due. A late generator thus adds to the latency, and does not hide it. */
+  readonly dueAt: number;
+  readonly isWrite: boolean;
+  /** Infinity unless the request has been acknowledged. */
+  latencyMs: number;
+}
+
+/** The connections to one gateway. undici's Pool would search all its connections for each request. */
+interface Connections {
+  readonly url: string;
+  readonly idle: Client[];
+}
+
+/** The clients of one workload. They retry with their keys, as long as our client library does, and pick a random gateway each time. */
+export class Traffic {
+  /** By the number of the request. */
+  readonly arrivals: Arrival[] = [];
+  /** The numbers of failed attempts, by their code. */
+  readonly failures = new Map<string, number>();
+  /** Responses that no overload excuses. */
+  readonly problems = new Set<string>();
+  readonly #keyPrefix = crypto.randomUUID();
+  readonly #workload: Workload;
+  readonly #gateways: readonly Connections[];
+  readonly #open = new Map<Arrival, Promise<void>>();
+  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
+
+  constructor(workload: Workload, urls: readonly string[]) {
+    this.#workload = workload;
+    this.#gateways = urls.map((url) => ({ url, idle: [] }));
+  }
+
+  /** When the oldest open request was due; Infinity if no request is open. */
+  get oldestOpenAt(): number {
+    return this.#open.keys().next().value?.dueAt ?? Infinity;
+  }
+
+  /** Runs clients that each wait for their response. Resolves to the number of their requests. */
+  async saturate(durationMs: number): Promise<number> {
+    const countBefore = this.arrivals.length;
+    const endAt = performance.now() + durationMs;
+    const runClient = async () => {
+      while (performance.now() < endAt) await this.#arrive(performance.now());
+    };
+    await Promise.all(Array.from({ length: this.#workload.saturatingClients }, runClient));
+    return this.arrivals.length - countBefore;
+  }
+
+  /** From now on, requests arrive at this rate, whether or not responses have come. */
+  setRate(perSecond: number): void {
+    clearInterval(this.#timer);
+    let dueAt = performance.now();
+    this.#timer = setInterval(() => {
+      for (const now = performance.now(); dueAt <= now; dueAt += 1_000 / perSecond) void this.#arrive(dueAt);
+    }, arrivalTickMs);
+  }
+
+  /** Ends arrivals and retries, and waits for the attempts in flight. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    clearInterval(this.#timer);
+    await Promise.all(this.#open.values());
+    await Promise.all(this.#gateways.flatMap(({ idle }) => idle.splice(0)).map((client) => client.destroy()));
+  }
+
+  async #arrive(dueAt: number): Promise<void> {
+    const number = this.arrivals.length;
+    const request = this.#workload.createRequest(number);
+    const arrival = { dueAt, isWrite: request.isWrite, latencyMs: Infinity };
+    this.arrivals.push(arrival);
+    if (this.#open.size >= maxOpenRequests) return this.#countFailure('not sent');
+
+    const sending = this.#sendWithRetries(arrival, () =>
+      this.#attempt(request, `${this.#keyPrefix}-${number}`),
+    );
+    this.#open.set(arrival, sending);
+    await sending;
+    this.#open.delete(arrival);
+  }
+
+  async #sendWithRetries(arrival: Arrival, attempt: () => Promise<string | null>): Promise<void> {
+    const giveUpAt = arrival.dueAt + defaultRetryForMs;
+    for (let retries = 0; !this.#isStopped && performance.now() < giveUpAt; retries++) {
+      const failure = await attempt();
+      if (failure === null) {
+        arrival.latencyMs = performance.now() - arrival.dueAt;
+        return;
+      }
+      this.#countFailure(failure);
+      await delay(chooseBackoffMs(retries, maxBackoffMs));
+    }
+  }
+
+  /** Resolves to null if the request is acknowledged, and otherwise to the code of its failure. */
+  async #attempt({ path, body }: LoadRequest, key: string): Promise<string | null> {
+    const gateway = this.#gateways[Math.floor(Math.random() * this.#gateways.length)];
+    if (gateway === undefined) throw new Error('The traffic has no gateway');
+    const client = gateway.idle.pop() ?? new Client(gateway.url, { headersTimeout: defaultTimeoutMs });
+    const headers = { 'content-type': 'application/json', 'idempotency-key': key };
+    try {
+      const response = await client.request({ method: 'POST', path, headers, body });
+      const result = await response.body.json();
+      gateway.idle.push(client);
+      return this.#judge(result);
+    } catch {
+      await client.destroy();
+      return 'no response';
+    }
+  }
+
+  #judge(result: unknown): string | null {
+    if (isResult(result) && result.errors === undefined) return null;
+    if (isResult(result) && isRetryable(result)) return String(result.errors?.[0]?.extensions?.code);
+    this.problems.add(JSON.stringify(result));
+    return 'not retryable';
+  }
+
+  #countFailure(code: string): void {
+    this.failures.set(code, (this.failures.get(code) ?? 0) + 1);
+  }
+}

@@ -1,0 +1,87 @@
+/* The project of `npm run chaos -- --overload`. Each request has a number, and each write stores that number in one sale. */
+
+const unsigned = (name: string) => ({ name, type: 'unsigned' });
+
+export const overloadSpaces = {
+  shops: { fields: ['id', 'tax', 'sold'].map(unsigned), rows: [[1, 19, 0]] },
+  sales: { fields: ['id', 'number', 'tax'].map(unsigned) },
+};
+
+/** The pauses stand for calls to another service. */
+export const overloadOperations = `
+import { setTimeout as delay } from 'node:timers/promises';
+import { mutation, route, t, task } from 'employee-gateway';
+
+async function addSale(db, number, pauseMs = 0) {
+  const { tax } = await db.shops.get(1);
+  if (pauseMs > 0) await delay(pauseMs);
+  db.sales.add({ number, tax });
+  return true;
+}
+async function countSale(db, number) {
+  const { tax, sold } = await db.shops.get(1);
+  await delay(20);
+  db.shops.update(1, { sold: sold + 1 });
+  db.sales.add({ number, tax });
+  return true;
+}
+const args = { number: t.int };
+const writes = ['sales', 'shops'];
+const options = { args, writes, returns: t.boolean };
+
+export const sell = mutation(options, ({ number }, db) => addSale(db, number));
+export const sellSlowly = mutation(options, ({ number }, db) => addSale(db, number, 300));
+export const sellAndCount = mutation(options, ({ number }, db) => countSale(db, number));
+export const receiveSale = route({ method: 'POST', path: '/sales', writes }, async (request, db) =>
+  Response.json({ data: { isDone: await addSale(db, await request.json()) } }),
+);
+export const bookSale = task({ args, writes }, ({ number }, db) => addSale(db, number));
+export const sellLater = mutation(options, ({ number }, db) => {
+  bookSale.enqueue(db, { number });
+  return true;
+});`;
+
+export interface LoadRequest {
+  readonly path: string;
+  readonly body: string;
+  readonly isWrite: boolean;
+}
+
+export interface Workload {
+  /** The number of clients without pauses that use the whole capacity. */
+  readonly saturatingClients: number;
+  readonly createRequest: (number: number) => LoadRequest;
+}
+
+const readShop: LoadRequest = {
+  path: '/graphql',
+  body: JSON.stringify({ query: '{ shop(id: 1) { tax } }' }),
+  isWrite: false,
+};
+
+function createMutation(field: string, number: number): LoadRequest {
+  const query = `mutation ($number: Int!) { ${field} }`;
+  return { path: '/graphql', body: JSON.stringify({ query, variables: { number } }), isWrite: true };
+}
+
+const callMutation = (name: string) => (number: number) => createMutation(`${name}(number: $number)`, number);
+
+function readOrWrite(number: number): LoadRequest {
+  if (number % 2 === 0) return readShop;
+  return createMutation('addSale(input: { number: $number, tax: 0 }) { sale { id } }', number);
+}
+
+export const workloadNames = ['plain', 'mutations', 'settings', 'hot-row', 'routes', 'tasks'] as const;
+export type WorkloadName = (typeof workloadNames)[number];
+
+export const workloads: Readonly<Record<WorkloadName, Workload>> = {
+  plain: { saturatingClients: 64, createRequest: readOrWrite },
+  mutations: { saturatingClients: 64, createRequest: callMutation('sell') },
+  settings: { saturatingClients: 512, createRequest: callMutation('sellSlowly') },
+  'hot-row': { saturatingClients: 8, createRequest: callMutation('sellAndCount') },
+  routes: {
+    saturatingClients: 64,
+    createRequest: (number) => ({ path: '/routes/sales', body: String(number), isWrite: true }),
+  },
+  tasks: { saturatingClients: 16, createRequest: callMutation('sellLater') },
+};
