@@ -48,6 +48,12 @@ export interface HttpServer {
   stop(): Promise<void>;
 }
 
+/**
+ * The length of the kernel's queue of new connections, which Linux also caps at `net.core.somaxconn`. With Node's default of 511, most
+ * clients of a mass reconnect lose their handshakes, and repeat them after pauses that double.
+ */
+const maxPendingConnections = 4_096;
+
 /** The server cannot listen on its address. `cause` is the error of the system. */
 export class ListenError extends OperatorError {
   override readonly name = 'ListenError';
@@ -66,7 +72,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     await api.start();
     sockets.attach(app.server);
     try {
-      await app.listen({ host, port });
+      await app.listen({ host, port, backlog: maxPendingConnections });
     } catch (error) {
       await stop();
       throw createListenError(error, { host, port });

@@ -1,7 +1,7 @@
-import { connect } from 'node:net';
+import { connect, Server } from 'node:net';
 import { EventEmitter, once } from 'node:events';
 import { auditServer } from 'graphql-http';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { pino } from 'pino';
 import { systemClock } from '../../../../src/base/clock.js';
 import { createHttpServer } from '../../../../src/http/server.js';
@@ -168,6 +168,12 @@ describe('GraphQL over HTTP', () => {
 });
 
 describe('the server', () => {
+  test('lets the kernel queue the connections of a mass reconnect', async () => {
+    using listen = vi.spyOn(Server.prototype, 'listen');
+    await (await startGateway({})).stop();
+    expect(listen.mock.calls.flat()).toContainEqual(expect.objectContaining({ backlog: 4_096 }));
+  });
+
   test('rejects with ListenError if the port is in use', async () => {
     const port = Number(new URL(gateway.url).port);
     await expect(startGateway({ settings: { port } })).rejects.toMatchObject({
