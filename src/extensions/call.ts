@@ -4,6 +4,7 @@ import { runWithTimeout, type Clock } from '../base/clock.js';
 import type { ObservedConflict } from '../observability/operation-observer.js';
 import type { RecordContext } from '../records/context.js';
 import { OperationError, type Caller } from './api.js';
+import type { Contention } from './contention/contention.js';
 import type { CustomOperation, NamedCode } from './declaration.js';
 import { PlainRows } from './database/plain-rows.js';
 import { copyAsJson } from './values.js';
@@ -14,6 +15,8 @@ import { copyAsJson } from './values.js';
 export interface CustomOperationContext extends RecordContext {
   readonly identity: Identity;
   readonly clock: Clock;
+  /** Shared by all mutations and routes, because they can conflict over the same rows. */
+  readonly contention: Contention;
   readonly tracker: { reportConflict(conflict: ObservedConflict): void };
 }
 

@@ -13,7 +13,6 @@ import { OperationDeadlineError, type CustomCallContext } from './call.js';
 import { type QueuedWork, UnitOfWork } from './database/database.js';
 import type { DatabaseUser } from './declaration.js';
 import { runSerializable, type FinishedRun } from './contention/serializable.js';
-import type { Contention } from './contention/contention.js';
 
 /*
  * Turns a call of a custom mutation or a route into one transaction. The project's function queues writes, and the leader applies them.
@@ -57,7 +56,7 @@ export interface Attempt<Value> {
 
 /**
  * Runs the function, and resolves to what `apply` makes of its write. A serializable call makes further attempts while the leader
- * finds that the rows which it has read have changed. In `contention`, such calls wait for each other.
+ * finds that the rows which it has read have changed.
  *
  * `apply` is called even if the function has written nothing or has failed, because only the leader knows whether this call is a
  * retry. In a retry, the function sees the writes of the first request, and can act differently or fail because of them. The client
@@ -65,7 +64,6 @@ export interface Attempt<Value> {
  */
 export async function commitCall<Value, Outcome>(
   call: WritingCall<Value>,
-  contention: Contention,
   apply: (attempt: Attempt<Value>) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { operation, args, context, idempotencyKey } = call;
@@ -79,7 +77,7 @@ export async function commitCall<Value, Outcome>(
   const canConflict = isolation === 'serializable' || readOwnWrites === true;
   if (!canConflict) return (await run(createReadLog())).commit();
 
-  const { clock, deadlineAt, tracker } = context;
+  const { contention, clock, deadlineAt, tracker } = context;
   return runSerializable(run, {
     name,
     contention,

@@ -19,7 +19,6 @@ import { UnitOfWork } from './database/database.js';
 import type { CustomOperation } from './declaration.js';
 import { runSerializableQuery } from './serializable-query.js';
 import { encodeStoredResult, parseStoredResult } from './stored-results.js';
-import type { Contention } from './contention/contention.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
 
 /*
@@ -40,10 +39,9 @@ interface Commit {
   readonly bookmark: string;
 }
 
-/** Creates the resolver of a query or a mutation. In `contention`, serializable mutations that conflict wait for each other. */
+/** Creates the resolver of a query or a mutation. */
 export function createOperationResolver(
   operation: CustomOperation,
-  contention: Contention,
 ): GraphQLFieldResolver<unknown, CustomOperationContext, Input> {
   const { root, name, place, returns } = operation;
   const path = `${place}: the result of ${name}`;
@@ -62,8 +60,8 @@ export function createOperationResolver(
     if (isQuery) return parseOperationResult(returns, await executeQuery(call), resultOptions);
 
     if (operation.result === undefined)
-      return executeWithStoredResult(call, mutation, { contention, path, requestContext });
-    const value = await executeWithResultFunction(call, mutation, contention);
+      return executeWithStoredResult(call, mutation, { path, requestContext });
+    const value = await executeWithResultFunction(call, mutation);
     // In the schema, the result of every mutation is nullable.
     return parseOperationResult({ kind: 'nullable', of: returns }, value, {
       ...resultOptions,
@@ -93,7 +91,6 @@ function executeQuery(call: OperationCall): Promise<unknown> {
 }
 
 interface ExecutionScope {
-  readonly contention: Contention;
   /** Names the result in errors. */
   readonly path: string;
   /** The store of this context applies the caller's rules, even if the mutation has `rows: 'all'`. */
@@ -104,7 +101,7 @@ interface ExecutionScope {
 function executeWithStoredResult(
   call: OperationCall,
   mutation: MutationCall,
-  { contention, path, requestContext }: ExecutionScope,
+  { path, requestContext }: ExecutionScope,
 ): Promise<unknown> {
   const { returns } = call.operation;
   const { plainRows } = call.context;
@@ -121,7 +118,7 @@ function executeWithStoredResult(
   }
 
   const { idempotencyKey } = mutation;
-  const committing = commitCall({ idempotencyKey, run, ...call }, contention, async ({ result, write }) => {
+  const committing = commitCall({ idempotencyKey, run, ...call }, async ({ result, write }) => {
     const own = 'value' in result ? result.value : undefined;
     const replay = { kind: 'result', encoded: own?.json } as const;
     const commit = await applyAttempt({ result, write: { replay, ...write } }, mutation);
@@ -133,20 +130,14 @@ function executeWithStoredResult(
 }
 
 /** Commits a mutation, and resolves to what its `result` function returns. */
-async function executeWithResultFunction(
-  call: OperationCall,
-  mutation: MutationCall,
-  contention: Contention,
-): Promise<unknown> {
+async function executeWithResultFunction(call: OperationCall, mutation: MutationCall): Promise<unknown> {
   const { operation, context } = call;
   const { idempotencyKey } = mutation;
   const run = (db: object) => callRunFunction(call, db);
   const apply = (attempt: Attempt<unknown>) => applyAttempt(attempt, mutation);
-  const { rows, bookmark, result } = await commitCall(
-    { ...call, idempotencyKey, run },
-    contention,
-    apply,
-  ).catch((error: unknown) => findEarlierCommit(error, call, mutation));
+  const { rows, bookmark, result } = await commitCall({ ...call, idempotencyKey, run }, apply).catch(
+    (error: unknown) => findEarlierCommit(error, call, mutation),
+  );
   // The first call was made when the mutation had one function, and has stored no rows.
   if (result !== undefined) throw new ResultOutdatedError();
 

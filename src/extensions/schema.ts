@@ -12,7 +12,6 @@ import {
   type TypeShape,
 } from './declaration.js';
 import { createOperationResolver } from './resolver.js';
-import { Contention } from './contention/contention.js';
 import { printOperationTypeDefs, listOperationShapes } from './type-defs.js';
 import { parseOperationArguments } from './values.js';
 
@@ -60,10 +59,8 @@ function buildMembersByCoordinate(
   shapes: readonly TypeShape[],
 ): Record<string, SchemaMember> {
   const members: Record<string, SchemaMember> = {};
-  // Different mutations can conflict over the same rows, so all of them wait in one queue.
-  const contention = new Contention();
   for (const operation of operations) {
-    members[getOperationCoordinate(operation)] = buildOperationMember(operation, contention);
+    members[getOperationCoordinate(operation)] = buildOperationMember(operation);
   }
 
   for (const shape of shapes) {
@@ -76,14 +73,12 @@ function buildMembersByCoordinate(
   return members;
 }
 
-function buildOperationMember(operation: CustomOperation, contention: Contention): SchemaMember {
+function buildOperationMember(operation: CustomOperation): SchemaMember {
   const { root, space, args, returns, permissions } = operation;
   return {
     requires: permissions,
     cost: buildFieldCost(returns, estimateWork(operation)),
-    resolve: space
-      ? createComputedFieldResolver(operation, space)
-      : createOperationResolver(operation, contention),
+    resolve: space ? createComputedFieldResolver(operation, space) : createOperationResolver(operation),
     checkArguments: (given) => parseOperationArguments(args, given),
     // The value can depend on who the caller is, so live queries and subscriptions of different users must not share it.
     // The result of a mutation is never shared.

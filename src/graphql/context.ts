@@ -6,6 +6,7 @@ import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import type { CustomOperationContext } from '../extensions/call.js';
+import { Contention } from '../extensions/contention/contention.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import type { KeyRetention } from './client-retries.js';
@@ -100,6 +101,7 @@ export function createContextFactory(
   );
   const leadership = createLeadershipFeed(shards, clock);
   const extendIdentity = createIdentityExtender(options);
+  const contention = new Contention();
 
   // This function runs for every operation, so it avoids object spreads, which V8 does not optimize.
   return (source) => {
@@ -121,6 +123,7 @@ export function createContextFactory(
       authenticated: source.identity,
       isResumed,
       clock,
+      contention,
       deniedFields: new DeniedFields(),
       transport,
       byGet,

@@ -1,15 +1,31 @@
+import { OverloadedError } from '../../replicaset/errors.js';
 import { TurnQueue } from './turns.js';
 
 /** The median of this many durations ignores two outliers, such as turns during a failover. */
 const keptDurations = 5;
 /** If no call has committed or seen another write for this long after a usual turn, the cluster is blamed, and not contention. */
 const stallMs = 1_000;
+/** As many as can wait for a leader by default. */
+const maxWaitingCalls = 10_000;
 
 /** What the serializable calls of a gateway know about each other. */
 export class Contention {
   readonly turns = new TurnQueue();
   readonly #durationsByOperation = new Map<string, readonly number[]>();
   #progressAt = -Infinity;
+  #waitingCount = 0;
+
+  /** Settles like `wait`. Rejects with OverloadedError if too many calls wait. */
+  async limitWaiting(wait: () => Promise<void>): Promise<void> {
+    if (this.#waitingCount >= maxWaitingCalls)
+      throw new OverloadedError(`${maxWaitingCalls} calls wait for a turn`);
+    this.#waitingCount += 1;
+    try {
+      await wait();
+    } finally {
+      this.#waitingCount -= 1;
+    }
+  }
 
   /** Notes that a call has committed, or has seen another write. */
   noteProgress(now: number): void {

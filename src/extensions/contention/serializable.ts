@@ -214,7 +214,9 @@ class SerializableCall<T> {
     });
     this.#turn = { ...wanted, operation, ticket: this.#ticket, begin };
     contention.turns.enqueue(this.#turn, previous);
-    this.#turnBegun = contention.turns.isRunning(this.#turn) ? begun : this.#waitForTurn(begun);
+    this.#turnBegun = contention.turns.isRunning(this.#turn)
+      ? begun
+      : contention.limitWaiting(() => this.#waitForTurn(begun));
   }
 
   /** Rejects if the turn comes too late to finish. A call that used it anyway would make the calls behind it late, too. */

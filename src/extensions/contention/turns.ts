@@ -117,7 +117,13 @@ export class TurnQueue {
   }
 
   #beginSuccessors(ended: Turn): void {
-    for (const turn of this.#listWaitingRivals(ended)) this.#beginIfFree(turn);
+    for (const [key, claim] of ended.claims) {
+      const waiting = this.#queues.get(key)?.waiting ?? [];
+      // A turn with the same claim still holds up all later turns that the ended turn did. So a long queue is not searched.
+      const sameIndex = waiting.findIndex(({ claims }) => claims.get(key) === claim);
+      const candidates = waiting.slice(0, sameIndex < 0 ? waiting.length : sameIndex + 1);
+      for (const turn of candidates) this.#beginIfFree(turn);
+    }
   }
 
   #beginIfFree(turn: Turn): void {

@@ -12,7 +12,6 @@ import {
 import { OperationError } from '../api.js';
 import { commitCall, type Attempt } from '../commit.js';
 import { UnitOfWork } from '../database/database.js';
-import type { Contention } from '../contention/contention.js';
 import { encodeStoredResponse, parseStoredResponse, readResponse, type RouteResponse } from './responses.js';
 import type { RouteMatch } from './route-table.js';
 import { isSafeMethod } from './route.js';
@@ -39,7 +38,6 @@ interface RouteCall extends RouteMatch, Pick<CallOptions, 'decideErrorStatus'> {
 
 interface CallOptions {
   readonly context: CustomOperationContext;
-  readonly contention: Contention;
   /** Returns the status that the client would get for an error of the handler. */
   readonly decideErrorStatus: (error: unknown) => number;
 }
@@ -79,7 +77,6 @@ export async function callRoute(
   const apply = (attempt: Attempt<RouteResponse>) => applyAttempt(attempt, call, idempotencyKey);
   return commitCall(
     { operation, args: describeRequest(call), context, idempotencyKey, run, isFailure },
-    options.contention,
     apply,
   );
 }

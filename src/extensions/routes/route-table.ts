@@ -1,4 +1,3 @@
-import { Contention } from '../contention/contention.js';
 import { matchSegments, splitPath, toPathRank, type PathParameters } from './paths.js';
 import type { Route } from './route.js';
 
@@ -9,8 +8,6 @@ export interface RouteMatch {
 
 /** The routes of one version of a project. The router of the HTTP server cannot hold them, because it is fixed once it listens. */
 export class RouteTable {
-  /** Different routes can conflict over the same rows, so all of them wait in one queue. */
-  readonly contention = new Contention();
   readonly #entries: readonly { readonly route: Route; readonly segments: readonly string[] }[];
 
   constructor(routes: readonly Route[]) {

@@ -116,7 +116,6 @@ async function serve(
     admit(route, request.method, context);
     response = await callRoute(match, routeRequest, {
       context,
-      contention: routes.contention,
       decideErrorStatus,
     });
   } catch (error) {

@@ -74,7 +74,7 @@ async function call(delayMs: number, { name, field, increments, durationMs }: Co
     onConflict: (conflict) => conflicts.push(conflict),
   }).then(
     () => clock.now() - calledAt,
-    (error) => error.code,
+    (error) => error.code ?? error.name,
   );
 }
 
@@ -143,5 +143,17 @@ test('calls that cannot finish give up their turns, and end as conflicts', async
   // The 30 s until the last deadline have room for 100 turns.
   expect(row[tax]).toBeGreaterThan(95);
   expect(conflicts).toContainEqual({ name: 'raise', space: 'employees', outcome: 'failed' });
+  expect(contention.turns.isEmpty).toBe(true);
+});
+
+test('a call is refused if 10,000 calls wait for a turn', async () => {
+  const waiting = sleep(1_000);
+  for (let index = 0; index < 10_000; index++) void contention.limitWaiting(async () => void (await waiting));
+  const bursts = [0, 2_000].map((delayMs) => Promise.all([1, 2, 3].map(() => call(delayMs, writer))));
+  await vi.runAllTimersAsync();
+  expect(await Promise.all(bursts)).toEqual([
+    [10, 20, 'OverloadedError'],
+    [10, 20, 30],
+  ]);
   expect(contention.turns.isEmpty).toBe(true);
 });

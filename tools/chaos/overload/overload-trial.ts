@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { percentile } from '../../testkit/percentile.js';
 import type { Check } from '../checks/check.js';
-import { checkNodeErrors, type TrialOptions } from '../trial.js';
+import { checkNodeErrors, type TrialOptions } from '../trials/trial.js';
 import {
   type DisturbanceName,
   disturbances,

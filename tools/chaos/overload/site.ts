@@ -4,7 +4,7 @@ import { type Adjust, sectionOf, writeOperations } from '../../testkit/private-c
 import { startGateway } from '../../testkit/project-commands.js';
 import { waitForSchema } from '../../testkit/wait-for-schema.js';
 import { waitFor } from '../../testkit/wait-for.js';
-import type { SiteOptions } from '../trial.js';
+import type { SiteOptions } from '../trials/trial.js';
 import { overloadOperations, overloadSpaces } from './workloads.js';
 
 /** Three nodes, and the gateways. */

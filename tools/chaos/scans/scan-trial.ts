@@ -5,7 +5,7 @@ import { percentile } from '../../testkit/percentile.js';
 import { SeededRandom } from '../../testkit/random.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
 import type { Check } from '../checks/check.js';
-import { checkNodeErrors, type TrialOptions } from '../trial.js';
+import { checkNodeErrors, type TrialOptions } from '../trials/trial.js';
 import { itemsPerOwner } from './dataset.js';
 import { Disturbances } from './disturbances.js';
 import { type Outcome, Scanner, scanKinds } from './scanner.js';

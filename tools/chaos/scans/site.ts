@@ -14,7 +14,7 @@ import {
 } from '../../testkit/sharded-nodes.js';
 import { Tokens } from '../../testkit/tokens.js';
 import { waitFor } from '../../testkit/wait-for.js';
-import type { SiteOptions } from '../trial.js';
+import type { SiteOptions } from '../trials/trial.js';
 import { declareSpaces, families, firstShape, generateTables, member } from './dataset.js';
 
 export interface Caller {

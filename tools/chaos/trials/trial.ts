@@ -1,9 +1,9 @@
-import type { DisposeStack } from '../../src/base/dispose-stack.js';
-import type { Terminal } from '../../src/base/terminal.js';
-import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
-import { findLogErrors } from '../testkit/log-errors.js';
-import type { PrivateCluster } from '../testkit/private-cluster.js';
-import type { Check } from './checks/check.js';
+import type { DisposeStack } from '../../../src/base/dispose-stack.js';
+import type { Terminal } from '../../../src/base/terminal.js';
+import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
+import { findLogErrors } from '../../testkit/log-errors.js';
+import type { PrivateCluster } from '../../testkit/private-cluster.js';
+import type { Check } from '../checks/check.js';
 
 /* What the trials with a cluster of their own share: `--scans` and `--overload`. */
 
