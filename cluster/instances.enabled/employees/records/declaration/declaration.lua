@@ -34,6 +34,20 @@ local function parse_spaces(given, report, has_text_times)
     return spaces
 end
 
+-- Parsing is rare and never yields. Compiling its many short loops would take longer than interpreting them.
+local function parse_without_jit(...)
+    if not jit.status() then
+        return parse_spaces(...)
+    end
+    jit.off()
+    local is_done, result = pcall(parse_spaces, ...)
+    jit.on()
+    if not is_done then
+        error(result, 0)
+    end
+    return result
+end
+
 -- Returns {name -> space} of the spaces without a mistake, and all mistakes as problems (declaration/problems.lua).
 -- `has_text_times` is from catalog/layout.lua.
 function declaration.parse(given, has_text_times)
@@ -42,7 +56,7 @@ function declaration.parse(given, has_text_times)
     local function report(path, message)
         mistakes[#mistakes + 1] = message and problems.at(path, message) or nil
     end
-    for _, space in ipairs(parse_spaces(given, report, has_text_times)) do
+    for _, space in ipairs(parse_without_jit(given, report, has_text_times)) do
         valid[space.name] = space
     end
     for _, mistake in ipairs(mistakes) do

@@ -2,6 +2,7 @@
 -- as that of src/records/declaration/hash.ts.
 local digest = require('digest')
 local entries = require('records.declaration.entries')
+local msgpack = require('msgpack')
 local pickle = require('pickle')
 
 local hash = {}
@@ -41,20 +42,35 @@ local function is_hashed(key, item, collection)
 end
 
 -- Returns a string for a YAML value that does not depend on the order of keys. A list is encoded as a map from its positions.
-local function encode(value)
+-- `encode_item` replaces this function for the items of the value.
+local function encode(value, encode_item)
     if type(value) ~= 'table' then
         return encode_scalar(value)
     end
     local pair_hashes = {}
     for key, item in pairs(value) do
         if is_hashed(key, item, value) then
-            table.insert(pair_hashes, digest.sha1_hex(encode(tostring(key)) .. encode(item)))
+            table.insert(pair_hashes, digest.sha1_hex(encode(tostring(key)) .. (encode_item or encode)(item)))
         end
     end
     table.sort(pair_hashes)
     return '{' .. table.concat(pair_hashes) .. '}'
 end
 jit.off(encode)
+
+-- {MessagePack of a space -> its encoding} for the last declaration. A release mostly changes one of many spaces.
+local last_encodings = {}
+
+local function encode_spaces(essence)
+    local encodings = {}
+    local encoded = encode(essence, function(space)
+        local packed = msgpack.encode(space)
+        encodings[packed] = last_encodings[packed] or encode(space)
+        return encodings[packed]
+    end)
+    last_encodings = encodings
+    return encoded
+end
 
 -- Returns the part of a declaration that is hashed: a copy without labels, and without the initial rows, which matter only to a
 -- new space.
@@ -74,7 +90,7 @@ end
 ---@param access any
 ---@return string
 function hash.compute(declaration, access)
-    local encoded = encode(hash.extract_essence(declaration))
+    local encoded = encode_spaces(hash.extract_essence(declaration))
     if type(access) == 'table' then
         encoded = encoded .. encode(access)
     end
