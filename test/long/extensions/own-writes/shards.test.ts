@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useShardedCluster } from '../../../support/sharded-cluster.js';
@@ -8,6 +8,13 @@ import { buildOperations, runQuery, runScript, type Script, type ScriptOptions }
 /* The bucket of an id is `id % 30 + 1`, and shard-a begins with the buckets 1 to 15. */
 
 const spaces = {
+  notes: {
+    sharding_key: ['id'],
+    fields: [
+      { name: 'id', type: 'unsigned' },
+      { name: 'order_id', type: 'unsigned', references: 'orders' },
+    ],
+  },
   orders: {
     sharding_key: ['id'],
     fields: [
@@ -118,4 +125,15 @@ test('a bucket can move while the code runs', async () => {
     return Promise.all([orders.get(1), orders.get(id)]);
   });
   expect(result).toMatchObject([{ total: 5 }, { total: 6 }]);
+});
+
+test('a retry gets its result while the shard of a referenced row is down', async () => {
+  const addNote =
+    'mutation { addNote(input: { id: 9, orderId: 21, idempotencyKey: "note" }) { note { id } } }';
+  const hurried = await startWithTokens(cluster().nodes, { REQUEST_TIMEOUT_MS: '1000' });
+  onTestFinished(() => hurried.stop());
+  const added = { data: { addNote: { note: { id: '9' } } } };
+  expect(await caller.post(addNote)).toEqual(added);
+  await cluster().nodes.kill('b1');
+  expect(await (await hurried.as({ sub: 'ann' })).post(addNote)).toEqual(added);
 });
