@@ -31,6 +31,8 @@ local schema_version, share
 local parsed_by_hash = {}
 -- {hash -> variant} of the stored declarations, when follow_stored() last saw them.
 local stored_variants = {}
+-- {parsed spaces -> variant} for those of `parsed_by_hash` that come from the config.yaml of this node.
+local configured_variants = setmetatable({}, {__mode = 'k'})
 -- The hashes of the stored declarations, as one text, when follow_stored() last saw them.
 local stored_hashes
 -- {hash -> list of parsed spaces} of those declarations, and of the declarations that were removed last. A request of several calls
@@ -49,6 +51,7 @@ function spaces.configure(parsed, found)
     -- The next release needs this declaration as an earlier one. A mistake can be in the initial rows, which are not stored.
     if #found == 0 then
         remember_parsed(own_file.hash, parsed)
+        configured_variants[parsed] = own_file.variant
     end
     spaces.parsed, mistakes, schema_version = parsed, found, nil
     formats.announce()
@@ -119,7 +122,8 @@ function spaces.follow_stored()
     for i, entry in ipairs(stored.list()) do
         hashes[i] = entry.hash
         variants[entry.hash] = entry.variant
-        if entry.variant ~= stored_variants[entry.hash] then
+        local is_parsed_already = entry.variant ~= nil and entry.variant == configured_variants[parsed_by_hash[entry.hash]]
+        if entry.variant ~= stored_variants[entry.hash] and not is_parsed_already then
             parsed_by_hash[entry.hash] = nil
             spaces.invalidate()
         end
