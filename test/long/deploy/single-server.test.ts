@@ -117,17 +117,21 @@ describe('setup on one server', needs('Tarantool 3', 'network namespaces', 'syst
     await expectNothingLost('db1');
   });
 
-  test('growing to three hosts fails no request, and keeps the passwords and the archive', async () => {
-    await waitForBase();
-    const identity = await readIdentity();
-    await putCertificate('db2');
-    await run(`${setup} db1 db2 db3`);
-    await expectNothingLost('db1', `${deploy} install`);
-    expect(await readIdentity()).toEqual(identity);
-    await waitForCatchUp();
-  });
+  test(
+    'growing to three hosts fails no request, and keeps the passwords and the archive',
+    needs('BEFORE_RELEASE=1'),
+    async () => {
+      await waitForBase();
+      const identity = await readIdentity();
+      await putCertificate('db2');
+      await run(`${setup} db1 db2 db3`);
+      await expectNothingLost('db1', `${deploy} install`);
+      expect(await readIdentity()).toEqual(identity);
+      await waitForCatchUp();
+    },
+  );
 
-  test('the other hosts serve all rows after the loss of the first', async () => {
+  test('the other hosts serve all rows after the loss of the first', needs('BEFORE_RELEASE=1'), async () => {
     await hosts.network.unplug('db1');
     await expectNothingLost('db2');
   });

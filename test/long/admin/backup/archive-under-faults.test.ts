@@ -13,7 +13,7 @@ const tarantool = await findTestTarantool();
 
 test(
   'an archive restores 20 random moments of a run with faults and the destroyed cluster, and then exits as the archive of another cluster',
-  needs('Tarantool 3'),
+  needs('Tarantool 3', 'BEFORE_RELEASE=1'),
   async ({ annotate }) => {
     const directory = await mkdtemp(join(tmpdir(), 'archive-test-'));
     onTestFinished(() => rm(directory, { recursive: true, force: true }));
