@@ -75,7 +75,9 @@ export class LiveLists {
 
   async #joinLate(): Promise<void> {
     await delay(joinAfterMs, undefined, { signal: this.#ending.signal }).catch(() => undefined);
-    this.#follow('late subscriber', await this.#load());
+    const list = await this.#load();
+    // Under writes, even one page can be newer than its cursor: a busy node stops a list early, and a later call continues it.
+    this.#follow('late subscriber', { ...list, isSnapshot: false });
   }
 
   #load(): Promise<List> {
