@@ -70,7 +70,7 @@ export class BenchCluster {
     }: {
       readonly walMode?: string;
       readonly memoryBytes?: number;
-      /** Of the nodes. Default: three. */
+      /** The names of the nodes. By default, the cluster has three. */
       readonly names?: readonly string[];
       readonly spaces?: object;
       readonly [setting: string]: unknown;

@@ -12,7 +12,7 @@ import {
 import { type Ledger, formatOrderEntry, formatPaymentEntry } from './conditions.js';
 
 export interface OrderRequest {
-  /** Its only field has the alias `result`. */
+  /** A GraphQL document whose only root field has the alias `result`. */
   readonly query: string;
   readonly variables: Readonly<Record<string, unknown>>;
   /** The code of the error that is the correct response. */

@@ -18,7 +18,7 @@ export interface OrderSystem {
 }
 
 export interface Responses {
-  /** Of the correct responses. */
+  /** The latency of each correct response. */
   readonly latenciesMs: number[];
   /** The code or the problem of each other response. */
   readonly failures: string[];

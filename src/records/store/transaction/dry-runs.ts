@@ -21,7 +21,7 @@ export interface DryRunScope {
   readonly onFailure: (error: unknown) => void;
 }
 
-/** Is not called while a run is open, because a choice visits all steps of a space. */
+/** Chooses the steps that a read needs. A choice visits all steps of a space, so none is made while a run is open. */
 export type StepChooser = () => StepChoice;
 
 /** Reads that follow the same steps, and share a dry run. */

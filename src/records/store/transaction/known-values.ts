@@ -76,7 +76,7 @@ export function arePlainlyEqual(value: StoredValue, other: StoredValue, field: S
   return isCollatedAlike ? compareCollated(key, otherKey) === 0 : key === otherKey;
 }
 
-/** Of a stored row, only the key by which the step finds the row is known. */
+/** Returns a field's value in the row of a step, or null if it is unknown. A step tells only the key of a stored row. */
 function findKnownValue(step: WriteStep, field: SpaceField): StoredValue {
   if (step.kind === 'add') return step.values[field.index] ?? null;
 
