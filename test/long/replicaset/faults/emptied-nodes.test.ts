@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
+import { insertRows } from '../../../support/insert-rows.js';
 import { needs } from '../../../support/needs.js';
 import { employeesOn, waitForReplication } from '../../../support/replication.js';
 import { add } from '../../../support/writes.js';
@@ -69,12 +70,11 @@ test(
   'a node whose source dies while it copies the data joins the next leader',
   needs('Tarantool 2'),
   async () => {
+    // The copy must take longer than the test needs to notice it.
+    const row = `{id, 'Copied', 'Worker', 1}`;
+    await insertRows(cluster(), { space: 'employees', first: 1_000, last: 100_000, row });
     const leader = await cluster().waitForLeader();
     const follower = cluster().names.find((name) => name !== leader) ?? '';
-    // The copy must take longer than the test needs to notice it.
-    const fill = `box.atomic(function(first) for id = first, first + 9999 do
-    box.space.employees:insert({id, 'Copied', 'Worker', 1}) end end, ...)`;
-    for (let id = 1000; id < 100_000; id += 10_000) await cluster().evaluate(leader, fill, id);
     await waitForReplication(cluster());
     await cluster().kill(follower);
     await cluster().wipe(follower);
