@@ -30,16 +30,21 @@ export function createOverwritingSetter(name: string): (value: unknown) => void 
 }
 
 function createAccessor(name: string, position: number, read: (row: Row) => unknown): PropertyDescriptor {
+  const overwrite = createOverwritingSetter(name);
   return {
     configurable: true,
     enumerable: true,
     get(this: ObservedRow) {
       const { row, use, values } = this[sourceKey];
       use.isLock = false;
-      values[position] ??= read(row);
+      if (!(position in values)) values[position] = read(row);
       return values[position];
     },
-    set: createOverwritingSetter(name),
+    set(this: ObservedRow, value: unknown) {
+      // The accessors of a sealed row cannot be replaced.
+      if (Object.isSealed(this)) this[sourceKey].values[position] = value;
+      else overwrite.call(this, value);
+    },
   };
 }
 

@@ -136,6 +136,8 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
       row.title = 'B';
       row.views += 1;
       delete row.terms;
+      Object.seal(row);
+      row.code = null;
       await db.shops.update(id, row);
       const printed = inspect(Object.freeze(row));
       return [
