@@ -45,6 +45,14 @@ describe('the log of operations', () => {
     expect(lines).toEqual([]);
   });
 
+  test('names the code and the space of a conflict that the client gets', () => {
+    const { run, lines } = observe();
+    const tracker = run(rise);
+    tracker.reportConflict({ name: 'sell', space: 'shops', outcome: 'repeated' });
+    tracker.reportConflict({ name: 'sell', space: 'shops', outcome: 'failed' });
+    expect(lines.map((line) => JSON.stringify(line))).toEqual([expect.stringMatching(/"sell".*"shops"/)]);
+  });
+
   test('has name and hash of an operation that the service failed, and no personal data', () => {
     const { run, lines } = observe();
     run(rise, { durationMs: 12.34, codes: ['OUTCOME_UNKNOWN'] });
