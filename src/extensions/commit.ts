@@ -80,6 +80,7 @@ export async function commitCall<Value, Outcome>(
   const { contention, clock, deadlineAt, tracker } = context;
   return runSerializable(run, {
     name,
+    idempotencyKey,
     contention,
     clock,
     deadlineAt,

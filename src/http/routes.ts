@@ -19,6 +19,7 @@ import { addOperationsRoute, operationsPath } from './expensive-operations-route
 import { addDenialsRoute, denialsPath } from './pages/denials-route.js';
 import { addPages, schemaPath, spaceDescriptionsPath } from './pages/pages.js';
 import { addProjectRoutes, isPublicWebhook } from './project-routes/project-routes.js';
+import { RequestPacer } from './request-pacer.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
 import { addTaskRoutes, type ConsoleTasks, tasksPath } from './tasks-route.js';
@@ -99,15 +100,21 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   if (options.taskRunner !== undefined) addTaskRoutes(app, options.taskRunner, origins);
   addExportRoute(app, options);
   addImportRoute(app, options);
-  addProjectRoutes(app, options);
-  addGraphQLRoutes(app, options);
+  const pacer = new RequestPacer(options);
+  app.server.on('connection', () => pacer.noteConnection());
+  addProjectRoutes(app, { ...options, pacer });
+  addGraphQLRoutes(app, { ...options, pacer });
   return app;
 }
 
-function addGraphQLRoutes(app: FastifyInstance, options: GraphQLRouteOptions): void {
+function addGraphQLRoutes(
+  app: FastifyInstance,
+  options: GraphQLRouteOptions & { readonly pacer: RequestPacer },
+): void {
   app.route({
     method: ['GET', 'POST'],
     url: graphqlPath,
+    preHandler: options.pacer.pace,
     handler: (request, reply) => serveGraphQL(request, reply, options),
   });
   app.route({

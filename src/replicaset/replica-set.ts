@@ -25,6 +25,8 @@ export interface ReplicaSetRequestOptions {
 }
 
 export interface RetriedWriteOptions extends ReplicaSetRequestOptions {
+  /** Keeps a client's retry from overtaking other writes after an overload. */
+  readonly idempotencyKey?: string;
   /** Called with the attempts that have failed, if any, just before the write resolves. */
   readonly onRetried?: (attempts: readonly FailedAttempts[]) => void;
 }

@@ -23,6 +23,7 @@ export interface RoutedRequest {
   /** The name of the stored function to call. */
   readonly fn: string;
   readonly args: readonly unknown[];
+  readonly idempotencyKey: string | null;
   readonly target: ReadTarget;
   /** Monotonic milliseconds, like `deadlineAt`. */
   readonly startedAt: number;
@@ -44,7 +45,13 @@ export interface RoutedRequest {
 }
 
 export function createRequest(
-  { kind, fn, args, startedAt }: Pick<RoutedRequest, 'kind' | 'fn' | 'args' | 'startedAt'>,
+  {
+    kind,
+    fn,
+    args,
+    idempotencyKey,
+    startedAt,
+  }: Pick<RoutedRequest, 'kind' | 'fn' | 'args' | 'idempotencyKey' | 'startedAt'>,
   {
     target,
     deadlineAt,
@@ -57,6 +64,7 @@ export function createRequest(
     kind,
     fn,
     args,
+    idempotencyKey,
     target,
     startedAt,
     deadlineAt,

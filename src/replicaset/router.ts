@@ -6,6 +6,7 @@
  * | --- | --- | --- |
  * | choosing | chooses a node in the current view, synchronously before the call | calling, or waiting |
  * | waiting | in the bounded queue, until there is a node | choosing; failed at the deadline, or when the client cancels |
+ * | throttled | a write waits, because the leader has enough unanswered writes | choosing; failed shortly before the deadline |
  * | calling | sent to one node | answered; or, by the rules of retry-policy.ts, backoff or failed |
  * | backoff | for some milliseconds, because the node could not serve it | choosing |
  *
@@ -42,6 +43,7 @@ import {
 import type { WaitResult, RequestBuffer } from './request-buffer.js';
 import { decideRetry } from './retry-policy.js';
 import { chooseNode, type NodeChoice } from './selection.js';
+import { Throttle } from './throttle.js';
 import type { ReplicaSetTracker } from './tracker.js';
 import { isSetUp } from './view.js';
 
@@ -76,9 +78,18 @@ interface Attempt {
  */
 const maxRequestsInFlight = 10_000;
 
+/**
+ * A write takes longer the more writes await their quorum. With thousands, a leader misses its heartbeats, and is deposed. These slots
+ * allow 25,000 writes a second if a commit takes 10 ms.
+ */
+const writeSlots = 256;
+/** The part of its time that a write may wait for a slot. If it were sent just before its deadline, its outcome would be unknown. */
+const maxThrottledShare = 0.9;
+
 export class Router implements ReplicaSet {
   readonly #deps: RouterDeps;
   readonly #counters = new RequestCounters();
+  readonly #writeThrottle: Throttle;
   readonly #callListeners = new Set<(call: FinishedCall) => void>();
   readonly #waitListeners = new Set<(wait: FinishedWait) => void>();
   /** The number of calls that any replica could serve, for round-robin. */
@@ -87,6 +98,7 @@ export class Router implements ReplicaSet {
 
   constructor(deps: RouterDeps) {
     this.#deps = deps;
+    this.#writeThrottle = new Throttle({ clock: deps.clock, slots: writeSlots });
   }
 
   get counts(): RequestCounts {
@@ -111,13 +123,13 @@ export class Router implements ReplicaSet {
     if (target.kind === 'node' && !nodes.has(target.name)) {
       return Promise.reject(new UnknownNodeError(target.name, [...nodes.keys()]));
     }
-    const call = { kind: 'read', fn, args, startedAt: this.#deps.clock.now() } as const;
+    const call = { kind: 'read', fn, args, idempotencyKey: null, startedAt: this.#deps.clock.now() } as const;
     return this.#runAndCount(createRequest(call, options));
   }
 
   write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply> {
-    const { deadlineAt, signal = null, onRetried } = options;
-    const call = { kind: 'write', fn, args, startedAt: this.#deps.clock.now() } as const;
+    const { deadlineAt, signal = null, idempotencyKey = null, onRetried } = options;
+    const call = { kind: 'write', fn, args, idempotencyKey, startedAt: this.#deps.clock.now() } as const;
     return this.#runAndCount(createRequest(call, { target: leaderTarget, deadlineAt, signal }), onRetried);
   }
 
@@ -155,6 +167,13 @@ export class Router implements ReplicaSet {
         // The view can have changed: choose again in the synchronous block that sends the call.
         choice = this.#chooseNode(request);
       }
+      if (request.kind === 'write' && choice.kind === 'use' && !this.#writeThrottle.tryAcquire()) {
+        freeQueueSlot?.();
+        freeQueueSlot = null;
+        await this.#waitForWriteSlot(request);
+        choice = this.#chooseNode(request);
+        if (choice.kind !== 'use') this.#writeThrottle.release();
+      }
       if (choice.kind !== 'use') {
         freeQueueSlot?.();
         if (choice.kind === 'fail') throw this.#createUnavailableFailure('failed', request, choice.message);
@@ -165,6 +184,7 @@ export class Router implements ReplicaSet {
       const attempt = this.#createAttempt(request, choice.node);
       try {
         let pendingReply = this.#call(attempt.node, request);
+        if (request.kind === 'write') pendingReply.then(this.#freeWriteSlot, this.#freeWriteSlot);
         if (freeQueueSlot !== null) pendingReply = pendingReply.finally(freeQueueSlot);
         const reply = await pendingReply;
         this.#publishCall(request, attempt, null);
@@ -251,6 +271,22 @@ export class Router implements ReplicaSet {
         return result satisfies never;
     }
   }
+
+  /** Resolves when the write has a slot, which the caller must free. */
+  async #waitForWriteSlot(request: RoutedRequest): Promise<void> {
+    const { clock, tracker } = this.#deps;
+    const { idempotencyKey: key, signal } = request;
+    const now = clock.now();
+    const deadlineAt = now + maxThrottledShare * (request.deadlineAt - now);
+    const result = await this.#writeThrottle.acquire({ key, deadlineAt, signal });
+    if (result === 'acquired') return;
+    if (result === 'cancelled') throw createCancelledFailure(request);
+    if (tracker.view.leader === null) throw this.#createExpiredFailure(request);
+    const error = new OverloadedError('The leader gets more writes than it can commit');
+    throw new RequestFailure('refused', error, request);
+  }
+
+  readonly #freeWriteSlot = (): void => this.#writeThrottle.release();
 
   /** Counts an attempt and sends its call. */
   #call(node: string, request: RoutedRequest): Promise<Reply> {

@@ -1,4 +1,5 @@
 import { runWithTimeout, type Clock } from '../../base/clock.js';
+import type { FastLane } from '../../base/fast-lane.js';
 import type { ObservedConflict } from '../../observability/operation-observer.js';
 import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../../records/model/errors.js';
 import {
@@ -12,7 +13,7 @@ import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
 import { isExclusive, uniteClaims, type Claim, type Claims } from './claims.js';
 import type { Contention } from './contention.js';
-import type { Turn } from './turns.js';
+import { toOvertakingTicket, type Turn } from './turns.js';
 
 /*
  * Optimistic concurrency for serializable code. A run logs its reads, and sends them with its writes to the leader. If a read now has
@@ -49,6 +50,7 @@ export interface FinishedRun<T> {
 interface SerializableOptions {
   /** The name of the operation. */
   readonly name: string;
+  readonly idempotencyKey: string;
   readonly contention: Contention;
   readonly clock: Clock;
   readonly deadlineAt: number;
@@ -84,6 +86,8 @@ class SerializableCall<T> {
   #reads: SeenRead[] = [];
   #previousReads: readonly SeenRead[] = [];
   #finishedRun: FinishedRun<T> | undefined;
+  /** True if the call goes before the backlog of an overload. */
+  #isOvertaking = false;
   #hasEnded = false;
 
   constructor(run: (log: ReadLog) => Promise<FinishedRun<T>>, options: SerializableOptions) {
@@ -99,7 +103,7 @@ class SerializableCall<T> {
       return await this.#attemptUntilCommitted();
     } catch (thrown) {
       const error = this.#isTimeoutByContention(thrown) ? this.#createConflictError() : thrown;
-      if (error instanceof ConflictError) this.#reportConflict('failed');
+      if (error instanceof ConflictError) this.#noteFailure();
       throw error;
     } finally {
       this.#hasEnded = true;
@@ -206,13 +210,19 @@ class SerializableCall<T> {
   }
 
   #replaceTurn(wanted: Pick<Turn, 'claims' | 'isGuess'>): void {
-    const { name: operation, contention } = this.#options;
+    const { name: operation, idempotencyKey, contention, clock } = this.#options;
     const previous = this.#turn;
+    if (previous === undefined) {
+      const lanes = contention.turns.listFastLanes(wanted.claims);
+      this.#isOvertaking = lanes.some((lane) => lane.tryEnter(idempotencyKey, clock.now()));
+    }
+    const ticket = this.#isOvertaking ? toOvertakingTicket(this.#ticket) : this.#ticket;
+
     let begin!: () => void;
     const begun = new Promise<void>((resolve) => {
       begin = resolve;
     });
-    this.#turn = { ...wanted, operation, ticket: this.#ticket, begin };
+    this.#turn = { ...wanted, operation, ticket, begin };
     contention.turns.enqueue(this.#turn, previous);
     this.#turnBegun = contention.turns.isRunning(this.#turn)
       ? begun
@@ -227,9 +237,22 @@ class SerializableCall<T> {
       this.#getTimeLeftMs(),
       () => this.#createDeadlineError(),
     );
+    if (!this.#isOvertaking) {
+      for (const lane of this.#listFastLanes()) lane.noteBacklogMove(clock.now());
+    }
     if (this.#getTimeLeftMs() < turnMarginFactor * contention.estimateTurnMs(name))
       throw this.#createDeadlineError();
     this.#resumedAt = clock.now();
+  }
+
+  #listFastLanes(): readonly FastLane[] {
+    return this.#turn === undefined ? [] : this.#options.contention.turns.listFastLanes(this.#turn.claims);
+  }
+
+  #noteFailure(): void {
+    const { idempotencyKey, clock } = this.#options;
+    for (const lane of this.#listFastLanes()) lane.noteFailure(idempotencyKey, clock.now());
+    this.#reportConflict('failed');
   }
 
   #noteProgress(): void {

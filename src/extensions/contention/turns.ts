@@ -1,3 +1,4 @@
+import { FastLane } from '../../base/fast-lane.js';
 import { excludeEachOther, invalidates, isExclusive, type Claim, type Claims } from './claims.js';
 import { RecentClaims } from './recent-claims.js';
 
@@ -18,7 +19,11 @@ interface ReadQueue {
   readonly running: Set<Turn>;
   /** In the order of their tickets. */
   readonly waiting: Turn[];
+  readonly fastLane: FastLane;
 }
+
+/** Returns the ticket of a call that overtakes: it is below all others, but keeps the order among such calls. */
+export const toOvertakingTicket = (ticket: number): number => ticket + Number.MIN_SAFE_INTEGER;
 
 /**
  * Locks on reads, within this process. A turn begins when its claims exclude neither a running turn nor a waiting turn of an older call.
@@ -48,6 +53,11 @@ export class TurnQueue {
     return this.#queues.has(key);
   }
 
+  /** Returns the fast lanes of the claimed reads that have a queue. */
+  listFastLanes(claims: Claims): readonly FastLane[] {
+    return [...claims.keys()].flatMap((key) => this.#queues.get(key)?.fastLane ?? []);
+  }
+
   isRunning(turn: Turn): boolean {
     return [...turn.claims.keys()].some((key) => this.#queues.get(key)?.running.has(turn));
   }
@@ -74,7 +84,7 @@ export class TurnQueue {
   enqueue(turn: Turn, previous?: Turn): void {
     if (previous !== undefined) this.#remove(previous);
     for (const key of turn.claims.keys()) {
-      const queue = this.#queues.get(key) ?? { running: new Set(), waiting: [] };
+      const queue = this.#queues.get(key) ?? { running: new Set(), waiting: [], fastLane: new FastLane() };
       this.#queues.set(key, queue);
       const position = queue.waiting.findLastIndex(({ ticket }) => ticket < turn.ticket) + 1;
       queue.waiting.splice(position, 0, turn);

@@ -14,6 +14,7 @@ import type { ServedApi } from '../../graphql/served-api.js';
 import { CancelledError } from '../../replicaset/errors.js';
 import { buildErrorBody, buildOperationSource } from '../operation-request.js';
 import { enableLingeringClose } from '../raw-response.js';
+import type { RequestPacer } from '../request-pacer.js';
 import type { HttpSettings } from '../settings.js';
 import { checkOrigin, checkPermissions, identifyCaller, type AdmissionOptions } from './admission.js';
 import { decideErrorStatus } from './error-statuses.js';
@@ -30,6 +31,7 @@ interface ProjectRoutesOptions
     Pick<Required<HttpSettings>, 'maxRequestBytes' | 'trustedProxies'> {
   readonly api: ServedApi;
   readonly rateLimiter: RateLimiter | null;
+  readonly pacer: RequestPacer;
   readonly logger: Logger;
 }
 
@@ -52,6 +54,7 @@ export function addProjectRoutes(app: FastifyInstance, options: ProjectRoutesOpt
       headers['content-type'] = 'application/octet-stream';
       done();
     });
+    scope.addHook('preHandler', options.pacer.pace);
     // On a keep-alive connection, Node.js would read a refused upload to its end, whatever its size.
     scope.addHook('onSend', ({ raw, socket }, reply, _payload, done) => {
       if (raw.complete) return done();

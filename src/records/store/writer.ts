@@ -38,7 +38,7 @@ export function createWriter(
     // `deadlineAt` is on the monotonic clock of this process, which means nothing to a node.
     const wallClockDeadline = Math.floor(clock.date().getTime() + deadlineAt - clock.now());
     const request = buildWriteRequest(write, attempt, wallClockDeadline);
-    const options = { deadlineAt, signal };
+    const options = { deadlineAt, signal, idempotencyKey: attempt.idempotencyKey };
 
     let reply: Reply;
     try {

@@ -67,6 +67,7 @@ async function call(delayMs: number, { name, field, increments, durationMs }: Co
   const calledAt = clock.now();
   const deadlineAt = calledAt + timeoutMs;
   return runSerializable(run, {
+    idempotencyKey: crypto.randomUUID(),
     name,
     contention,
     clock,
@@ -144,6 +145,14 @@ test('calls that cannot finish give up their turns, and end as conflicts', async
   expect(row[tax]).toBeGreaterThan(95);
   expect(conflicts).toContainEqual({ name: 'raise', space: 'employees', outcome: 'failed' });
   expect(contention.turns.isEmpty).toBe(true);
+});
+
+test('ten seconds after a surge on one row, new calls are fast again', async () => {
+  const slowWriter = { ...writer, durationMs: 100 };
+  void callEvery(50, slowWriter);
+  const steady = callEvery(200, slowWriter);
+  await vi.runAllTimersAsync();
+  expect(findSlowest((await steady).slice(100))).toBeLessThanOrEqual(200);
 });
 
 test('a call is refused if 10,000 calls wait for a turn', async () => {

@@ -30,7 +30,7 @@ const allowedSeconds = 15;
 const maxWatchedSeconds = 40;
 const saturationMs = 2_000;
 /** The best round counts, because the first ones warm up the compilers. */
-const saturationRounds = 3;
+const saturationRounds = 6;
 
 /** Returns the highest latency that counts as usual. The constant covers the scheduling of six processes on one machine. */
 const toLimitMs = (usualMs: number): number => 2 * usualMs + 100;

@@ -41,7 +41,7 @@ export class Traffic {
 
   constructor(workload: Workload, urls: readonly string[]) {
     this.#workload = workload;
-    this.#gateways = urls.map((url) => ({ url, idle: [] }));
+    this.#gateways = urls.slice(0, workload.gatewayCount).map((url) => ({ url, idle: [] }));
   }
 
   /** When the oldest open request was due; Infinity if no request is open. */

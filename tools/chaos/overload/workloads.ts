@@ -50,6 +50,8 @@ export interface LoadRequest {
 export interface Workload {
   /** The number of clients without pauses that use the whole capacity. */
   readonly saturatingClients: number;
+  /** By default, all gateways get requests. */
+  readonly gatewayCount?: number;
   readonly createRequest: (number: number) => LoadRequest;
 }
 
@@ -71,14 +73,23 @@ function readOrWrite(number: number): LoadRequest {
   return createMutation('addSale(input: { number: $number, tax: 0 }) { sale { id } }', number);
 }
 
-export const workloadNames = ['plain', 'mutations', 'settings', 'hot-row', 'routes', 'tasks'] as const;
+export const workloadNames = [
+  'plain',
+  'mutations',
+  'settings',
+  'hot-row',
+  'shared-row',
+  'routes',
+  'tasks',
+] as const;
 export type WorkloadName = (typeof workloadNames)[number];
 
 export const workloads: Readonly<Record<WorkloadName, Workload>> = {
   plain: { saturatingClients: 64, createRequest: readOrWrite },
   mutations: { saturatingClients: 64, createRequest: callMutation('sell') },
   settings: { saturatingClients: 512, createRequest: callMutation('sellSlowly') },
-  'hot-row': { saturatingClients: 8, createRequest: callMutation('sellAndCount') },
+  'hot-row': { saturatingClients: 8, gatewayCount: 1, createRequest: callMutation('sellAndCount') },
+  'shared-row': { saturatingClients: 8, createRequest: callMutation('sellAndCount') },
   routes: {
     saturatingClients: 64,
     createRequest: (number) => ({ path: '/routes/sales', body: String(number), isWrite: true }),

@@ -88,6 +88,38 @@ function failing(name: string, code: NodeErrorCode, times = Infinity): number[] 
   return calledAt;
 }
 
+describe('of 300 simultaneous writes', () => {
+  let endings: Ending[];
+  beforeEach(async () => {
+    await cluster.start(...aLeads);
+    endings = Array.from({ length: 300 }, () => write({ forMs: 1_000 }));
+    await pass(0);
+  });
+
+  it('the leader gets 256, and one more for each answer; a read does not wait', async () => {
+    const { calls } = cluster.node('a');
+    expect(calls).toHaveLength(256);
+    const called = answering('a');
+    read();
+    calls[0]?.answer(done);
+    await pass(0);
+    expect(called).toEqual(['records.get', ...Array.from({ length: 44 }, () => 'records.write')]);
+  });
+
+  it('those that were not sent in time are known not to be applied', async () => {
+    await pass(900 + lastLookMs);
+    expect(endings.filter(({ error }) => error instanceof OverloadedError)).toHaveLength(44);
+  });
+
+  it('all reach the next leader once', async () => {
+    const called = answering('b');
+    await cluster.say(...bLeads);
+    await pass(500);
+    expect(endings.filter(({ reply }) => reply === done)).toHaveLength(300);
+    expect(called).toHaveLength(300);
+  });
+});
+
 describe('a request for the leader', () => {
   it('is sent to the leader with its arguments and deadline', async () => {
     await cluster.start(...aLeads);

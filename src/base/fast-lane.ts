@@ -1,0 +1,57 @@
+/*
+ * Ends an overload when its cause ends. A queue that serves in order stays slow for everybody until it has worked off its backlog, which
+ * takes far longer than the surge did. So new requests may overtake a long backlog, which then gets only the spare capacity.
+ *
+ * | state | new requests | entered when |
+ * | --- | --- | --- |
+ * | unneeded | queue up | at first; the owner replaces the lane when its queue is empty |
+ * | open | overtake | a request has run out of time in the queue |
+ * | closed | queue up, for `closedMs` | the backlog has lacked its share for `maxStarvedMs` |
+ *
+ * A starved backlog shows that there is no spare capacity, as with many clients that each wait for their response. Overtaking would then only
+ * make the oldest requests fail.
+ */
+
+/** The share of the backlog is a quarter of the requests that are served. */
+const overtakersPerMove = 3;
+/** Far longer than the bursts of a usual load. */
+const maxStarvedMs = 1_000;
+/** Without spare capacity, overtaking thus prolongs the other waits by about a third. */
+const closedMs = 4_000;
+/** A few megabytes. */
+const maxFailedKeys = 50_000;
+
+/** Decides which requests overtake the backlog of one queue. */
+export class FastLane {
+  /** The idempotency keys of the requests that have given up. Their retries are still a part of the backlog. */
+  readonly #failedKeys = new Set<string>();
+  #opensAt = Infinity;
+  /** The number of requests that have overtaken beyond their share, and when it was last 0. */
+  #excess = 0;
+  #balancedAt = -Infinity;
+
+  /** Returns true if a request that arrives now overtakes the backlog. Closes the lane if the backlog starves. */
+  tryEnter(key: string | null, now: number): boolean {
+    if (now < this.#opensAt) return false;
+    if (now - this.#balancedAt > maxStarvedMs) {
+      this.#excess = 0;
+      this.#opensAt = now + closedMs;
+      return false;
+    }
+    if (key !== null && this.#failedKeys.has(key)) return false;
+    this.#excess += 1;
+    return true;
+  }
+
+  /** Notes that a request has reached the head of the queue without overtaking. */
+  noteBacklogMove(now: number): void {
+    this.#excess = Math.max(0, this.#excess - overtakersPerMove);
+    if (this.#excess === 0) this.#balancedAt = now;
+  }
+
+  /** Notes that a request has run out of time. Until then nobody overtakes, because that could make a request fail. */
+  noteFailure(key: string | null, now: number): void {
+    if (this.#opensAt === Infinity) this.#opensAt = now;
+    if (key !== null && this.#failedKeys.size < maxFailedKeys) this.#failedKeys.add(key);
+  }
+}

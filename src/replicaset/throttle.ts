@@ -1,0 +1,106 @@
+import type { Clock } from '../base/clock.js';
+import { FastLane } from '../base/fast-lane.js';
+import { DeadlineSet } from '../tarantool/deadline-set.js';
+import type { SwapRemoveMember } from '../tarantool/swap-remove-set.js';
+import type { CancelSignal } from './replica-set.js';
+
+interface ThrottleOptions {
+  readonly clock: Clock;
+  readonly slots: number;
+}
+
+export interface ThrottledRequest {
+  /** The idempotency key, by which a retry is recognized. */
+  readonly key: string | null;
+  /** The monotonic time at which the request stops waiting. */
+  readonly deadlineAt: number;
+  readonly signal: CancelSignal | null;
+}
+
+type ThrottleResult = 'acquired' | 'expired' | 'cancelled';
+
+interface Waiter extends ThrottledRequest, SwapRemoveMember {
+  readonly resolve: (result: ThrottleResult) => void;
+  readonly onAbort: () => void;
+}
+
+/** A semaphore whose waiters have deadlines. They get their slots in order, except after an overload: base/fast-lane.ts. */
+export class Throttle {
+  readonly #options: ThrottleOptions;
+  readonly #backlog = new Set<Waiter>();
+  readonly #overtaking = new Set<Waiter>();
+  readonly #deadlines: DeadlineSet<Waiter>;
+  #fastLane = new FastLane();
+  #usedSlots = 0;
+
+  constructor(options: ThrottleOptions) {
+    this.#options = options;
+    this.#deadlines = new DeadlineSet(options.clock, (waiters) => {
+      for (const waiter of waiters) this.#endWait(waiter, 'expired');
+    });
+  }
+
+  get usedSlots(): number {
+    return this.#usedSlots;
+  }
+
+  get waitingCount(): number {
+    return this.#backlog.size + this.#overtaking.size;
+  }
+
+  /** Takes a slot if one is free and nobody waits. */
+  tryAcquire(): boolean {
+    const isFree = this.waitingCount === 0 && this.#usedSlots < this.#options.slots;
+    if (isFree) this.#usedSlots += 1;
+    return isFree;
+  }
+
+  /** Waits for a slot. Never rejects. */
+  acquire({ key, deadlineAt, signal }: ThrottledRequest): Promise<ThrottleResult> {
+    if (signal?.aborted === true) return Promise.resolve('cancelled');
+    if (this.waitingCount === 0) this.#fastLane = new FastLane();
+
+    return new Promise((resolve) => {
+      const onAbort = (): void => this.#endWait(waiter, 'cancelled');
+      // The deadline set assigns `index`.
+      const waiter: Waiter = { key, deadlineAt, signal, resolve, onAbort, index: -1 };
+      const overtakes = this.#fastLane.tryEnter(key, this.#options.clock.now());
+      const queue = overtakes ? this.#overtaking : this.#backlog;
+      queue.add(waiter);
+      this.#deadlines.add(waiter);
+      signal?.addEventListener('abort', onAbort);
+      this.#grantSlots();
+    });
+  }
+
+  release(count = 1): void {
+    this.#usedSlots -= count;
+    if (this.waitingCount > 0) this.#grantSlots();
+  }
+
+  #grantSlots(): void {
+    const { clock, slots } = this.#options;
+    for (const waiter of this.#overtaking) {
+      if (this.#usedSlots >= slots) return;
+      this.#endWait(waiter, 'acquired');
+    }
+
+    for (const waiter of this.#backlog) {
+      if (this.#usedSlots >= slots) return;
+      this.#fastLane.noteBacklogMove(clock.now());
+      this.#endWait(waiter, 'acquired');
+    }
+  }
+
+  #endWait(waiter: Waiter, result: ThrottleResult): void {
+    this.#backlog.delete(waiter);
+    this.#overtaking.delete(waiter);
+    this.#deadlines.delete(waiter);
+    // A running timer would keep a stopped gateway alive.
+    if (this.waitingCount === 0) this.#deadlines.drain();
+    waiter.signal?.removeEventListener('abort', waiter.onAbort);
+    if (result === 'acquired') this.#usedSlots += 1;
+    if (result === 'expired') this.#fastLane.noteFailure(waiter.key, this.#options.clock.now());
+    waiter.resolve(result);
+  }
+}

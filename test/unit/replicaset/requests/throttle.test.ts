@@ -1,0 +1,84 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Throttle } from '../../../../src/replicaset/throttle.js';
+
+/* A resource that serves 20 requests a second, in simulated time. */
+
+const serviceMs = 100;
+const timeoutMs = 10_000;
+const clock = { now: () => Date.now(), date: () => new Date() };
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+let throttle: Throttle;
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  throttle = new Throttle({ clock, slots: 2 });
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+/** Resolves to true if the request is served. */
+async function attempt(key: string | null): Promise<boolean> {
+  const result = await throttle.acquire({ key, deadlineAt: clock.now() + timeoutMs, signal: null });
+  if (result !== 'acquired') return false;
+  await sleep(serviceMs);
+  throttle.release();
+  return true;
+}
+
+/** Resolves to the latency of a request that is retried until it is served. */
+async function arrive(delayMs: number): Promise<number> {
+  await sleep(delayMs);
+  const key = crypto.randomUUID();
+  const startedAt = clock.now();
+  while (!(await attempt(key))) await sleep(100);
+  return clock.now() - startedAt;
+}
+
+const arriveEvery = (intervalMs: number, count: number) =>
+  Promise.all(Array.from({ length: count }, (_, index) => arrive(index * intervalMs)));
+
+test('ten seconds after a surge, new requests are fast again, although its clients still retry', async () => {
+  const surge = arriveEvery(25, 400);
+  const steady = arriveEvery(125, 320);
+  await vi.runAllTimersAsync();
+  expect(Math.max(...(await surge))).toBeGreaterThan(2 * timeoutMs);
+  expect(Math.max(...(await steady).slice(160))).toBeLessThanOrEqual(2 * serviceMs);
+  expect(throttle.usedSlots).toBe(0);
+});
+
+/** Runs clients that each wait for their response, for a minute. Resolves to the number of failures. */
+async function runClients(count: number): Promise<number> {
+  const endAt = clock.now() + 60_000;
+  let failureCount = 0;
+  async function runClient(): Promise<void> {
+    while (clock.now() < endAt) {
+      if (!(await attempt(null))) failureCount += 1;
+    }
+  }
+  await Promise.all(Array.from({ length: count }, runClient));
+  return failureCount;
+}
+
+test('nothing fails while the queue can serve all requests in order', async () => {
+  const failureCount = runClients(195);
+  await vi.runAllTimersAsync();
+  expect(await failureCount).toBe(0);
+});
+
+test('after a failure, clients that leave no spare capacity do not starve each other', async () => {
+  const failureCount = runClients(100);
+  const impatient = throttle.acquire({ key: null, deadlineAt: clock.now() + 500, signal: null });
+  await vi.runAllTimersAsync();
+  expect([await impatient, await failureCount]).toEqual(['expired', 0]);
+});
+
+test('a cancelled request takes no slot, and leaves no timer', async () => {
+  expect([throttle.tryAcquire(), throttle.tryAcquire(), throttle.tryAcquire()]).toEqual([true, true, false]);
+  const client = new AbortController();
+  const waiting = throttle.acquire({ key: null, deadlineAt: clock.now() + timeoutMs, signal: client.signal });
+  client.abort();
+  throttle.release(2);
+  expect([await waiting, throttle.usedSlots, vi.getTimerCount()]).toEqual(['cancelled', 0, 0]);
+});
