@@ -26,6 +26,8 @@ const stages = {
   serial: { maxWorkers: 1, sequence: { groupOrder: 4 } },
 };
 
+const isBeforeRelease = process.env['BEFORE_RELEASE'] === '1';
+
 interface Project {
   readonly stage: keyof typeof stages;
   readonly timeoutMs: number;
@@ -51,6 +53,11 @@ const project = (
       {
         name: 'tarantool-2',
         description: 'The gate runs this long test on Tarantool 2, even if it has Tarantool 3.',
+      },
+      {
+        name: 'before-release',
+        description: "Like needs('BEFORE_RELEASE=1'), for a whole file.",
+        ...(!isBeforeRelease && { skip: true, meta: { missingNeeds: ['BEFORE_RELEASE=1' as const] } }),
       },
     ],
     testTimeout: timeoutMs,

@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests imports and restores separately.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';

@@ -36,7 +36,7 @@ export class SkipReporter implements Reporter {
   #toResult(module: TestModule): FileResult {
     // Vitest reports a test that was not selected as skipped.
     const selected = [...module.children.allTests()].filter(
-      ({ tags }) => !this.#selectsByTag || tags.length > 0,
+      ({ tags }) => !this.#selectsByTag || tags.includes('tarantool-2'),
     );
     return {
       file: module.relativeModuleId,

@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests nested reads on this version, and releases beside older nodes.
 import { execFileSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

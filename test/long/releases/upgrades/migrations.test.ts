@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests migrations of a local cluster.
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
