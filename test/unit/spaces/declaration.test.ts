@@ -5,7 +5,7 @@ import { getFieldType } from '../../../src/records/values/field-types.js';
 import { declare } from '../../support/spaces.js';
 import { fieldWith } from './declared.js';
 
-/* The problems of a declaration are in test/cluster/spaces/declarations.test.ts, because the nodes report the same. */
+/* The problems of a declaration are in test/long/spaces/declarations.test.ts, because the nodes report the same. */
 
 const id = { name: 'id', type: 'unsigned' };
 

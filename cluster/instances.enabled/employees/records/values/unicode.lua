@@ -1,5 +1,5 @@
 -- What values/texts.lua needs of the Unicode Character Database, version 14.
--- test/cluster/spaces/values-on-nodes.test.ts compares the result with String.prototype.normalize().
+-- test/long/spaces/values-on-nodes.test.ts compares the result with String.prototype.normalize().
 return {
     -- Each line: a combining mark, then pairs of a letter and its composition with that mark.
     composed = [[

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: both versions must pass these tests.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setImmediate } from 'node:timers/promises';

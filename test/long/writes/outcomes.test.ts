@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: both versions must pass these tests.
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, useCluster, withSettings } from '../../support/cluster.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

@@ -1,12 +1,19 @@
+// @module-tag tarantool-2: each version has its own backups.
 import { existsSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { type Adjust, sectionOf } from '../../tools/testkit/private-config.js';
-import { commandFor, expectExit } from '../support/backups.js';
-import { TestCluster } from '../support/cluster.js';
-import { startGateway } from '../support/gateway.js';
-import { findTestTarantool } from '../support/tarantool.js';
-import { type Recorded, readReleased, releasedFile, releases, withConfigOf } from './releases.js';
-import { node } from './stage.js';
+import { type Adjust, sectionOf } from '../../../../tools/testkit/private-config.js';
+import { commandFor, expectExit } from '../../../support/backups.js';
+import { TestCluster } from '../../../support/cluster.js';
+import { startGateway } from '../../../support/gateway.js';
+import { findTestTarantool } from '../../../support/tarantool.js';
+import {
+  type Recorded,
+  readReleased,
+  releasedFile,
+  releases,
+  withConfigOf,
+} from '../../../compatibility/releases.js';
+import { node } from '../../../compatibility/stage.js';
 
 /* The backups that released versions have made, restored by this one. */
 

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: both versions must pass these tests.
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

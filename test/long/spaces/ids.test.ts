@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: both versions must pass these tests.
 import { expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';

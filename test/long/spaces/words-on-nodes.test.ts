@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: both versions must pass these tests.
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: both versions must pass these tests.
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { follow, onLeader, summaryOf, textsOf, withTextSpaces } from '../../support/changes.js';
 import { useCluster } from '../../support/cluster.js';

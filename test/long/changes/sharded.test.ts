@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: both versions must pass these tests.
 import { expect, test } from 'vitest';
 import { decodeList, encodeList } from '../../../src/records/query/cursor.js';
 import { checkChangesByRow } from '../../../tools/testkit/check-changes.js';
