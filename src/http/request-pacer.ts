@@ -8,8 +8,8 @@ import { ClientAbortSignal } from './client-abort-signal.js';
 
 /** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
 const startsPerIteration = 32;
-/** A flood of connections delays the next requests by this many iterations at most. */
-const maxAcceptingIterations = 128;
+/** A flood of connections delays the next requests by this time at most. */
+const maxAcceptingMs = 40;
 /** More than a gateway serves within the longest wait. */
 const maxWaitingRequests = 100_000;
 /** A short request timeout must not make a harmless burst fail. */
@@ -67,13 +67,13 @@ export class RequestPacer {
   #scheduleRelease(): void {
     if (this.#isReleaseScheduled) return;
     this.#isReleaseScheduled = true;
-    setImmediate(() => this.#releaseAfterConnections(maxAcceptingIterations));
+    setImmediate(() => this.#releaseAfterConnections(this.#options.clock.now() + maxAcceptingMs));
   }
 
-  #releaseAfterConnections(iterationsLeft: number): void {
-    if (this.#hasNewConnection && iterationsLeft > 0) {
+  #releaseAfterConnections(latestAt: number): void {
+    if (this.#hasNewConnection && this.#options.clock.now() < latestAt) {
       this.#hasNewConnection = false;
-      setImmediate(() => this.#releaseAfterConnections(iterationsLeft - 1));
+      setImmediate(() => this.#releaseAfterConnections(latestAt));
       return;
     }
     this.#isReleaseScheduled = false;
