@@ -108,7 +108,7 @@ describe('setup on one server', needs('Tarantool 3', 'network namespaces', 'syst
     await annotate(`The longest request took ${longestMs} ms`);
   });
 
-  test('the archive restores a node that has lost its data', needs('BEFORE_RELEASE=1'), async () => {
+  test('the archive restores a node that has lost its data', async () => {
     await waitForCatchUp();
     await hosts.run(
       'db1',
@@ -118,21 +118,17 @@ describe('setup on one server', needs('Tarantool 3', 'network namespaces', 'syst
     await expectNothingLost('db1');
   });
 
-  test(
-    'growing to three hosts fails no request, and keeps the passwords and the archive',
-    needs('BEFORE_RELEASE=1'),
-    async () => {
-      await waitForBase();
-      const identity = await readIdentity();
-      await putCertificate('db2');
-      await run(`${setup} db1 db2 db3`);
-      await expectNothingLost('db1', `${deploy} install`);
-      expect(await readIdentity()).toEqual(identity);
-      await waitForCatchUp();
-    },
-  );
+  test('growing to three hosts fails no request, and keeps the passwords and the archive', async () => {
+    await waitForBase();
+    const identity = await readIdentity();
+    await putCertificate('db2');
+    await run(`${setup} db1 db2 db3`);
+    await expectNothingLost('db1', `${deploy} install`);
+    expect(await readIdentity()).toEqual(identity);
+    await waitForCatchUp();
+  });
 
-  test('the other hosts serve all rows after the loss of the first', needs('BEFORE_RELEASE=1'), async () => {
+  test('the other hosts serve all rows after the loss of the first', async () => {
     await hosts.network.unplug('db1');
     await expectNothingLost('db2');
   });
