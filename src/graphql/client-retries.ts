@@ -18,12 +18,17 @@ const graceMs = 60_000;
  * Checks `idempotencyKeyAgeMs`, the time since the first attempt of a mutation. Returns an error if the nodes can forget the key
  * before the deadline of this retry, and would then apply the mutation again.
  */
-export function checkKeyAge(extensions: Extensions, retention: KeyRetention): GraphQLError | null {
-  const ageMs = extensions?.['idempotencyKeyAgeMs'];
-  if (ageMs === undefined) return null;
-  if (typeof ageMs !== 'number' || ageMs < 0)
+export function checkKeyAge(
+  extensions: Extensions,
+  retention: KeyRetention,
+  { queuedMs }: { readonly queuedMs: number },
+): GraphQLError | null {
+  const sentAgeMs = extensions?.['idempotencyKeyAgeMs'];
+  if (sentAgeMs === undefined) return null;
+  if (typeof sentAgeMs !== 'number' || sentAgeMs < 0)
     return createInputError('idempotencyKeyAgeMs', 'must be a number of milliseconds, 0 or more');
 
+  const ageMs = sentAgeMs + Math.ceil(queuedMs);
   const ttlMs = retention.getIdempotencyTtlMs?.() ?? Infinity;
   const maxAgeMs = Math.min(graceMs, ttlMs - retention.requestTimeoutMs);
   if (ageMs < maxAgeMs) return null;

@@ -28,6 +28,7 @@ export interface GatewayContext
   readonly authenticated: Identity;
   /** True for a subscription that began under an earlier schema, and continues under this schema. */
   readonly isResumed: boolean;
+  readonly queuedMs: number;
 }
 
 /** What a transport knows of an operation before it is parsed. */
@@ -37,6 +38,8 @@ export interface OperationSource extends TransportInfo {
   readonly traceContext?: TraceContext | null;
   /** The value of the header `Idempotency-Key`. */
   readonly idempotencyKey: string | null;
+  /** How long the request has waited in the gateway before its operation began. */
+  readonly queuedMs?: number;
   /** Aborted when the client disconnects. */
   readonly signal: CancelSignal;
   readonly identity: Identity;
@@ -122,6 +125,7 @@ export function createContextFactory(
       identity,
       authenticated: source.identity,
       isResumed,
+      queuedMs: source.queuedMs ?? 0,
       clock,
       contention,
       deniedFields: new DeniedFields(),

@@ -143,7 +143,7 @@ export function createOperationPreparer(
     if (keyError !== null) return keyError;
 
     const isMutation = valid.operation.operation === OperationTypeNode.MUTATION;
-    const ageError = isMutation ? checkKeyAge(valid.extensions, options) : null;
+    const ageError = isMutation ? checkKeyAge(valid.extensions, options, context) : null;
     if (ageError !== null) return ageError;
 
     const transactionError = beginTransaction(schema, valid, context);

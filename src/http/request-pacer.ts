@@ -15,6 +15,13 @@ const maxWaitingRequests = 100_000;
 /** A short request timeout must not make a harmless burst fail. */
 const minWaitLimitMs = 10_000;
 
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** How long the request has waited for its start, if at all. */
+    queuedMs?: number;
+  }
+}
+
 interface PacerOptions {
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
@@ -48,10 +55,12 @@ export class RequestPacer {
     done: HookHandlerDoneFunction,
   ): Promise<void> {
     const { clock, requestTimeoutMs } = this.#options;
-    const deadlineAt = clock.now() + Math.max(requestTimeoutMs, minWaitLimitMs);
+    const queuedAt = clock.now();
+    const deadlineAt = queuedAt + Math.max(requestTimeoutMs, minWaitLimitMs);
     const signal = new ClientAbortSignal();
     response.once('close', () => signal.abort());
     const result = await this.#throttle.acquire({ key: findIdempotencyKey(request), deadlineAt, signal });
+    request.queuedMs = clock.now() - queuedAt;
     if (result === 'acquired') done();
     if (result === 'expired') done(createOverloadedError());
   }
