@@ -117,6 +117,8 @@ export interface OpenRunPlace {
   readonly id: string;
   readonly from: number;
   readonly to: number;
+  /** For each id that the call draws, the step of the call that gets it. */
+  readonly id_places?: readonly number[];
 }
 
 export interface DryRun {

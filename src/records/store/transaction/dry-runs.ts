@@ -110,7 +110,6 @@ export class DryRuns {
   }
 
   async #answerBatch({ stepCount, reads, choosers }: Batch): Promise<readonly DryRunAnswer[]> {
-    if (stepCount > 0) await this.newIds.drawAll();
     const answers: DryRunAnswer[] = [];
     // The leader answers only as many reads as fit into its reply.
     while (answers.length < reads.length) {
@@ -118,8 +117,7 @@ export class DryRuns {
       const nextReads = reads.slice(...range);
       const reply =
         (await this.#tryOpenRun(nextReads, stepCount)) ??
-        (await this.#tryChosenSteps(nextReads, choosers.slice(...range))) ??
-        (await this.#runAllSteps(nextReads, stepCount));
+        (await this.#replay(nextReads, { stepCount, choosers: choosers.slice(...range) }));
       answers.push(...reply.answers);
     }
     return answers;
@@ -133,8 +131,8 @@ export class DryRuns {
     if (this.#findNeededExistingSpace(reads, omitted) !== undefined) return null;
 
     const indexes = listIndexes(openRun.from, stepCount).filter((index) => !omitted.has(index));
-    const reply = await this.#send(indexes, { reads, openRun });
-    if (reply instanceof Error) {
+    const reply = await this.#sendToOpenRun(indexes, { reads, openRun });
+    if (reply === null) {
       this.#replays.noteOpenRun(openRun, 'closed');
       return null;
     }
@@ -142,6 +140,36 @@ export class DryRuns {
     else this.#replays.noteOpenRun(openRun, reply.is_open ? 'open' : 'closed');
     const followsAllSteps = reply.is_open === true || openRun.from === 0;
     return followsAllSteps ? reply : null;
+  }
+
+  /** A run that is already open can draw ids in the same call. Resolves to null if the call is refused, or has used an unusable id. */
+  async #sendToOpenRun(
+    indexes: readonly number[],
+    { reads, openRun }: Required<Pick<DryRun, 'reads' | 'openRun'>>,
+  ): Promise<DryRunReply | null> {
+    const lacking = openRun.from > 0 ? this.newIds.listDrawableWith(indexes) : [];
+    if (lacking.length === 0) {
+      if (openRun.to > 0) await this.newIds.drawAll();
+      const reply = await this.#send(indexes, { reads, openRun });
+      return reply instanceof Error ? null : reply;
+    }
+
+    const reply = await this.#send(indexes, {
+      reads,
+      openRun: { id_places: lacking.map((index) => indexes.indexOf(index)), ...openRun },
+      newIds: lacking.map((index) => this.#pending.at(index).space),
+    });
+    if (reply instanceof Error) return null;
+    this.newIds.accept(lacking, { ids: reply.new_ids, issuer: reply.issuer });
+    return lacking.every((index) => this.newIds.issuers.has(index)) ? reply : null;
+  }
+
+  async #replay(
+    reads: readonly PlacedRead[],
+    { stepCount, choosers }: Pick<Batch, 'stepCount' | 'choosers'>,
+  ): Promise<DryRunReply> {
+    if (stepCount > 0) await this.newIds.drawAll();
+    return (await this.#tryChosenSteps(reads, choosers)) ?? this.#runAllSteps(reads, stepCount);
   }
 
   /** Resolves to null if all steps are needed. A step can be refused only because it lacks another, such as that of a referenced row. */
@@ -214,7 +242,7 @@ export class DryRuns {
 
   async #send(
     indexes: readonly number[],
-    parts: Pick<DryRun, 'reads' | 'hasAllSteps' | 'openRun'>,
+    parts: Pick<DryRun, 'reads' | 'hasAllSteps' | 'openRun'> & Partial<Pick<DryRun, 'newIds'>>,
   ): Promise<DryRunReply | Error> {
     const steps: WriteStep[] = [];
     const idIssuers = new Map<number, string>();
@@ -231,7 +259,7 @@ export class DryRuns {
 
     const transaction = { nowMs: this.#nowMs, idIssuers };
     const sentAt = this.#scope.clock.now();
-    const reply = await this.#scope.sendDryRun({ ...parts, steps, transaction, newIds: [] });
+    const reply = await this.#scope.sendDryRun({ steps, transaction, newIds: [], ...parts });
     const isReplay = (parts.openRun?.from ?? 0) === 0;
     if (isReplay) this.#replays.noteReplay(steps.length, this.#scope.clock.now() - sentAt);
     if (!(reply instanceof Error) && steps.length > 0) this.#nowMs = reply.now;

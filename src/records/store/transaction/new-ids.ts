@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { toIdPart, type Id } from '../../model/ids.js';
-import { canBeGenerated, type Space, type SpaceField } from '../../model/space.js';
+import { canBeGenerated, hasSerialIds, type Space, type SpaceField } from '../../model/space.js';
 import { getNewRowValues, getStepRowId, type WriteStep } from '../../query/write.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import type { IdDrawer } from '../sharded/sharded-writes.js';
@@ -82,7 +82,21 @@ export class NewIds {
   async #drawNumbers(): Promise<void> {
     const indexes = [...this.#waiting];
     const spaces = indexes.map((index) => this.#pending.at(index).space);
-    const { ids, issuer } = await this.#sources.drawOnLeader(spaces);
+    this.accept(indexes, await this.#sources.drawOnLeader(spaces));
+  }
+
+  /** Lists the steps that lack their ids, if the call that applies the `sent` steps can draw all these ids. Otherwise lists none. */
+  listDrawableWith(sent: readonly number[]): readonly number[] {
+    const waiting = [...this.#waiting];
+    const areDrawable = waiting.every((index) => {
+      const { kind, space } = this.#pending.at(index);
+      return kind === 'add' && hasSerialIds(space) && space.shardingKey === null && sent.includes(index);
+    });
+    return areDrawable ? waiting : [];
+  }
+
+  /** Gives drawn ids to these steps. A step whose id is unusable gets no issuer, and goes on waiting. */
+  accept(indexes: readonly number[], { ids, issuer }: DrawnIds): void {
     for (const [position, index] of indexes.entries()) {
       const { space } = this.#pending.at(index);
       const id = toIdPart(space.key[0], ids[position]);

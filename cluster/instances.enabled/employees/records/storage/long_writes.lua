@@ -41,6 +41,11 @@ local function close_long_write()
     closed_condition:broadcast()
 end
 
+--- True if Tarantool has aborted the open transaction, for example at `database.txn_timeout`. Any read then fails.
+function long_writes.is_aborted()
+    return not pcall(box.space._schema.get, box.space._schema, 'version')
+end
+
 -- Yields, and then raises DISTURBED if the write cannot safely continue.
 local function yield_and_check()
     local term = leadership.term()
@@ -50,9 +55,7 @@ local function yield_and_check()
 
     local has_other_statements = triggers.count() ~= statement_count
     local is_deposed = leadership.term() ~= term or not leadership.may_write()
-    -- Any read fails if Tarantool has aborted the transaction, for example at `database.txn_timeout`.
-    local is_aborted = not pcall(box.space._schema.get, box.space._schema, 'version')
-    if has_other_statements or is_deposed or is_aborted then
+    if has_other_statements or is_deposed or long_writes.is_aborted() then
         long_writes.disturb()
     end
     if is_disturbed then

@@ -49,6 +49,12 @@ function drawn_ids.mark(given, targets)
     end
 end
 
+--- Gives an id that was just drawn to the new row of a target, in a space with serial ids.
+function drawn_ids.assign(target, id)
+    target.values[target.space.key[1].number] = id
+    target.write.id_issuer = drawn_ids.get_issuer()
+end
+
 local function get_id(target)
     return target.values[target.space.key[1].number]
 end

@@ -3,6 +3,7 @@
 -- With `extras.open_run`, the rollback is put off, so that the next call can build on these steps (write/open_runs.lua).
 local calls = require('records.read.calls')
 local drawn_ids = require('records.write.drawn_ids')
+local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
 local long_writes = require('records.storage.long_writes')
 local open_runs = require('records.write.open_runs')
@@ -57,6 +58,26 @@ local function answer_reads(reads, scope)
     return answers, nil
 end
 
+---@param write Write
+local function draw_ids(write)
+    local new_ids = {}
+    for i, name in ipairs(write.request.dry_run.new_ids) do
+        new_ids[i] = drawn_ids.draw(write.step.catalog:find(name), write.request.bucket)
+    end
+    return new_ids
+end
+
+-- Draws the ids of a call, and gives them to its steps. That needs a transaction of its own: a sequence would abort the open run.
+---@param write Write
+---@param places integer[]
+local function complete_steps(write, places)
+    box.begin({txn_isolation = 'read-committed'})
+    write.new_ids = fibers.finally(box.rollback, draw_ids, write)
+    for i, place in ipairs(places) do
+        drawn_ids.assign(write.step.transaction.targets[place + 1], write.new_ids[i])
+    end
+end
+
 --- Does the work of a dry run in the open transaction, and returns the reply.
 ---@param write Write
 ---@param scope ReadScope
@@ -76,10 +97,7 @@ function dry_runs.apply(write, scope)
         return rejection
     end
 
-    local new_ids = {}
-    for i, name in ipairs(request.dry_run.new_ids) do
-        new_ids[i] = drawn_ids.draw(transaction.catalog:find(name), request.bucket)
-    end
+    local new_ids = write.new_ids or draw_ids(write)
     return {status = 'ok', answers = answers, new_ids = new_ids, issuer = drawn_ids.get_issuer(), now = transaction.given.now}
 end
 
@@ -121,6 +139,13 @@ end
 -- If the run is lost, the call is an ordinary dry run, as on an older node. The reply then says that its answers lack the earlier steps.
 ---@param place OpenRunPlace
 local function apply_in_open_run(write, place)
+    if place.id_places ~= nil and write.new_ids == nil then
+        local is_completed, err = pcall(complete_steps, write, place.id_places)
+        if not is_completed then
+            return false, err
+        end
+    end
+
     local run = open_runs.take(place)
     local is_done, reply
     if run ~= nil then

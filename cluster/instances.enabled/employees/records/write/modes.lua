@@ -19,6 +19,7 @@ local modes = {}
 ---@field is_vinyl boolean
 ---@field given_ids table write/given_ids.lua.
 ---@field apply fun(): table Does the work of the mode.
+---@field new_ids any[]? Set by write/dry_runs.lua if the steps have got these ids.
 ---@field bucket integer? Set by write/placement.lua.
 
 ---@class WriteMode

@@ -25,6 +25,7 @@ local LIFE_SECONDS = 10
 ---@field id string Random, and known only to one attempt of one caller.
 ---@field from integer The number of steps before those of this call. 0 opens the run.
 ---@field to integer The number of steps after this call.
+---@field id_places integer[]? For each of `dry_run.new_ids`, the step of this call that gets the id, from 0.
 
 --- Runs in the transaction. Returns the results of pcall(), and the rows that it has used. Without that number, the run is closed.
 ---@alias OpenRunWork fun(): boolean, any, integer?
@@ -72,11 +73,6 @@ local function charge(run, row_count)
     end
 end
 
--- Any read fails in a transaction that Tarantool has aborted.
-local function is_aborted()
-    return not pcall(box.space._schema.get, box.space._schema, 'version')
-end
-
 ---@param run OpenRun
 local function serve_jobs(run)
     ids.stop_retiring()
@@ -87,7 +83,7 @@ local function serve_jobs(run)
             return
         end
         long_writes.wait()
-        if is_aborted() then
+        if long_writes.is_aborted() then
             return
         end
         run.results:put({work()}, 0)
