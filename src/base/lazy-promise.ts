@@ -1,3 +1,5 @@
+type Handler<Value, Result> = ((value: Value) => Result | PromiseLike<Result>) | null;
+
 /** A promise whose work begins when something first waits for it. Ignoring it is safe: it causes no unhandled rejection. */
 export class LazyPromise<T> implements Promise<T> {
   readonly [Symbol.toStringTag] = 'Promise';
@@ -9,10 +11,20 @@ export class LazyPromise<T> implements Promise<T> {
   }
 
   // oxlint-disable-next-line unicorn/no-thenable -- This class is meant to be awaited.
-  readonly then: Promise<T>['then'] = (onFulfilled, onRejected) =>
-    this.#begin().then(onFulfilled, onRejected);
-  readonly catch: Promise<T>['catch'] = (onRejected) => this.#begin().catch(onRejected);
-  readonly finally: Promise<T>['finally'] = (onSettled) => this.#begin().finally(onSettled);
+  then<Fulfilled = T, Rejected = never>(
+    onFulfilled?: Handler<T, Fulfilled>,
+    onRejected?: Handler<unknown, Rejected>,
+  ): Promise<Fulfilled | Rejected> {
+    return this.#begin().then(onFulfilled, onRejected);
+  }
+
+  catch<Rejected = never>(onRejected?: Handler<unknown, Rejected>): Promise<T | Rejected> {
+    return this.#begin().catch(onRejected);
+  }
+
+  finally(onSettled?: (() => void) | null): Promise<T> {
+    return this.#begin().finally(onSettled);
+  }
 
   #begin(): Promise<T> {
     this.#started ??= this.#start();

@@ -2,6 +2,7 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { BadInputError } from '../../base/errors.js';
 import { LazyPromise } from '../../base/lazy-promise.js';
+import { memoize } from '../../base/memoize.js';
 import { waitForMicrotasks } from '../../base/microtasks.js';
 import { WorkLimitError } from '../../records/model/errors.js';
 import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.js';
@@ -16,6 +17,7 @@ import {
   type InputPathResolver,
   type WriteStep,
 } from '../../records/query/write.js';
+import { ReadPatterns } from '../../records/query/read-patterns.js';
 import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
 import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
@@ -37,6 +39,8 @@ interface WorkContext extends DatabaseContext {
   /** Set if the work will be committed. */
   readonly commit?: Pick<TransactionOptions, 'log' | 'start'>;
 }
+
+const getReadPatterns = memoize((_operation: DatabaseUser) => new ReadPatterns());
 
 /**
  * Provides the `db` object for one run of custom code. Reads run at once, within a `ReadBudget`. Writes are only
@@ -73,6 +77,8 @@ export class UnitOfWork {
     const { transaction, store } = meteredStore.begin({
       log: commit?.log ?? createReadLog(),
       start: commit?.start ?? { idempotencyKey: randomUUID() },
+      args,
+      readPatterns: getReadPatterns(operation),
       spaces: operation.writes,
       isSerializable,
       readsOwnWrites: this.#readsOwnWrites,
@@ -146,6 +152,7 @@ export class UnitOfWork {
     const { place, name } = this.#operation;
     const calls = this.#readsOwnWrites ? 'reads, and each callback that awaits a write' : 'reads';
     if (this.#callsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its ${calls}`);
+    this.#transaction.noteSuccess();
     return Object.assign(this.#transaction.toWrite(), { enqueued: this.#enqueuedTasks.finish() });
   }
 
@@ -186,12 +193,22 @@ export class UnitOfWork {
     const writableSpace = operation.writes.find((candidate) => isNameOfSpace(name, candidate));
     const space = writableSpace ?? findSpace(name, spaces);
 
-    const readMethods = createReadMethods(space, context, readScope);
+    const reads = createReadMethods(space, context, readScope);
+    const writes = createWriteMethods(space, queue);
     const newId = () => this.#transaction.drawRandomId(space, () => generateRandomId(space));
-    const methods = refuseExtraArguments(space, Object.assign(readMethods, { newId }));
-    const writeMethods = refuseExtraArguments(space, createWriteMethods(space, queue));
-    for (const [verb, method] of Object.entries(writeMethods)) methods[verb] = this.#write.bind(this, method);
-    return methods;
+    const guard = (verb: string, method: Method) => refuseExtraArguments(space, verb, method);
+    // V8 puts a function into the old generation if it is assigned to a property. It would keep the whole run until a full collection.
+    return {
+      get: guard('get', reads.get),
+      find: guard('find', reads.find),
+      count: guard('count', reads.count),
+      groups: guard('groups', reads.groups),
+      newId: guard('newId', newId),
+      add: this.#write.bind(this, guard('add', writes.add)),
+      update: this.#write.bind(this, guard('update', writes.update)),
+      upsert: this.#write.bind(this, guard('upsert', writes.upsert)),
+      remove: this.#write.bind(this, guard('remove', writes.remove)),
+    };
   }
 
   /** Charges the cost of a read, and starts the read. */

@@ -14,26 +14,19 @@ const parameterCounts: Readonly<Record<string, number>> = {
 const countParameters = (method: string): number => parameterCounts[method] ?? 1;
 
 /**
- * Wraps the database methods of a space, such as `db.users.get`, so that they throw for a surplus argument. A project's code can call
- * them without a type check, and a misplaced option would otherwise be silently ignored.
+ * Wraps a database method of a space, such as `db.users.get`, so that it throws for a surplus argument. A project's code can call
+ * it without a type check, and a misplaced option would otherwise be silently ignored.
  */
-export function refuseExtraArguments(
-  space: Space,
-  methods: Readonly<Record<string, Method>>,
-): Record<string, Method> {
-  const guardedMethods: Record<string, Method> = {};
-  for (const [name, method] of Object.entries(methods)) {
-    const parameterCount = countParameters(name);
-    guardedMethods[name] = (...args) => {
-      // As the callback of an iteration, the method gets only the item.
-      if (isCalledByIteration(args, name)) return method(...args.slice(0, 1));
+export function refuseExtraArguments(space: Space, name: string, method: Method): Method {
+  return (...args) => {
+    // As the callback of an iteration, the method gets only the item.
+    if (isCalledByIteration(args, name)) return method(...args.slice(0, 1));
 
-      const extraArguments = args.slice(parameterCount);
-      if (extraArguments.every((argument) => argument === undefined)) return method(...args);
-      throw new TypeError(`Too many arguments for db.${space.name}.${name}: it takes ${parameterCount}`);
-    };
-  }
-  return guardedMethods;
+    const parameterCount = countParameters(name);
+    const extraArguments = args.slice(parameterCount);
+    if (extraArguments.every((argument) => argument === undefined)) return method(...args);
+    throw new TypeError(`Too many arguments for db.${space.name}.${name}: it takes ${parameterCount}`);
+  };
 }
 
 /** True if the arguments do not fit the method, and look like those that an iteration passes to its callback. */

@@ -72,7 +72,7 @@ export function createReadMethods(
 ) {
   const { spaces, store, plainRows } = context;
   return {
-    get(givenId: unknown, options: GetOptions = {}) {
+    get: (givenId: unknown, options: GetOptions = {}) => {
       assertKnownKeys(options, ['derived'], 'option of get');
       const derived = parseDerivedOption(space, options.derived);
       return runRead(readCosts.row, async () => {
@@ -87,12 +87,12 @@ export function createReadMethods(
       });
     },
 
-    find(options: FindOptions = {}) {
+    find: (options: FindOptions = {}) => {
       const cost = readCosts.page + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => findRows(space, options, context));
     },
 
-    count(givenFilter: Input = {}) {
+    count: (givenFilter: Input = {}) => {
       const cost = readCosts.count + computeFilterArgumentCost(givenFilter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
@@ -101,7 +101,7 @@ export function createReadMethods(
       });
     },
 
-    groups(options: GroupsOptions = {}) {
+    groups: (options: GroupsOptions = {}) => {
       const cost = readCosts.groups + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
@@ -159,7 +159,7 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
 
   // Without `first`, the operation expects all matching rows, and would take a truncated list for complete.
   const expectsAllRows = first == null;
-  if (expectsAllRows && (await page.pageInfo.hasNextPage())) {
+  if (expectsAllRows && page.hasMore) {
     const message = `More than ${maxFoundRows} ${space.names.many} match: narrow the filter, or read pages with first and after`;
     throw createReadLimitError(message, 'foundRows', maxFoundRows);
   }

@@ -95,11 +95,16 @@ export class RowConnection {
     return this.nodes.map((node) => ({ node, cursor: this.#encodeRowCursor(node) }));
   }
 
+  /** True if rows follow this page in the direction in which it was read. */
+  get hasMore(): boolean {
+    return this.#parts.result.rows.length > this.#parts.request.size;
+  }
+
   get pageInfo() {
     const firstRow = this.nodes[0];
     const lastRow = this.nodes.at(-1);
-    const { request, result } = this.#parts;
-    const hasMore = async (): Promise<boolean> => result.rows.length > request.size;
+    const { request } = this.#parts;
+    const hasMore = async (): Promise<boolean> => this.hasMore;
     const hasEarlier = () => this.#hasEarlierRows();
     return {
       startCursor: firstRow === undefined ? null : this.#encodeRowCursor(firstRow),

@@ -52,11 +52,11 @@ export class ReadTally implements ExaminedRowsTally, ObservedRead {
   }
 
   /** Ends one read. The last read reports the tally. */
-  readonly end = (): void => {
+  end(): void {
     this.#unfinishedReads -= 1;
     if (this.#unfinishedReads === 0)
       this.#operation.observer?.reportRead(this, this.#clock.now() - this.#startedAt);
-  };
+  }
 
   add({ name }: Space, rows: number, { missing_index: missingIndex, plan }: ReadExplanation): void {
     this.rowsExamined += rows;

@@ -118,7 +118,10 @@ export class Reader {
       read.kind === 'row'
         ? this.#findRowUnderRelations(read, step, operation)
         : this.#readList(read, step, operation);
-    if (ownTally !== null) result.then(ownTally.end, ownTally.end);
+    if (ownTally !== null) {
+      const end = () => ownTally.end();
+      result.then(end, end);
+    }
     return result;
   }
 

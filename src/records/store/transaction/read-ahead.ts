@@ -1,41 +1,59 @@
+import { formatId } from '../../model/ids.js';
 import type { Row } from '../../model/row.js';
 import { everyRow } from '../../query/filter.js';
-import { toReadRowsKey, type Read, type SeenRead } from '../../query/read.js';
+import { repeatableMode } from '../../query/read-mode.js';
+import { createRowRead, type Read, type ReadLog } from '../../query/read.js';
+import {
+  collectArgumentValues,
+  type ArgumentValues,
+  type ReadPatterns,
+  type RowAddress,
+} from '../../query/read-patterns.js';
 
 /** Limits the wasted reads if the code takes another way this time. */
 const maxRows = 100;
 
-type RowReader = (read: Read<'row'>) => Promise<Row | null>;
+interface ReadAheadOptions {
+  readonly log: ReadLog;
+  readonly args: object;
+  readonly patterns: ReadPatterns | null;
+  readonly readRow: (read: Read<'row'>) => Promise<Row | null>;
+}
 
 const isPlainRowRead = (read: Read): read is Read<'row'> =>
   read.kind === 'row' && (read.rule ?? everyRow) === everyRow && read.viewpoint === undefined;
 
 /** A renamed space has other rows under each of its names. */
-const toKey = (read: Read): string => `${read.space.name} ${toReadRowsKey(read)}`;
+const toKey = ({ space, id }: RowAddress): string => `${space.name} ${formatId(id)}`;
 
 /**
- * A repeated run mostly reads the same rows as the refused run. So its first read also fetches the rows that followed it then. That
- * shortens the time in which a write of another gateway can refuse the run again.
+ * Serves the leading reads of a serializable run with one round trip: its reads by id, until it waits for anything else. That saves
+ * calls, and shortens the time in which another write can refuse the run. Code that has waited for anything else reads its rows anew.
  *
- * The rows are kept only for the event-loop iteration of their last reply. Code that waits for anything else reads them anew.
+ * A repeated run is expected to read what the refused run did, and a first run what the patterns of its operation predict.
  */
 export class ReadAhead {
+  readonly #options: ReadAheadOptions;
+  readonly #leadingReads: Read<'row'>[] = [];
   readonly #rows = new Map<string, Row | null>();
-  readonly #expectedReads: Read<'row'>[] = [];
+  #argumentValues: ArgumentValues | undefined;
   #fetching: Promise<void> | undefined;
+  #readsInFlight = 0;
+  #idleCheck: NodeJS.Immediate | undefined;
+  #hasEnded = false;
 
-  constructor(refusedReads: readonly SeenRead[]) {
-    for (const { read } of refusedReads.slice(0, maxRows)) {
-      if (!isPlainRowRead(read)) break;
-      this.#expectedReads.push(read);
-    }
+  constructor(options: ReadAheadOptions) {
+    this.#options = options;
   }
 
-  /** Resolves to the stored row, or to undefined if the caller must read it. Never rejects. */
-  async take(read: Read, readRow: RowReader): Promise<Row | null | undefined> {
-    if (!isPlainRowRead(read)) return undefined;
-    this.#fetching ??= this.#fetch(readRow);
-    await this.#fetching;
+  /** Must enclose each read of the code. Settles like `serve`, which can call `take`. */
+  track<T>(read: Read, serve: () => Promise<T>): Promise<T> {
+    return this.#hasEnded || !isPlainRowRead(read) ? serve() : this.#serveLeadingRead(read, serve);
+  }
+
+  /** Returns the stored row, or undefined if the caller must read it. */
+  take(read: Read): Row | null | undefined {
+    if (this.#rows.size === 0 || !isPlainRowRead(read)) return undefined;
     const key = toKey(read);
     const row = this.#rows.get(key);
     // Code that polls a row must see it change.
@@ -43,9 +61,60 @@ export class ReadAhead {
     return row;
   }
 
-  async #fetch(readRow: RowReader): Promise<void> {
-    const reading = this.#expectedReads.map(async (read) => this.#rows.set(toKey(read), await readRow(read)));
+  /** Lets the patterns learn from this run. A failed run has ended early, and would mislead them. */
+  noteSuccess(): void {
+    const { patterns } = this.#options;
+    if (patterns === null || (patterns.isEmpty && this.#leadingReads.length < 2)) return;
+    patterns.learn(this.#collectValues(), this.#leadingReads);
+  }
+
+  async #serveLeadingRead<T>(read: Read<'row'>, serve: () => Promise<T>): Promise<T> {
+    this.#leadingReads.push(read);
+    this.#readsInFlight += 1;
+    try {
+      this.#fetching ??= this.#fetch(read);
+      await this.#fetching;
+      return await serve();
+    } finally {
+      this.#readsInFlight -= 1;
+      this.#idleCheck ??= setImmediate(() => this.#endIfIdle());
+    }
+  }
+
+  #endIfIdle(): void {
+    this.#idleCheck = undefined;
+    if (this.#readsInFlight > 0) return;
+    this.#hasEnded = true;
+    this.#rows.clear();
+  }
+
+  /** Rejects only if the wait for a turn does. */
+  async #fetch(firstRead: Read<'row'>): Promise<void> {
+    const { log, readRow } = this.#options;
+    const reads = new Map<string, Read<'row'>>();
+    for (const row of this.#listExpectedRows().slice(0, maxRows))
+      reads.set(toKey(row), createRowRead(row.space, row.id, repeatableMode));
+    if (reads.size < 2 || !reads.has(toKey(firstRead))) return;
+
+    // A row that was read before its turn would be outdated.
+    await Promise.all(new Set(Array.from(reads.values(), log.before)));
+    const reading = Array.from(reads, async ([key, read]) => this.#rows.set(key, await readRow(read)));
     await Promise.allSettled(reading);
-    setImmediate(() => this.#rows.clear());
+  }
+
+  #listExpectedRows(): readonly RowAddress[] {
+    const { log, patterns } = this.#options;
+    const refusedRows: RowAddress[] = [];
+    for (const { read } of log.refusedReads ?? []) {
+      if (!isPlainRowRead(read)) break;
+      refusedRows.push(read);
+    }
+    if (refusedRows.length > 0 || patterns === null || patterns.isEmpty) return refusedRows;
+    return patterns.predict(this.#collectValues());
+  }
+
+  #collectValues(): ArgumentValues {
+    this.#argumentValues ??= collectArgumentValues(this.#options.args);
+    return this.#argumentValues;
   }
 }

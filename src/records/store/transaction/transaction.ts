@@ -31,6 +31,7 @@ import type { StoreServices } from '../store-services.js';
 import { DryRuns, type StepChooser } from './dry-runs.js';
 import { isUpsertBySecondaryKey, PendingSteps } from './pending-steps.js';
 import { ReadAhead } from './read-ahead.js';
+import type { ReadPatterns } from '../../query/read-patterns.js';
 import { ReadRows } from './read-rows.js';
 import { findUpsertedRow } from './upserted-rows.js';
 
@@ -53,6 +54,9 @@ export interface TransactionOptions extends Required<StepLocator> {
   /** The spaces that the code can change. */
   readonly spaces: readonly Space[];
   readonly log: ReadLog;
+  /** The arguments of the call, and what earlier calls of its operation have read for theirs. */
+  readonly args: object;
+  readonly readPatterns: ReadPatterns;
   readonly isSerializable: boolean;
   readonly readsOwnWrites: boolean;
   readonly start: GrowingWrite['start'];
@@ -65,6 +69,20 @@ interface TransactionScope {
   readonly access: Access | null;
   readonly permissions: Permissions;
   readonly operation: StoreOperation;
+}
+
+function createReadAhead(
+  { log, args, readPatterns }: TransactionOptions,
+  { services, operation }: TransactionScope,
+): ReadAhead {
+  return new ReadAhead({
+    log,
+    args,
+    // A wrong prediction would make the code wait for a shard that it does not need.
+    patterns: services.shardedWrites ? null : readPatterns,
+    // With the copy, a row that is read twice counts once for the limit of bytes.
+    readRow: (read) => services.reader.read<'row'>(read, { ...operation }),
+  });
 }
 
 export class StoreTransaction {
@@ -84,8 +102,7 @@ export class StoreTransaction {
     const { shardedWrites, spaces } = scope.services;
     this.#options = options;
     this.#scope = scope;
-    const { refusedReads = [] } = options.log;
-    this.#readAhead = options.isSerializable && refusedReads.length > 1 ? new ReadAhead(refusedReads) : null;
+    this.#readAhead = options.isSerializable ? createReadAhead(options, scope) : null;
     this.#pending = new PendingSteps(spaces);
     this.drawRandomId = shardedWrites?.createIdDrawer(this.#placement) ?? ((_space, draw) => draw());
     this.#dryRuns = new DryRuns(this.#pending, {
@@ -108,6 +125,11 @@ export class StoreTransaction {
 
   fail(error: unknown): void {
     this.#failure ??= { error };
+  }
+
+  /** To be called when the code has returned. */
+  noteSuccess(): void {
+    this.#readAhead?.noteSuccess();
   }
 
   /** Throws like `Access.restrictWrite` if the code sees its own writes. Otherwise the commit does. */
@@ -171,7 +193,12 @@ export class StoreTransaction {
 
   /** Serves a read that already has the rule of the caller. The read follows `stepCount` steps: by default, all so far. */
   read<Kind extends ReadKind>(read: Read<Kind>, stepCount?: number): Promise<ReadResults[Kind]>;
-  async read(read: Read, stepCount = this.steps.length): Promise<ReadResults[ReadKind]> {
+  read(read: Read, stepCount = this.steps.length): Promise<ReadResults[ReadKind]> {
+    const serve = () => this.#serve(read, stepCount);
+    return this.#readAhead === null ? serve() : this.#readAhead.track(read, serve);
+  }
+
+  async #serve(read: Read, stepCount: number): Promise<ReadResults[ReadKind]> {
     if (this.#options.readsOwnWrites) {
       if (this.#failure !== null) throw this.#failure.error;
       const result = await this.#readAfter(read, stepCount);
@@ -273,14 +300,8 @@ export class StoreTransaction {
   }
 
   #readStoredRow(read: Read<'row'>): Promise<Row | null> {
-    if (this.#readAhead === null) return this.#readStored(read);
-    const { services, operation } = this.#scope;
-    // With the copy, a row that is read twice counts once for the limit of bytes.
-    const readEarly = (expected: Read<'row'>) =>
-      services.reader.read<'row'>({ ...expected, mode: repeatableMode }, { ...operation });
-    return this.#readAhead
-      .take(read, readEarly)
-      .then((row) => (row === undefined ? this.#readStored(read) : row));
+    const row = this.#readAhead?.take(read);
+    return row === undefined ? this.#readStored(read) : Promise.resolve(row);
   }
 
   #readStored<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]> {

@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { asObject } from '../../../../src/base/json.js';
 import { OperationError } from '../../../../src/extensions/api.js';
 import { Replays } from '../../../../src/records/store/transaction/replays.js';
 import { ClusterUnavailableError } from '../../../../src/replicaset/errors.js';
+import { Router } from '../../../../src/replicaset/router.js';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
@@ -14,6 +16,7 @@ import {
   registerScript,
   runScript,
   type Id,
+  type PlainRow,
   type Script,
   type ScriptOptions,
   type Table,
@@ -57,6 +60,7 @@ type SpaceName = keyof typeof spaces | 'memos';
 const moreOperations = `
 export const club = mutation({ ...declaration, returns: t.list(t.row('clubs')) }, run);
 export const twoFunctions = mutation({ ...declaration, isolation: 'serializable' }, run, ({ notes }) => notes.map(({ text }) => text));
+export const withIds = mutation({ ...declaration, args: { script: t.string, ids: t.list(t.int) }, isolation: 'serializable' }, run);
 export const later = task({ args: declaration.args, writes }, run);
 export const enqueue = mutation(declaration, (args, db) => later.enqueue(db, args));
 const serve = async (request, db, caller, params) => Response.json(await run(params, db));
@@ -137,6 +141,41 @@ describe('custom code', alsoOnTarantool2, () => {
     });
     expect(seen).toMatchObject({ body: 'A rare zebra', views: 0 });
     expect(await run((db) => db.notes.find({ filter: { search: 'zebra' } }))).toEqual([seen]);
+  });
+
+  test('reads ahead the rows that its arguments name, but anew after a wait for anything else', async () => {
+    const ids = [await addNote('a'), await addNote('b'), await addNote('c')];
+    const call = async (script: Script<'notes'>) => {
+      const { data } = await ann.post(
+        `mutation { withIds(ids: [${ids.join()}], script: "${registerScript(script)}") }`,
+      );
+      return data?.['withIds'];
+    };
+    const readTexts = (between?: () => Promise<unknown>) =>
+      call(async ({ notes }) => {
+        const texts = [];
+        for (const id of ids) {
+          texts.push((await notes.get(id))?.['text']);
+          await between?.();
+        }
+        return texts;
+      });
+    for (let round = 0; round < 5; round += 1) await readTexts();
+
+    using read = vi.spyOn(Router.prototype, 'read');
+    ids.push(await addNote('d'));
+    expect(await readTexts()).toEqual(['a', 'b', 'c', 'd']);
+    expect(read.mock.calls.filter(([, [request]]) => 'ids' in asObject(request))).toHaveLength(1);
+
+    const changeLast = () => run((db) => db.notes.update(ids[3] ?? 0, { text: 'new' }));
+    let change: Promise<unknown> | undefined;
+    let waitCount = 0;
+    const texts = await readTexts(() => {
+      waitCount += 1;
+      change ??= changeLast();
+      return change;
+    });
+    expect([texts, waitCount]).toEqual([['a', 'b', 'c', 'new'], ids.length]);
   });
 
   const readTraces = () =>
@@ -453,6 +492,27 @@ describe('custom code', alsoOnTarantool2, () => {
       });
       await setSupport(true);
       expect(result).toBe(roundsToOpen);
+    });
+
+    test.each([
+      ['the ids that it has seen', () => Promise.resolve()],
+      ['them with a leader that ignores open runs', () => setSupport(false)],
+    ])('stores %s, although it awaits no add, and has chosen a coming id', async (_name, disturb) => {
+      const values = { clubId: await addClub() };
+      const filter = { clubId: { eq: values.clubId } };
+      const seen = await run(async ({ cards }) => {
+        const rows: PlainRow[] = [];
+        for (const number of listNumbers(2 * roundsToOpen)) {
+          const chosen: object = number === roundsToOpen + 3 ? { id: Number(rows.at(-1)?.id) + 3 } : {};
+          if (number === roundsToOpen + 2) await disturb();
+          void cards.add({ ...values, ...chosen, number });
+          rows.push(...(await cards.find({ filter, orderBy: 'number', descending: true, first: 1 })));
+        }
+        return rows;
+      });
+      await setSupport(true);
+      expect(seen).toHaveLength(2 * roundsToOpen);
+      expect(await run(({ cards }) => cards.find({ filter, orderBy: 'number' }))).toEqual(seen);
     });
 
     test('is told the position of a refused write', async () => {

@@ -1,5 +1,6 @@
 -- Limits the change log by age, rows and bytes: the leader removes the oldest entries. An entry is the position from which
 -- the next one is read, so it has the age of the next one, and the newest entry of a space stays.
+local fiber = require('fiber')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
@@ -21,7 +22,11 @@ local DEFAULT_SHARE = 1 / 16
 -- Entries per sweep. More than MIN_BATCH are removed at once only to keep up with a bulk load.
 local MIN_BATCH, MAX_BATCH = sweeper.BATCH, 10000
 
+-- Seconds between two sweeps while the log has room. Its growth wakes the sweeper far more often.
+local CALM_INTERVAL = 0.1
+
 local settings = {}
+local next_calm_sweep_at = 0
 
 function retention.configure(given)
     given = type(given) == 'table' and given or {}
@@ -74,11 +79,21 @@ local function expired()
     return found
 end
 
+local function has_room()
+    local space = box.space[log.NAME]
+    return retention.get_share(space:len(), tonumber(space:bsize())) <= 1
+end
+
 function retention.sweep()
     if not leadership.may_write() or log.index() == nil then
         return false
+    elseif fiber.clock() < next_calm_sweep_at and has_room() then
+        return false
     end
     local keys = expired()
+    if #keys == 0 then
+        next_calm_sweep_at = fiber.clock() + CALM_INTERVAL
+    end
     sweeper.remove(box.space[log.NAME], keys)
     -- Resumes the recording after a lack of memory.
     recorder.mark_spaces()

@@ -1,5 +1,6 @@
 -- Short hashes of the rows in a reply. The gateway sends them back with a serializable write, and the node compares them with
 -- the current rows to detect a concurrent change (write/repeated_reads.lua).
+local crypto = require('crypto')
 local digest = require('digest')
 local msgpack = require('msgpack')
 
@@ -7,10 +8,15 @@ local digests = {}
 
 -- A digest is the first 96 bits of a SHA-1 hash.
 local DIGEST_BYTES = 12
+-- digest.sha1() creates a context and a buffer for each call, both with a finalizer.
+local sha1 = crypto.digest.sha1.new()
 
 -- Returns the digest of a row, in Base64. It is too short for a line break.
 function digests.of_row(row)
-    local hash = digest.sha1(msgpack.encode(row))
+    local encoded = msgpack.encode(row)
+    sha1:init()
+    sha1:update(encoded)
+    local hash = sha1:result()
     return (digest.base64_encode(hash:sub(1, DIGEST_BYTES)))
 end
 
