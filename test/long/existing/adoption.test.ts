@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { useCluster } from '../../support/cluster.js';
@@ -69,6 +70,11 @@ let before: unknown;
 beforeAll(async () => {
   const leader = await cluster().waitForLeader();
   await cluster().evaluate(leader, createByHand);
+  // These writes have not waited for the followers, and any node can lead after the restart.
+  for (const name of cluster().names)
+    await waitFor(`${name} has the last row`, () =>
+      cluster().evaluate(name, 'return box.space.visits:get(1) ~= nil'),
+    );
   before = await cluster().evaluate(leader, definitions);
   await cluster().reconfigure((config) => {
     const { spaces } = Object(config['roles_cfg'])['roles.records'];
@@ -82,11 +88,8 @@ beforeAll(async () => {
   });
   await cluster().killAll('SIGTERM');
   await cluster().restart(...cluster().names);
-  await cluster().waitForLeader();
+  await waitForSchema(cluster());
   gateway = await startGateway(cluster());
-  await waitFor('the leader has looked at all spaces', () =>
-    gateway.ask('{ employees { totalCount } }').catch(() => null),
-  );
 });
 afterAll(() => gateway?.stop());
 

@@ -6,6 +6,7 @@ import { fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 import { insertRows } from '../../support/insert-rows.js';
 import { needs } from '../../support/needs.js';
+import { waitForLinks } from '../../support/replication.js';
 import { createGate, probeSource, TaskProbe } from '../../support/task-probe.js';
 import { setClockOffset } from '../tasks/project.js';
 import { defineTime, past, patience, removeDue, runCommand } from './project.js';
@@ -153,6 +154,7 @@ test('no row expires during the pause after a restore, and the next leader conti
   await lua(`require('records.tasks.pause').finish()`);
   await waitForIds('holds', [2, 3]);
   await cluster().restart(formerLeader);
+  await waitForLinks(cluster());
 });
 
 test('erase leaves only the id in the tasks of a row, which still run', async () => {

@@ -8,6 +8,7 @@ import { startWithTokens, type Caller, type GatewayWithTokens } from '../../supp
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { salaries, withRows } from '../../cluster/rules/typical-spaces.js';
+import { insertRows } from '../../support/insert-rows.js';
 
 const spaces = {
   ...withRows(salaries, {
@@ -58,10 +59,13 @@ beforeAll(async () => {
   await onLeader(`
     local racks = box.schema.space.create('racks', {format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'label', 'any'}}})
     racks:create_index('primary', {parts = {'city', 'shelf'}})
-    for first = 1, 2500, 250 do
-      box.atomic(function() for shelf = first, first + 249 do racks:insert({'Köln', shelf, ('x'):rep(4000)}) end end)
-    end
     racks:insert({'Wien', 1, 42})`);
+  await insertRows(cluster(), {
+    space: 'racks',
+    first: 1,
+    last: 2_500,
+    row: `{'Köln', id, ('x'):rep(4000)}`,
+  });
   gateway = await startWithTokens(cluster(), { REQUEST_TIMEOUT_MS: '30000' });
   bob = await gateway.as({ sub: 'bob' });
   await waitFor(

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { insertRows } from '../../support/insert-rows.js';
 
 /* Reads that work on a few rows also work on many or large rows. */
 
@@ -43,11 +44,8 @@ const cluster = useCluster({
 let gateway: TestGateway;
 
 /** Inserts rows. `row` is a Lua expression of `id`. */
-async function fill(space: string, count: number, row: string): Promise<void> {
-  const code = `box.begin() for id = 1, ${count} do box.space.${space}:insert(${row}) end
-    require('replicaset.leadership').commit(30)`;
-  await cluster().evaluate(await cluster().waitForLeader(), code);
-}
+const fill = (space: string, last: number, row: string) =>
+  insertRows(cluster(), { space, first: 1, last, row });
 
 beforeAll(async () => {
   await mkdir(join(cluster().directory, 'operations'));

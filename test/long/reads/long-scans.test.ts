@@ -66,6 +66,8 @@ test('a scan is compiled although LuaJIT has given up on its loops before', asyn
     for _ = 1, 200000 do columns.locate(block, block.selection, field) end
     jit.opt.start('maxrecord=4000')
     blocks.release(block)
+    -- Tarantool 3 ends a fiber that has not yielded for a second.
+    require('fiber').yield()
     sum()
     collectgarbage('collect')
     local garbage = require('records.storage.garbage')

@@ -12,11 +12,13 @@ import { add, remove } from '../../support/writes.js';
  * Compares the read functions on real nodes with the in-memory model that other tests use. There are few distinct values, so
  * that equal ones are common. Some are outside the Basic Multilingual Plane, where UTF-8 and UTF-16 sort differently.
  */
-const cluster = useCluster();
+const leader = 'only';
+const cluster = useCluster({ names: [leader] });
+/** Only for reads that any node serves, so that an election fails no test. */
+const replicated = useCluster();
 const model = new FakeRecords(spaces);
 // The model returns complete pages. A node can need several calls for one.
 model.examinedPerCall = Infinity;
-let leader: string;
 
 type Row = readonly [id: number, name: string, position: string, salary: number];
 type Answer = Readonly<Record<string, unknown>>;
@@ -79,12 +81,14 @@ const filters: fc.Arbitrary<Filter> = someOf({ name: textTests, position: textTe
 const orders = fc.constantFrom('id', 'name', 'position', 'salary');
 
 beforeAll(async () => {
-  leader = await cluster().waitForLeader();
-  await remove(cluster(), leader, 1);
-  await remove(cluster(), leader, 2);
-  await add(cluster(), leader, rows);
+  for (const target of [cluster(), replicated()]) {
+    const node = await target.waitForLeader();
+    await remove(target, node, 1);
+    await remove(target, node, 2);
+    await add(target, node, rows);
+  }
   for (const row of rows) model.space('employees').rows.set(row[0], row);
-  await waitForReplication(cluster());
+  await waitForReplication(replicated());
 });
 
 /** What is read of the employees: one page, or their number. */
@@ -103,8 +107,10 @@ function answerIn(reply: object): Answer {
 
 const rowsIn = (reply: object) => Object(reply).pages.map((page: Answer) => page['rows']);
 
+const clusterOf = (node: string) => (node === leader ? cluster() : replicated());
+
 const ask = async (node: string, read: Read, request: object, options = {}): Promise<Answer> =>
-  answerIn(await cluster().call(node, `records.${read}`, argumentOf(read, request), options));
+  answerIn(await clusterOf(node).call(node, `records.${read}`, argumentOf(read, request), options));
 
 const askModel = (read: Read, request: object): Answer =>
   answerIn(model.call(`records.${read}`, argumentOf(read, request), 0));
@@ -174,7 +180,7 @@ async function countAll(askFor: Ask, filter: Filter): Promise<number> {
 describe('records.pages, count and get return the same as the model, on the leader and on followers', () => {
   test('pages with any filter, order and size, in both directions', async () => {
     const questions = fc.record({
-      node: fc.constantFrom(...cluster().names),
+      node: fc.constantFrom(...replicated().names),
       order: orders,
       limit: fc.oneof(fc.integer({ min: 5, max: 60 }), fc.constant(1001)),
       filter: filters,
@@ -204,7 +210,7 @@ describe('records.pages, count and get return the same as the model, on the lead
   });
 
   test('counts with any filter', async () => {
-    const questions = fc.record({ node: fc.constantFrom(...cluster().names), filter: filters });
+    const questions = fc.record({ node: fc.constantFrom(...replicated().names), filter: filters });
     const property = fc.asyncProperty(questions, async ({ node, filter }) => {
       expect(await countAll(queryNode(node), filter)).toBe(await countAll(askModel, filter));
     });
@@ -232,7 +238,7 @@ describe('records.pages, count and get return the same as the model, on the lead
   test('employees by id', async () => {
     const ids = [...rows.slice(0, 50).map(([key]) => key), 401, 402, Number.MAX_SAFE_INTEGER];
     const { rows: expected } = Object(model.call('records.get', { space: 'employees', ids }, 0));
-    for (const node of cluster().names) expect(await readRows(cluster(), node, ids)).toEqual(expected);
+    for (const node of replicated().names) expect(await readRows(replicated(), node, ids)).toEqual(expected);
     expect(await readRows(cluster(), leader, [])).toEqual([]);
   });
 });

@@ -23,6 +23,9 @@ const spaces = {
 
 /** Of a million projects of 1,000 tenants, the first 100,000 have a task. */
 const fill = `local first = ...
+  -- Tarantool 3 ends a fiber that has not yielded for a second.
+  local fiber = require('fiber')
+  if fiber.set_slice ~= nil then fiber.set_slice(math.huge) end
   box.atomic(function()
     for id = first, first + 9999 do
       box.space.projects:insert({id, id % 1000, id * 7919 % 10007})

@@ -178,6 +178,9 @@ test('a live query gains and loses attachments with a membership', async () => {
 
 /** Organization 6 gets 25,000 bookings with two comments each, and each comment an attachment. */
 const fill = `local first = ...
+  -- Tarantool 3 ends a fiber that has not yielded for a second.
+  local fiber = require('fiber')
+  if fiber.set_slice ~= nil then fiber.set_slice(math.huge) end
   box.atomic(function()
     for id = first, first + 2499 do
       box.space.bookings:insert({id, 6})

@@ -8,6 +8,7 @@ import { placesOf, upload } from '../../cluster/import-export/imports.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { insertRows } from '../../support/insert-rows.js';
 
 /* Rules with ancestors and descendants in subscriptions, the history and custom code. */
 
@@ -258,8 +259,8 @@ test('not of descendants denies the rows above a match at any distance', async (
 });
 
 test('not of descendants needs no walk through a large subtree without a match', async () => {
-  const children = Array.from({ length: 21_000 }, (_, index) => [3001 + index, 3000, 'bob']);
-  await store('topics', [2199], [3000, null, 'bob'], ...children);
+  await store('topics', [2199], [3000, null, 'bob']);
+  await insertRows(cluster(), { space: 'topics', first: 3001, last: 24_000, row: `{id, 3000, 'bob'}` });
   expect(await ann.codesOf('mutation { updateTopic(input: { id: 3000, login: "y" }) { bookmark } }')).toEqual(
     [],
   );

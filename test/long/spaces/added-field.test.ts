@@ -1,5 +1,6 @@
 // @module-tag tarantool-2: that version changes a format in another way.
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
@@ -101,6 +102,7 @@ test('a leader that does not know the fields refuses a request with them, and se
 
 test('the first leader that knows the fields adds them: they are stored, filtered, ordered and unique', async () => {
   await transferTo(second);
+  await waitForSchema(cluster());
   await waitFor('the fields are there', () => employees({ orderBy: { field: 'LEVEL' } }).catch(() => null));
   // Rows that are older than the fields have their defaults, in filters and orders, too.
   expect(await employees({ filter: { level: { eq: 3 }, team: { eq: 'none' } } })).toEqual([john, jane]);

@@ -25,6 +25,8 @@ const fields = [
 ];
 const spaces = { sales: { fields }, buyers: { fields: [fields[0]] } };
 const cluster = useCluster({
+  // Only the figures need followers. With them, the large transactions can cause an election.
+  names: isFullSize ? ['a1', 'a2', 'a3'] : ['a1'],
   adjust: (config) => {
     withSettings({ spaces })(config);
     config['memtx'] = { memory: 2 ** 30 };

@@ -53,6 +53,11 @@ test('not in a space that others have handed over: ids go on behind its last row
      visits:create_index('pk')
      for _, id in ipairs({1, 2, 10}) do visits:insert({id, 'A'}) end`,
   );
+  // These writes have not waited for the followers, and any node can lead after the restart.
+  for (const name of cluster().names)
+    await waitFor(`${name} has the last row`, () =>
+      cluster().evaluate(name, 'return box.space.visits:get(10) ~= nil'),
+    );
   await redeclare({ employees: { fields }, movies: { fields }, visits: { existing: false, fields } });
   expect(await add('visits')).toBe(11);
 });

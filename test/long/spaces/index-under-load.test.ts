@@ -4,13 +4,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { insertRows } from '../../support/insert-rows.js';
 import { Writers } from '../../support/load/writers.js';
 import { waitForLinks } from '../../support/replication.js';
 
 /* Indexes and a collation are added to a space with many rows, while clients write. With MVCC, each commit would abort them. */
 
 const rowCount = 50_000;
-const rowsPerCall = 5_000;
 
 const cluster = useCluster({
   adjust: (config) => {
@@ -22,19 +22,13 @@ const cluster = useCluster({
 });
 let gateway: TestGateway;
 
-const insertRows = `
-  local first, count = ...
-  box.begin()
-  for id = first, first + count - 1 do
-      box.space.employees:insert({id, 'Employee ' .. id, 'Older', id})
-  end
-  require('replicaset.leadership').commit(5)
-`;
-
 beforeAll(async () => {
-  const leader = await cluster().waitForLeader();
-  for (let first = 1; first <= rowCount; first += rowsPerCall)
-    await cluster().evaluate(leader, insertRows, 1000 + first, rowsPerCall);
+  await insertRows(cluster(), {
+    space: 'employees',
+    first: 1_001,
+    last: 1_000 + rowCount,
+    row: `{id, 'Employee ' .. id, 'Older', id}`,
+  });
   gateway = await startGateway(cluster());
 });
 afterAll(() => gateway?.stop());

@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { insertRows } from '../../support/insert-rows.js';
 
 /* Filters and orders from GraphQL to real nodes, compared with predicates over the same rows. */
 
@@ -153,10 +154,7 @@ test('the nodes accept the largest filter of the gateway', async () => {
 const list = (args: string) => ask(`{ ticks(${args}) { totalCount nodes { id } } }`);
 
 test('a filter or an order without an index scans all rows', async () => {
-  const fill = `box.begin() for id = ..., ... + 4999 do box.space.ticks:insert({id, 1, id % 2, 1}) end
-    require('replicaset.leadership').commit(5)`;
-  const leader = await cluster().waitForLeader();
-  for (let first = 1; first < 30_000; first += 5_000) await cluster().evaluate(leader, fill, first);
+  await insertRows(cluster(), { space: 'ticks', first: 1, last: 30_000, row: `{id, 1, id % 2, 1}` });
   expect((await list('filter: {or: [{kind: {eq: 2}}, {level: {eq: 2}}]}')).ticks.totalCount).toBe(0);
   expect((await list('filter: {level: {eq: 2}}')).ticks.totalCount).toBe(0);
   expect((await list('filter: {id: {gt: 10}, kind: {ne: 2}}')).ticks.totalCount).toBe(29_990);

@@ -68,7 +68,9 @@ async function employ(): Promise<void> {
   employees.set(id, first);
   const second = anyDepartment();
   if ((await mutate('update', 'Employee', { id, departmentId: second })) !== null) employees.set(id, second);
-  if (random.next() > 0.01 && (await mutate('remove', 'Employee', { id })) !== null) employees.delete(id);
+  // If an employee stayed in every department, no department could be removed any more.
+  const stays = random.next() < 0.01 && Number(employees.get(id)) <= departmentCount / 2;
+  if (!stays && (await mutate('remove', 'Employee', { id })) !== null) employees.delete(id);
 }
 
 /** Adds or removes one department, which no other client does. */

@@ -180,13 +180,14 @@ test('the console lists, resumes, retries and cancels, and gets no message of an
 });
 
 test('a cancellation of many tasks goes on through a failover', async () => {
-  await lua(addTasks, { kind: 'former', count: 6_000 });
+  // Larger transactions can cause an election.
+  for (let added = 0; added < 6_000; added += 250) await lua(addTasks, { kind: 'former', count: 250 });
   const leader = await cluster().waitForLeader();
   const dieHalfway = `local tasks = box.space['records.tasks']
     tasks:on_replace(function()
       if tasks:len() == 4000 then os.execute('kill -9 ' .. box.info.pid) end
     end)`;
-  await lua(dieHalfway);
+  await cluster().evaluate(leader, dieHalfway);
   expect(await run('tasks cancel --kind former')).toMatch(/Canceled [\d,]+ tasks\n$/);
   await cluster().kill(leader);
   expect(await lua(`return box.space['records.task_kinds']:get('former').rows`)).toBe(0);

@@ -4,6 +4,8 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { onLeader } from '../../../support/changes.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { existing, fieldsOf } from '../../../support/existing-spaces.js';
+import { insertRows } from '../../../support/insert-rows.js';
+import { waitForLinks } from '../../../support/replication.js';
 import { patience, useShop } from './shop.js';
 
 const spaces = {
@@ -59,6 +61,7 @@ describe('history', () => {
     await cluster().kill(leader);
     await write('ann', 'addCustomer', 'id: 2, name: "Other"');
     await cluster().restart(leader);
+    await waitForLinks(cluster());
     await lua(`box.space.customers:update(1, {{'=', 'name', 'Eve'}})`);
 
     const { customerHistory, orderHistory } = await send(
@@ -99,8 +102,8 @@ describe('history', () => {
 
   test('shows only the versions of rows that the rules show, however many others follow', async () => {
     await lua(`local notes = box.space.notes
-      notes:insert({1, 'ann', 'first'}) notes:replace({1, 'bob', 'secret'})
-      box.atomic(function() for id = 2, 2500 do notes:insert({id, 'bob', 'other'}) end end)`);
+      notes:insert({1, 'ann', 'first'}) notes:replace({1, 'bob', 'secret'})`);
+    await insertRows(cluster(), { space: 'notes', first: 2, last: 2_500, row: `{id, 'bob', 'other'}` });
     for (const args of ['first: 5', 'id: 1']) {
       const { noteHistory } = await send(
         'ann',
@@ -118,11 +121,8 @@ describe('undo', () => {
   test('shows a cascade, brings it back, and can be repeated', async () => {
     const note = 'x'.repeat(600_000);
     await write('ann', 'addCustomer', 'id: 10, name: "Large"');
-    await lua(
-      `box.space.customers:update(10, {{'=', 'note', ...}})
-      box.atomic(function() for id = 1001, 2200 do box.space.orders:insert({id, 10}) end end)`,
-      note,
-    );
+    await lua(`box.space.customers:update(10, {{'=', 'note', ...}})`, note);
+    await insertRows(cluster(), { space: 'orders', first: 1_001, last: 2_200, row: `{id, 10}` });
     await write('cid', 'removeCustomer', 'id: 10');
 
     const line = 'undo orders 1001 --since 1h --subject cid';
@@ -179,6 +179,7 @@ describe('undo', () => {
     await cluster().kill(leader);
     expect(await undone).toEqual({ code: 0, output: expect.stringContaining('Put back 2 rows') });
     await cluster().restart(leader);
+    await waitForLinks(cluster());
     expect(await lua(bytes)).toBe(before);
     const { rackHistory } = await send(
       'ann',

@@ -9,6 +9,7 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { existing, fieldsOf } from '../../../support/existing-spaces.js';
+import { insertRows } from '../../../support/insert-rows.js';
 import { alsoOnTarantool2, needs } from '../../../support/needs.js';
 import { appendRows, countOpenRunsInLua, countStepsInLua, listNumbers, roundsToOpen } from './loops.js';
 import {
@@ -635,8 +636,12 @@ describe('custom code', alsoOnTarantool2, () => {
     });
 
   test('reads its writes among many rows by an index, and is told when it scans too many', async () => {
-    await lua(`box.begin() for id = 1e6, 1e6 + 11000 do box.space.memberships:insert({1, tostring(id)}) end
-      require('replicaset.leadership').commit()`);
+    await insertRows(cluster(), {
+      space: 'memberships',
+      first: 1_000_000,
+      last: 1_011_000,
+      row: `{1, tostring(id)}`,
+    });
     expect(await countAfterJoining({})).toBe(1);
     expect(await countAfterJoining({ clubId: { gte: 1 }, login: { contains: 'n' } })).toMatch(
       /reads after it has written.+10000 examined rows/,

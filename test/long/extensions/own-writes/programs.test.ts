@@ -5,6 +5,7 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { alsoOnTarantool2, scaleCases } from '../../../support/needs.js';
+import { waitForLinks } from '../../../support/replication.js';
 import { listNumbers, roundsToOpen } from './loops.js';
 import { createState, modelSpaces, ModelTable, Refusal, type State } from './model.js';
 import { Program } from './programs.js';
@@ -51,6 +52,8 @@ describe('generated programs', alsoOnTarantool2, () => {
   });
   afterAll(() => gateway?.stop());
   beforeEach(async () => {
+    // A test can kill the leader, so the node that the last test has restarted must be back.
+    await waitForLinks(cluster());
     await run(async (db) => {
       for (const table of [db.teams, db.commits])
         for (const { id } of await table.find()) await table.remove(id);

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useShardedCluster } from '../../../support/sharded-cluster.js';
 import { appendRows, roundsToOpen } from './loops.js';
@@ -134,6 +135,11 @@ test('a retry gets its result while the shard of a referenced row is down', asyn
   onTestFinished(() => hurried.stop());
   const added = { data: { addNote: { note: { id: '9' } } } };
   expect(await caller.post(addNote)).toEqual(added);
+  const hurriedCaller = await hurried.as({ sub: 'ann' });
+  await waitFor(
+    'the new gateway knows both shards',
+    async () => (await hurriedCaller.codesOf('{ orders { totalCount } }')).length === 0,
+  );
   await cluster().nodes.kill('b1');
-  expect(await (await hurried.as({ sub: 'ann' })).post(addNote)).toEqual(added);
+  expect(await hurriedCaller.post(addNote)).toEqual(added);
 });

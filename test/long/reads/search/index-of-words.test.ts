@@ -60,9 +60,9 @@ test('a release adds search to a filled space while clients write', async () => 
   await waitForSchema(cluster());
   const insert = `box.atomic(function(last)
     require('records.catalog.triggers').skip_transaction()
-    for id = last - 999, last do box.space.articles:insert({id, 'Story n' .. id}) end
+    for id = last - 249, last do box.space.articles:insert({id, 'Story n' .. id}) end
   end, ...)`;
-  for (let last = 1_000; last <= rowCount; last += 1_000) await onLeader(cluster(), insert, last);
+  for (let last = 250; last <= rowCount; last += 250) await onLeader(cluster(), insert, last);
   gateway = await startGateway(cluster(), { RATE_LIMIT: '0' });
   const [client, stopped, failures] = [callerOf(gateway.url), new AbortController(), new Array<string>()];
   let count = 0;
