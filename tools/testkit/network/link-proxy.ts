@@ -36,10 +36,11 @@ interface Pipe {
  * | --- | --- | --- |
  * | `partition` | packets are lost, in one direction or both | bytes and closes are held; connections are accepted without a response |
  * | `delay` | high latency | every byte and every close arrives later |
+ * | `holdRepliesAfter` | a long transfer stalls | a connection is held once the server has sent that many bytes on it |
  * | `refuse` | the process has exited: its port refuses | the port is closed, and connections are reset |
  * | `dropNextReply` | the connection breaks between the server's commit and its reply | the reply is dropped, the connection is reset |
  *
- * `heal` ends the first two and delivers the held bytes. `accept` ends the third. A partitioned link hides the exit of the
+ * `heal` ends the first three and delivers the held bytes. `accept` ends the fourth. A partitioned link hides the exit of the
  * server from the client until it is healed.
  */
 export class LinkProxy {
@@ -52,6 +53,7 @@ export class LinkProxy {
   #isAccepting = false;
   #held: ReadonlySet<Direction> = new Set();
   #delayMs = 0;
+  #maxReplyBytes = Infinity;
   #drop: ReplyDrop | null = null;
   #droppedReplies = 0;
 
@@ -107,15 +109,21 @@ export class LinkProxy {
     }
   }
 
+  /** Holds the replies of each connection until `heal`, from the chunk with which they exceed `bytes`. */
+  holdRepliesAfter(bytes: number): void {
+    this.#maxReplyBytes = bytes;
+  }
+
   /** Passes the next matching request on, and drops its reply. Requires a link that carries `iproto`. */
   dropNextReply(drop: ReplyDrop): void {
     this.#drop = drop;
   }
 
-  /** Ends `partition`, `delay`, and a `dropNextReply` that has matched no request. */
+  /** Ends `partition`, `delay`, `holdRepliesAfter`, and a `dropNextReply` that has matched no request. */
   heal(): void {
     this.#held = new Set();
     this.#drop = null;
+    this.#maxReplyBytes = Infinity;
     this.delay(0);
     if (!this.#isAccepting) {
       this.#closeAll();
@@ -186,6 +194,7 @@ export class LinkProxy {
       from: new ProxyStream(server, pipe.client, {
         delayMs,
         inspect: (bytes) => {
+          if (server.bytesRead > this.#maxReplyBytes) pipe.streams?.from.hold();
           if (dropper === null) return bytes;
           const { passing, isDropped } = dropper.filterReplies(bytes);
           if (isDropped) this.#finishDrop(pipe);

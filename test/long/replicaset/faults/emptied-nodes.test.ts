@@ -1,9 +1,10 @@
 // @module-tag tarantool-2: there, our own code elects leaders and confirms writes.
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import { useCluster } from '../../../support/cluster.js';
+import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
+import { type TestCluster, useCluster } from '../../../support/cluster.js';
 import { insertRows } from '../../../support/insert-rows.js';
 import { needs } from '../../../support/needs.js';
 import { employeesOn, waitForReplication } from '../../../support/replication.js';
@@ -11,10 +12,12 @@ import { add } from '../../../support/writes.js';
 
 const cluster = useCluster();
 
+const readLog = (name: string, nodes: TestCluster): Promise<string> =>
+  readFile(join(nodes.dataDirectory(name), 'node.log'), 'utf8');
+
 /** Resolves when the log of the node matches. */
-async function waitForReport(name: string, report: RegExp): Promise<void> {
-  const read = async () =>
-    report.test(await readFile(join(cluster().dataDirectory(name), 'node.log'), 'utf8'));
+async function waitForReport(name: string, report: RegExp, nodes = cluster()): Promise<void> {
+  const read = async () => report.test(await readLog(name, nodes));
   await waitFor(`${name} reports ${report}`, read, { timeoutMs: 20_000 });
 }
 
@@ -66,25 +69,34 @@ test('two nodes without data do not found a new cluster while the third is down,
 });
 
 // Tarantool 3 copies the data by itself.
-test(
-  'a node whose source dies while it copies the data joins the next leader',
-  needs('Tarantool 2'),
-  async () => {
-    // The copy must take longer than the test needs to notice it.
-    const row = `{id, 'Copied', 'Worker', 1}`;
-    await insertRows(cluster(), { space: 'employees', first: 1_000, last: 100_000, row });
-    const leader = await cluster().waitForLeader();
-    const follower = cluster().names.find((name) => name !== leader) ?? '';
-    await waitForReplication(cluster());
-    await cluster().kill(follower);
-    await cluster().wipe(follower);
-    const log = join(cluster().dataDirectory(follower), 'node.log');
-    await writeFile(log, '');
-    await cluster().restart(follower);
-    await waitForReport(follower, /cluster uuid/);
-    await cluster().kill(leader);
-    await waitForReport(follower, /Restarting to join the next leader/);
-    await cluster().restart(leader);
-    await waitForReplication(cluster());
-  },
-);
+describe('a node whose source dies while it copies the data', needs('Tarantool 2'), () => {
+  const proxied = useCluster({ links: 'proxied' });
+
+  test('joins the next leader', async () => {
+    const nodes = proxied();
+    // The rows have more than 1 MB, so the link holds the copy in the middle.
+    const passingBytes = 500_000;
+    const row = `{id, ('n'):rep(100), ('p'):rep(100), 1}`;
+    await waitForSchema(nodes);
+    await insertRows(nodes, { space: 'employees', first: 1_000, last: 6_000, row });
+    await waitForReplication(nodes);
+    const firstLeader = await nodes.waitForLeader();
+    const [follower = ''] = nodes.names.filter((name) => name !== firstLeader);
+    const sources = nodes.names.filter((name) => name !== follower);
+    await nodes.kill(follower);
+    await nodes.wipe(follower);
+    for (const name of sources) nodes.links.get(follower, name).holdRepliesAfter(passingBytes);
+    await nodes.restart(follower);
+    await waitForReport(follower, /cluster uuid/, nodes);
+
+    // An election can have replaced the first leader.
+    const log = await readLog(follower, nodes);
+    const [, port] = /bootstrapping replica from \S+ at \S+:(\d+)/.exec(log) ?? [];
+    const source = sources.find((name) => nodes.links.get(follower, name).port === Number(port)) ?? '';
+    await nodes.kill(source);
+    await waitForReport(follower, /Restarting to join the next leader/, nodes);
+    nodes.links.healAll();
+    await nodes.restart(source);
+    await waitForReplication(nodes);
+  });
+});
