@@ -56,12 +56,12 @@ test('npm run topology shows a healthy cluster, a dead leader, and a cluster wit
   const survivors = [...pids.keys()].filter((name) => name !== leader);
   const [next = '', other = ''] = survivors;
   const marks = survivors.map((name) => new RegExp(`! +${name} +${leader} +disconnected.* stopped`));
+  const newLeader = new RegExp(`leader (${survivors.join('|')}), writable`);
   const broken = await topologyWhere(
-    'both survivors show the dead node as disconnected and stopped',
-    (text) => marks.every((mark) => mark.test(text)),
+    'a survivor leads, and both show the dead node as disconnected and stopped',
+    (text) => newLeader.test(text) && marks.every((mark) => mark.test(text)),
   );
   expect(broken.code).toBe(0);
-  expect(broken.text).toMatch(new RegExp(`leader (${survivors.join('|')}), writable`));
   expect(broken.text).toMatch(new RegExp(`${leader} +127\\S+ +unreachable`));
 
   const json: unknown = JSON.parse((await topology('--json')).text);

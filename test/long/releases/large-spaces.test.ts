@@ -7,6 +7,8 @@ import { useProject } from './project.js';
 /* A space with so many rows that a check of all of them would make writes wait. Each test continues the one before. */
 
 const rowCount = 20_000;
+/** A larger transaction can delay the heartbeats until the leader is deposed. */
+const rowsPerCall = 250;
 const books = (added: string, more: Readonly<Record<string, object>> = {}) => ({
   books: {
     fields: fieldsOf(`id:unsigned title:string ${added}`.trim(), { shelf: { default: 'A' }, ...more }),
@@ -15,7 +17,7 @@ const books = (added: string, more: Readonly<Record<string, object>> = {}) => ({
 
 const insertRows = `box.atomic(function(last)
   require('records.catalog.triggers').skip_transaction()
-  for id = last - 999, last do box.space.books:replace({id, 'Book ' .. id}) end
+  for id = last - ${rowsPerCall - 1}, last do box.space.books:replace({id, 'Book ' .. id}) end
 end, ...)`;
 const listTypes = `return require('fun').map(function(entry)
   return entry.constraint and 'checked ' .. next(entry.constraint) or entry.type
@@ -65,7 +67,7 @@ const compareWithTypes = `
 describe('a large space', needs('Tarantool 3'), () => {
   const { cluster, lua, plan, release, send } = useProject(books(''));
   beforeAll(async () => {
-    for (let last = 1_000; last <= rowCount; last += 1_000) await lua(insertRows, last);
+    for (let last = rowsPerCall; last <= rowCount; last += rowsPerCall) await lua(insertRows, last);
   });
   const findFollower = async () => {
     const leader = await cluster().waitForLeader();
@@ -135,9 +137,9 @@ describe('a large space', needs('Tarantool 3'), () => {
 
   test('fields with many values get their real types before an index is built', async () => {
     const fill = `box.atomic(function(last)
-      for id = last - 999, last do box.space.books:replace({id, 'Book ' .. id, id, 'B'}) end
+      for id = last - ${rowsPerCall - 1}, last do box.space.books:replace({id, 'Book ' .. id, id, 'B'}) end
     end, ...)`;
-    for (let last = 1_000; last <= rowCount; last += 1_000) await lua(fill, last);
+    for (let last = rowsPerCall; last <= rowCount; last += rowsPerCall) await lua(fill, last);
     const output = await release(books(later, { note, title: { index: true } }));
     expect(output).toMatch(/store the types of added fields +writes wait/);
     expect(await lua(listTypes)).toEqual(['number', 'string', 'string']);

@@ -10,6 +10,7 @@ import { commandFor, delaySnapshots, expectExit } from '../../../support/backups
 import { employees, follow, waitForList } from '../../../support/changes.js';
 import { TestCluster, useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
+import { insertRows } from '../../../support/insert-rows.js';
 import { Writers } from '../../../support/load/writers.js';
 import { employeesOn, waitForReplication } from '../../../support/replication.js';
 
@@ -48,9 +49,9 @@ async function addOtherSpaces(leader: string): Promise<void> {
         space:create_index('text', {parts = {'text'}})
     end
     box.space.notes:insert({1, 'On disk'})`;
-  const fill = `box.begin() for id = ..., ... + 4999 do box.space.filler:insert({id, require('uuid').str()}) end box.commit()`;
   await cluster().evaluate(leader, create);
-  for (let id = 0; id < fillerRows; id += 5_000) await cluster().evaluate(leader, fill, id);
+  const row = `{id, require('uuid').str()}`;
+  await insertRows(cluster(), { space: 'filler', first: 1, last: fillerRows, row });
 }
 
 let hired: unknown;

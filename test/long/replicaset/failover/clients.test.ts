@@ -14,7 +14,7 @@ import { createApolloClient, createSocketClient, toPost } from '../../../support
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 import { needs } from '../../../support/needs.js';
-import { waitForReplication } from '../../../support/replication.js';
+import { employeesOn, waitForLinks, waitForReplication } from '../../../support/replication.js';
 
 const run = promisify(execFile);
 const cluster = useCluster();
@@ -50,19 +50,10 @@ const inputOf = (name: string, salary = 1) => ({ input: { name, position: 'Worke
 
 const openSocket = () => createSocketClient(url.replace('http', 'ws'));
 
-/** Reads the names with this prefix from the leader, ordered by id. */
+/** Reads the names with this prefix from the leader, ordered by id. A read through the gateway could exceed its short timeout. */
 async function namesOf(prefix: string): Promise<readonly string[]> {
-  const query = `query ($filter: EmployeeFilter, $after: String) {
-    employees(first: 200, after: $after, filter: $filter) { nodes { name } pageInfo { hasNextPage endCursor } }
-  }`;
-  const names: string[] = [];
-  for (let after: string | null = null; ;) {
-    const data = await gateway.ask(query, { filter: { name: { startsWith: prefix } }, after });
-    const { nodes, pageInfo } = Object(data).employees;
-    names.push(...nodes.map(({ name }: { name: string }) => name));
-    if (!pageInfo.hasNextPage) return names;
-    after = pageInfo.endCursor;
-  }
+  const employees = await employeesOn(cluster(), await cluster().waitForLeader());
+  return employees.map(({ name }) => name).filter((name) => name.startsWith(prefix));
 }
 
 const numbered = (prefix: string, count: number): readonly string[] =>
@@ -138,12 +129,12 @@ describe('the clients of docs/clients.md', () => {
     await cluster().kill(await cluster().waitForLeader());
     await progress(30);
     await cluster().restart(...cluster().names);
-    await waitForReplication(cluster());
+    await waitForLinks(cluster());
     await progress(30);
     const killed = await killLeaderBehindCut();
     await progress(30);
     await cluster().restart(killed);
-    await waitForReplication(cluster());
+    await waitForLinks(cluster());
     await progress(30);
     const frozen = await freezeLeader();
     await progress(30);
