@@ -11,6 +11,7 @@ local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
 local tree_depth = require('records.values.tree_depth')
 local trees = require('records.constraints.trees')
+local write_pause = require('records.storage.write_pause')
 
 local constraint_plan = {}
 
@@ -125,7 +126,6 @@ local function warn_of_tree_faults(plan, space, constraint)
     end
 end
 
--- Each plan tests a tree, because the error of a failed walk sends the operator here.
 ---@param options {tests_all: boolean?}
 local function test_tree(plan, space, constraint, options)
     if box.space[space.name].engine == 'vinyl' and not options.tests_all then
@@ -142,6 +142,23 @@ local function test_limits(plan, space, tests_all)
     for _, field in ipairs(space.listed) do
         if can_scan and limit_plan.needs_test(space, field, running.fields[field.number], tests_all) then
             warn_of_rows(plan, space, 'min or max of ' .. field.name, limit_plan.find_rows(space, field))
+        end
+    end
+end
+
+-- The leader reads the rows of a large space for these only once: schema/verified_fields.lua.
+local function test_enums_and_times(plan, space)
+    local running = spaces.declared()[space.name] or {fields = {}}
+    for _, field in ipairs(space.listed) do
+        local running_field = running.fields[field.number] or {}
+        if field.values ~= nil and running_field.values ~= nil then
+            local message = contradictions.in_values(space, field)
+            if message ~= nil then
+                warn(plan, space, message)
+            end
+        elseif field.defaults_to_now and running_field.defaults_to_now and field.entry ~= nil then
+            local rows = contradictions.find_rows(space, function(row) return row[field.number] == nil end)
+            warn_of_rows(plan, space, 'default: now of ' .. field.name, rows)
         end
     end
 end
@@ -171,9 +188,11 @@ function constraint_plan.add(plan, space, new_spaces, tests_all)
             add_step('enforce the constraint ' .. constraint.name)
         end
         local is_about_rows = constraint.is_check or constraint.is_scale or constraint.reference ~= nil
-        if is_about_rows and (is_new or tests_all) then
+        local is_due = is_new or tests_all
+        local is_small = stored_space:len() < write_pause.MANY_ROWS
+        if is_about_rows and is_due then
             test_stored_rows(plan, space, constraint)
-        elseif constraint.is_tree then
+        elseif constraint.is_tree and (is_due or is_small) then
             test_tree(plan, space, constraint, {tests_all = tests_all})
         end
     end
@@ -187,6 +206,9 @@ function constraint_plan.add(plan, space, new_spaces, tests_all)
         end
     end
     test_limits(plan, space, tests_all)
+    if tests_all then
+        test_enums_and_times(plan, space)
+    end
 end
 
 return constraint_plan

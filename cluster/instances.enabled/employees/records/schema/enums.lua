@@ -4,6 +4,7 @@ local attempts = require('records.schema.attempts')
 local contradictions = require('records.schema.contradictions')
 local leadership = require('replicaset.leadership')
 local spaces = require('records.catalog.spaces')
+local verified_fields = require('records.schema.verified_fields')
 
 local enums = {}
 
@@ -15,6 +16,18 @@ local function is_stored(space)
     return existing ~= nil and existing.index[0] ~= nil and spaces.differences()[space.name] == nil
 end
 
+-- Returns a message, or nil.
+local function check_field(space, field)
+    if verified_fields.has(space, field) then
+        return nil
+    end
+    local message = contradictions.in_values(space, field)
+    if message == nil then
+        verified_fields.add(space, field)
+    end
+    return message
+end
+
 -- Adds a problem to `found` for each field in which rows have a value that is not declared.
 function enums.check_rows(declared, found)
     local term = leadership.info().term
@@ -22,7 +35,7 @@ function enums.check_rows(declared, found)
         for number, field in ipairs(space.fields) do
             if field.values ~= nil and valid_in[field.origin] ~= term and is_stored(space) then
                 valid_in[field.origin] = attempts.run(found, space, number, 'values', function()
-                    return contradictions.in_values(space, field)
+                    return check_field(space, field)
                 end) and term
             end
         end

@@ -29,6 +29,7 @@ local stored = require('records.releases.stored')
 local synchronous_schema = require('replicaset.health.synchronous_schema')
 local task_storage = require('records.tasks.storage')
 local validation = require('records.values.validation')
+local verified_fields = require('records.schema.verified_fields')
 local vinyl_writes = require('records.write.vinyl_writes')
 local word_schema = require('records.schema.word_schema')
 local write_pause = require('records.storage.write_pause')
@@ -312,6 +313,7 @@ function schema.ensure(function_names, renamed, ensure_again)
     -- A reload can replace the declaration meanwhile.
     local parsed, found = spaces.parsed, {}
     stored.add_own()
+    verified_fields.refresh()
     -- Before the steps: an owner can create a space between them.
     local has_differences = next(spaces.differences()) ~= nil
     local is_complete, has_changed = ensure_spaces(function() ensure_functions(function_names, renamed) end, found, ensure_again)

@@ -21,6 +21,7 @@ local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
+local verified_fields = require('records.schema.verified_fields')
 local vshard = require('records.catalog.vshard')
 local write_pause = require('records.storage.write_pause')
 
@@ -65,9 +66,12 @@ local searched = setmetatable({}, {__mode = 'k'})
 -- For the rows that another program or a leader with an older declaration has added.
 local function fill_times(space)
     for _, field in ipairs(space.fields) do
-        if field.defaults_to_now and not field.is_indexed and searched[field.origin] ~= leadership.term() then
-            backfill.default(space, field)
-            searched[field.origin] = leadership.term()
+        if field.defaults_to_now and not field.is_indexed and not verified_fields.has(space, field) then
+            if searched[field.origin] ~= leadership.term() then
+                backfill.default(space, field)
+                searched[field.origin] = leadership.term()
+            end
+            verified_fields.add(space, field)
         end
     end
 end

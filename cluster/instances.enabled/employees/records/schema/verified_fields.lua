@@ -1,0 +1,118 @@
+-- Remembers the fields of large spaces whose rows a leader has read: an enum had only its values, or a `default: now` was stored in
+-- each row. So no election, start or unrelated release reads these rows again. Small spaces need no such mark.
+--
+-- A mark has the values that rows can have. It lasts while the declarations restrict the field, and takes up their values.
+-- It knows nothing of the writes of other programs, which `plan --all-constraints` finds.
+local leadership = require('replicaset.leadership')
+local msgpack = require('msgpack')
+local spaces = require('records.catalog.spaces')
+local validation = require('records.values.validation')
+local write_pause = require('records.storage.write_pause')
+
+local verified_fields = {}
+
+--- The stored name of the space, the position of the field, and the values of an enum.
+---@alias FieldMark [string, integer, string[]]
+
+-- Of a row in _schema: {KEY, list of marks}.
+local KEY = 'records_verified_fields'
+
+---@return FieldMark[]
+local function read_marks()
+    local row = box.space._schema:get(KEY)
+    return row and row[2] or {}
+end
+
+local function is_large(name)
+    local space = box.space[name]
+    return space ~= nil and space.index[0] ~= nil and space:len() >= write_pause.MANY_ROWS
+end
+
+-- Adds the values that a declaration allows to a mark. Returns false if it does not restrict the field.
+---@param mark FieldMark
+---@param declared table<string, BoundSpace>
+local function widen(mark, declared)
+    local name, number, values = mark[1], mark[2], mark[3]
+    local field = declared[name] and declared[name].fields[number]
+    if field == nil then
+        return false
+    elseif field.values == nil then
+        return field.defaults_to_now == true
+    end
+    local is_listed = validation.set(values)
+    for _, value in ipairs(field.values) do
+        if not is_listed[value] then
+            table.insert(values, value)
+        end
+    end
+    return true
+end
+
+-- Adapts a mark to all declarations that can write. Returns false if the mark no longer holds.
+---@param mark FieldMark
+local function adapt(mark)
+    for _, catalog in ipairs(spaces.other_catalogs()) do
+        if not widen(mark, catalog.declared) then
+            return false
+        end
+    end
+    return widen(mark, spaces.declared())
+end
+
+---@param marks FieldMark[]
+local function store_valid_marks(marks)
+    local valid = {}
+    for _, mark in ipairs(marks) do
+        if is_large(mark[1]) and adapt(mark) then
+            table.insert(valid, mark)
+        end
+    end
+    if msgpack.encode(valid) ~= msgpack.encode(read_marks()) then
+        box.begin({is_sync = leadership.has_synchronous_spaces() or nil})
+        box.space._schema:replace({KEY, valid})
+        leadership.commit()
+    end
+end
+
+---@param marks FieldMark[]
+---@return integer?
+local function find_position(marks, space, field)
+    for position, mark in ipairs(marks) do
+        if mark[1] == space.name and mark[2] == field.number then
+            return position
+        end
+    end
+    return nil
+end
+
+--- Adapts the marks to the stored declarations, on the leader.
+function verified_fields.refresh()
+    store_valid_marks(read_marks())
+end
+
+--- True if the rows of a field need not be read.
+---@param space BoundSpace
+function verified_fields.has(space, field)
+    local marks = read_marks()
+    local position = find_position(marks, space, field)
+    if position == nil then
+        return false
+    end
+    for _, value in ipairs(marks[position][3]) do
+        if not (field.has_value and field.has_value[value]) then
+            return false
+        end
+    end
+    return true
+end
+
+--- Notes that all rows fit a field now, on the leader.
+---@param space BoundSpace
+function verified_fields.add(space, field)
+    local marks = read_marks()
+    local position = find_position(marks, space, field) or #marks + 1
+    marks[position] = {space.name, field.number, table.copy(field.values or {})}
+    store_valid_marks(marks)
+end
+
+return verified_fields
