@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster } from '../../support/cluster.js';
 import { add, write, writeRequest } from '../../support/writes.js';
 
 /* During an upgrade, gateways of version 0.2 call functions that know only the space `employees`. */
 
-const cluster = useCluster();
+const cluster = useCluster({ names: ['instance001'] });
 let leader: string;
 
 /** What version 0.2 has granted, which an upgraded cluster keeps. */
@@ -17,6 +18,7 @@ const grantOldFunctions = `
 
 beforeAll(async () => {
   leader = await cluster().waitForLeader();
+  await waitForSchema(cluster());
   await cluster().evaluate(leader, grantOldFunctions);
   await add(cluster(), leader, [
     [10, 'Ada', 'Engineer', 10],

@@ -167,7 +167,7 @@ test('a node with rules refuses a gateway without them', async () => {
     name === 'articles' ? space : { ...space, read: undefined, write: undefined },
   ]);
   const path = await configWith(cluster(), Object.fromEntries(entries));
-  const older = await startWithTokens(cluster(), { CLUSTER_CONFIG: path, REQUEST_TIMEOUT_MS: '1000' });
+  const older = await startWithTokens(cluster(), { CLUSTER_CONFIG: path });
   onTestFinished(() => older.stop());
   const caller = await older.as({});
   const subscription = caller.subscribe('subscription { projectChanged { id } }');

@@ -4,6 +4,7 @@ import { ApolloServerPluginCacheControl } from '@apollo/server/plugin/cacheContr
 import { GraphQLError } from 'graphql';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { withPermissions } from '../../support/fakes/identities.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
 
 /* Plugins of Apollo Server get every operation over HTTP. */
@@ -210,7 +211,8 @@ test.each([
   ['never ends', 'DEADLINE_EXCEEDED', () => new Promise<void>(() => {})],
 ])('if a hook after a mutation %s, the error says that it was applied', async (_, code, willSendResponse) => {
   const settings = { requestTimeoutMs: 500 };
-  await using gateway = await startGateway({ settings, plugins: withHooks({ willSendResponse }) });
+  const clock = new ManualClock();
+  await using gateway = await startGateway({ settings, clock, plugins: withHooks({ willSendResponse }) });
   expect((await gateway.post(add)).body.errors).toMatchObject([{ extensions: { code, applied: true } }]);
 });
 

@@ -17,7 +17,9 @@ beforeEach(async () => {
 
 afterEach(async () => {
   node.node.stop();
-  const left = { timers: leaks.uninstall(), sockets: await leaks.socketsLeft() };
+  const fakeTimers = vi.isFakeTimers() ? vi.getTimerCount() : 0;
+  vi.useRealTimers();
+  const left = { timers: fakeTimers + leaks.uninstall(), sockets: await leaks.socketsLeft() };
   await fake.stop();
   expect(left).toEqual({ timers: 0, sockets: 0 });
 });
@@ -43,6 +45,16 @@ async function callInFlight(
   return { call, request, peer };
 }
 
+/** Stops the clock and the timers, so that a busy machine cannot reach a short timeout too early. */
+function stopTime(): void {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+}
+
+/** Lets time pass while the bytes that the fake node has just sent wait in the socket. */
+function passTimeBeforeRead(ms: number): void {
+  setImmediate(() => vi.advanceTimersByTime(ms));
+}
+
 const ok = (value: unknown) => ({ status: 'ok', value });
 
 describe('a reply in many chunks', () => {
@@ -59,6 +71,7 @@ describe('a reply in many chunks', () => {
   });
 
   test('shows that the node is alive, even if it is incomplete at the deadline', async () => {
+    stopTime();
     await openNode().ready();
     const { onCall } = fake;
     let rest: Buffer = Buffer.alloc(0);
@@ -66,6 +79,7 @@ describe('a reply in many chunks', () => {
       const bytes = replyFrame(request.sync, ok('x'.repeat(200)));
       peer.socket.write(bytes.subarray(0, 100));
       rest = bytes.subarray(100);
+      passTimeBeforeRead(200);
     };
     await expect(node.call('large', [], 200)).rejects.toMatchObject({ code: 'TIMEOUT' });
     fake.peer.socket.write(rest);
@@ -240,7 +254,9 @@ describe('a node that cannot be logged in to', () => {
   ])('because it %s is retried until the login succeeds', async (_, misbehave, reason) => {
     const { onLogin } = fake;
     misbehave();
-    openNode({ connectTimeoutMs: 50, backoff: { minMs: 1, maxMs: 2 } }).node.start();
+    // The short timeout must not come before another failure.
+    const isSilent = 'code' in reason && reason.code === 'TIMEOUT';
+    openNode({ ...(isSilent && { connectTimeoutMs: 50 }), backoff: { minMs: 1, maxMs: 2 } }).node.start();
     expect((await node.until('waiting')).reason).toMatchObject({ ...reason, outcome: 'not-applied' });
     await node.until('waiting', 3);
     fake.greeting = greeting;
@@ -270,32 +286,29 @@ describe('a node that cannot be logged in to', () => {
   });
 });
 
-/** Blocks the event loop. */
-function beBusy(ms: number): void {
-  const until = systemClock.now() + ms;
-  while (systemClock.now() < until);
-}
-
 describe('a gateway with a blocked event loop', () => {
   test('gets a reply that arrived before the deadline', async () => {
+    stopTime();
     await openNode().ready();
     fake.onCall = (request, peer) => {
       peer.reply(request, ok('in time'));
-      beBusy(60);
+      passTimeBeforeRead(60);
     };
     expect(await node.call('echo', [], 40)).toEqual(ok('in time'));
   });
 
   test('keeps the connection if the reply to a ping has arrived', async () => {
+    stopTime();
     await openNode({ connectTimeoutMs: 40 }).ready();
-    // On a busy machine, the first attempt to connect can time out.
     const { phase } = node.node;
     fake.onCall = () => undefined;
     fake.onPing = (request, peer) => {
       peer.accept(request);
-      beBusy(60);
+      passTimeBeforeRead(60);
     };
-    await expect(node.call('echo', [], 10)).rejects.toMatchObject({ code: 'TIMEOUT' });
+    const unanswered = node.call('echo', [], 10);
+    vi.advanceTimersByTime(10);
+    await expect(unanswered).rejects.toMatchObject({ code: 'TIMEOUT' });
     await vi.waitFor(() => expect(fake.pings).toBe(1), { interval: 1 });
     fake.onCall = (request, peer) => peer.reply(request, ok('alive'));
     expect(await node.call('echo')).toEqual(ok('alive'));
@@ -303,18 +316,12 @@ describe('a gateway with a blocked event loop', () => {
   });
 
   test('keeps the connection if the login has succeeded', async () => {
-    // With real timers, a busy machine can reach the timeout before the login.
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    stopTime();
     fake.onLogin = (request, peer) => {
       peer.accept(request);
-      // The timeout passes while the reply waits in the socket.
-      setImmediate(() => vi.advanceTimersByTime(40));
+      passTimeBeforeRead(40);
     };
-    try {
-      await openNode({ connectTimeoutMs: 40 }).ready();
-    } finally {
-      vi.useRealTimers();
-    }
+    await openNode({ connectTimeoutMs: 40 }).ready();
     expect(node.phases.map(({ phase }) => phase)).toEqual(['connecting', 'ready']);
   });
 });
@@ -338,6 +345,7 @@ describe('a silent node', () => {
   });
 
   test('gets no ping if it has sent anything since the call', async () => {
+    stopTime();
     await openNode().ready();
     const { onCall } = fake;
     fake.onCall = (request, peer) => {
@@ -345,6 +353,7 @@ describe('a silent node', () => {
     };
     const slow = expect(node.call('slow', [], 40)).rejects.toMatchObject({ code: 'TIMEOUT' });
     await node.call('echo');
+    vi.advanceTimersByTime(40);
     await slow;
     // By now, another ping would have arrived.
     await node.call('echo');

@@ -5,6 +5,7 @@ import { verifyToken } from '../../../src/auth/verify-token.js';
 import { parseStaticKeys } from '../../../src/auth/static-keys.js';
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2_048 });
+const rsaPss = generateKeyPairSync('rsa-pss', { modulusLength: 2_048 });
 const ec = generateKeyPairSync('ec', { namedCurve: 'P-384' });
 const ed = generateKeyPairSync('ed25519');
 const pem = ({ publicKey }: { readonly publicKey: KeyObject }) =>
@@ -45,7 +46,7 @@ describe('a key file', () => {
   });
 
   test('can have keys in PEM that are not supported beside others', () => {
-    const others = [generateKeyPairSync('x25519'), generateKeyPairSync('rsa-pss', { modulusLength: 2_048 })];
+    const others = [generateKeyPairSync('x25519'), rsaPss];
     const { algorithms, skipped } = parseStaticKeys(
       [ec, ...others].map((pair) => String(pem(pair))).join(''),
     );

@@ -45,6 +45,8 @@ const refusal = {
 };
 
 interface Connection {
+  /** Keeps a stream open: `fetch` cancels the unread body of a garbage-collected response. */
+  readonly response?: Response;
   readonly close: () => void;
 }
 
@@ -58,7 +60,7 @@ async function openStream(headers: Record<string, string>, address = url): Promi
     signal: client.signal,
   });
   if (response.status !== 200) throw await refusalIn(response);
-  return { close: () => client.abort() };
+  return { response, close: () => client.abort() };
 }
 
 const refusalIn = async (response: Response): Promise<Error> =>

@@ -1,5 +1,7 @@
 import { EventEmitter, once } from 'node:events';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers/promises';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { type GatewayUnderTest, startGateway } from '../gateway-under-test.js';
 import { openAcknowledged } from '../raw-socket.js';
@@ -35,15 +37,21 @@ const john = { data: { employee: { name: 'John Doe' } } };
 const subscribe = (id: string, text: string) => ({ id, type: 'subscribe', payload: { query: text } });
 
 test('during the stop delay it is not ready, serves requests, and closes connections after the response', async () => {
-  await using slow = await startGateway({
+  const slow = await startGateway({
     rows: [[1, 'John Doe', 'Manager', 5000]],
     settings: { stopDelayMs: 1_000 },
   });
   const statusOf = async (path: string) => (await fetch(slow.url + path)).status;
-  // The first request of each kind is slower.
-  await slow.post(query);
-  const startedAt = performance.now();
+  // The delay lasts until the test ends it.
+  const delay = vi.spyOn(timers, 'setTimeout').mockReturnValueOnce(once(gate, 'release'));
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    delay.mockRestore();
+    syncBuiltinESMExports();
+    gate.emit('release');
+  });
   const stopped = slow.stop();
+  expect(delay.mock.calls).toEqual([[1_000]]);
   const answer = await slow.post(query);
   expect(answer.body).toEqual(john);
   expect(answer.headers.get('connection')).toBe('close');
@@ -51,9 +59,9 @@ test('during the stop delay it is not ready, serves requests, and closes connect
   expect(await statusOf('/readyz/accepting')).toBe(503);
   expect(await statusOf('/livez')).toBe(200);
   const socket = await openAcknowledged(slow.socketUrl);
+  gate.emit('release');
   await stopped;
   expect((await socket.closed).code).toBe(1001);
-  expect(performance.now() - startedAt).toBeGreaterThan(990);
 });
 
 test('a WebSocket closes after its operations in progress, and starts no more', async () => {

@@ -80,7 +80,7 @@ test.each([
     '{ employees(first: 200) { nodes { id name } } leadershipHistory(last: 900) { kind term sequence } }',
   ],
 ])('%s counts as several operations', async (_, much) => {
-  await using patient = await startGateway({ settings: { rateLimit: 2 } });
+  await using patient = await startGateway({ settings: { rateLimit: 2 }, clock: new ManualClock() });
   const { body } = await patient.post(much);
   expect(body.errors).toBeUndefined();
   expect((await patient.post(query)).status).toBe(429);
