@@ -30,11 +30,14 @@ const open = useBrowser();
 let gateway: GatewayProcess;
 let metricsAddress: string;
 
+/** Few enough for the time that Tarantool allows a fiber without a yield. */
+const rowsPerCall = 500;
 const fill = `
+  local first, last = ...
   local leadership = require('replicaset.leadership')
   for _, name in ipairs({'offers', 'quotes', 'notes'}) do
       box.begin()
-      for id = 1, box.space[name] and 13000 or 0 do box.space[name]:insert({id, 'c', id > 6000 and 2 or 1, id}) end
+      for id = first, box.space[name] and last or 0 do box.space[name]:insert({id, 'c', id > 6000 and 2 or 1, id}) end
       leadership.commit()
   end`;
 
@@ -42,7 +45,10 @@ beforeAll(async () => {
   const { nodes } = cluster();
   metricsAddress = `127.0.0.1:${(await findFreePorts(1))[0]}`;
   gateway = await GatewayProcess.start(nodes.definition.path, { METRICS_ADDRESS: metricsAddress });
-  for (const name of nodes.names) await nodes.evaluate(name, fill);
+  for (const name of nodes.names) {
+    for (let first = 1; first <= 13_000; first += rowsPerCall)
+      await nodes.evaluate(name, fill, first, first + rowsPerCall - 1);
+  }
   const body = `id,code,shop,total,offerId\n${Array.from({ length: 200 }, (_, at) => `${at + 1},c,1,1,${at + 1}`).join('\n')}`;
   await (
     await fetch(`${gateway.url}/import/orders.csv`, {

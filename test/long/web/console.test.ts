@@ -115,7 +115,10 @@ describe('employees', needs('Chromium'), () => {
     await row.getByRole('button', { name: 'Remove' }).click();
     await dialog(page).getByRole('button', { name: 'Remove' }).click();
     await page.getByText('No employees match this filter.').waitFor();
+    // The live list can lose the row before the response closes the dialog.
     // The focused button was removed with its row.
-    expect(await page.evaluate('document.activeElement.textContent')).toBe('Employees');
+    await expect
+      .poll(() => page.evaluate('document.activeElement.textContent'), { timeout: 10_000 })
+      .toBe('Employees');
   });
 });

@@ -176,14 +176,14 @@ test('beside an index of words, a large space is searched by the exact values of
   await page.getByLabel('Search').fill('c29999@');
   await page.getByText('The search looks in title, and for the exact email or country.').waitFor();
 
-  const narrowed = await open('clients&size=10', { width: 375, colorScheme: 'dark' });
+  const narrowed = await open('clients&size=10', { width: 375, colorScheme: 'dark', intercepts: true });
   await searchPastDeadline(narrowed, 'FR', '"country":');
   await narrowed.getByText('A search by email or country too would examine too many rows.').waitFor();
 });
 
 test('a large space is scanned, and searched by beginnings if the scan misses its deadline', async () => {
   await fill('parts', 60_000, `{id, 'Part ' .. id}`);
-  const page = await open('parts&size=10&search=art 59998', { colorScheme: 'dark' });
+  const page = await open('parts&size=10&search=art 59998', { colorScheme: 'dark', intercepts: true });
   await listed(page).toEqual(['Part 59998']);
 
   await searchPastDeadline(page, 'part 5999', '"contains":');

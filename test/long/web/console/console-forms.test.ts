@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
-import { badRequest, showView, untilLeader } from '../../../support/browser/console-page.js';
+import { badRequest, showView, untilFeed, untilLeader } from '../../../support/browser/console-page.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 
@@ -383,11 +383,13 @@ test('an abandoned version does not return in the next edit', async () => {
 test('a visit of the Cluster view does not move the button Columns', async () => {
   const page = await open('teams');
   await untilLeader(page);
+  await untilFeed(page, 'Live');
   const button = page.locator('.columns summary');
   const before = await button.boundingBox();
   await showView(page, 'Cluster');
   await page.locator('.drawing .node.leader').waitFor();
   await showView(page, 'Data');
+  await untilFeed(page, 'Live');
   expect(await button.boundingBox()).toEqual(before);
 });
 

@@ -44,6 +44,9 @@ const focused = (): Promise<string> =>
     return element.ariaLabel ?? (element.labels?.[0] ?? element).textContent.trim();
   })()`);
 
+/** A live update can show the result of a mutation before its response moves the focus. */
+const untilFocused = (name: string) => expect.poll(focused, { timeout: 10_000 }).toBe(name);
+
 /** Presses Tab until the element with this name has the focus. */
 async function tabTo(name: string): Promise<void> {
   const passed: string[] = [];
@@ -117,7 +120,7 @@ test('leadership is transferred, and the replication details are opened', async 
   await press('Enter');
   await page.locator(`.drawing .node.leader[data-node=${target}]`).waitFor();
   // The row of the new leader has no controls: the focus moves to the heading.
-  expect(await focused()).toBe('Topology');
+  await untilFocused('Topology');
   await tabTo('Replication details');
   await press('Enter');
   await page.locator('.streams tbody tr').nth(5).waitFor();
@@ -212,11 +215,11 @@ test('an employee is added, changed and removed; each closed dialog restores the
   await press('Enter');
   await page.getByText('No employees match this filter.').waitFor();
   // The row was removed: the focus moves to the heading.
-  expect(await focused()).toBe('Employees');
+  await untilFocused('Employees');
   await tabTo('Clear filter');
   await press('Enter');
   await page.locator('[data-testid=employees] tbody tr').first().waitFor();
-  expect(await focused()).toBe('Employees');
+  await untilFocused('Employees');
 });
 
 test('the focus stays inside an open dialog', async () => {
@@ -249,7 +252,7 @@ test('a condition is added, its rows are selected and removed, and the condition
   await openDialog('Enter');
   await press('Tab', 'Enter');
   await page.getByText('No employees match this filter.').waitFor();
-  expect(await focused()).toBe('Employees');
+  await untilFocused('Employees');
   await tabTo('Remove filter 1');
   await press('Enter');
   expect(await focused()).toBe('Search');

@@ -39,6 +39,7 @@ test('a screenshot shows the console after a failover, with changes of another c
   if (path !== undefined) await writeFile(path, picture);
 
   await page.setViewportSize({ width: 390, height: 600 });
-  const rows = await page.locator('.records tbody').boundingBox();
-  expect(rows?.y, 'on a phone, the rows begin above the middle').toBeLessThan(300);
+  const readTop = async () => (await page.locator('.records tbody').boundingBox())?.y;
+  const message = 'on a phone, the rows begin above the middle';
+  await expect.poll(readTop, { message, timeout: 10_000 }).toBeLessThan(300);
 });

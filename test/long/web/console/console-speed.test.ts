@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useBrowser } from '../../../support/browser/browser.js';
 import { untilLedAndLoaded } from '../../../support/browser/console-page.js';
 import { useCluster } from '../../../support/cluster.js';
@@ -27,6 +28,9 @@ const recordDrawnMs = `new MutationObserver((_changes, observer) => {
 test('the first view of the console loads less than 60 KiB', async () => {
   const { page } = await open(gateway.url, { script: recordDrawnMs });
   await untilLedAndLoaded(page);
+  await waitFor('the first paint is reported', () =>
+    page.evaluate<boolean>(`performance.getEntriesByName('first-contentful-paint').length > 0`),
+  );
   const drawnMs = await page.evaluate<number>('window.drawnMs');
   const { firstPaintMs, bytes } = await page.evaluate<Paint>(`({
       firstPaintMs: performance.getEntriesByName('first-contentful-paint')[0].startTime,

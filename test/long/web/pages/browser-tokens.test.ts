@@ -12,7 +12,9 @@ import { TokenIssuer } from '../../../support/fakes/token-issuer.js';
 /* The browser UIs of a gateway that requires tokens. */
 
 let aheadMs = 0;
-const clock = { ...systemClock, date: () => new Date(Date.now() + aheadMs) };
+/** The time at which the gateway's wall clock stands still; null while it runs. */
+let stoppedAt: number | null = null;
+const clock = { ...systemClock, date: () => new Date((stoppedAt ?? Date.now()) + aheadMs) };
 let issuer: TokenIssuer;
 let gateway: GatewayUnderTest;
 beforeAll(async () => {
@@ -91,9 +93,13 @@ test('after the token expires, the console asks for another one and does not rec
   await field(page).waitFor();
   const sockets: string[] = [];
   page.on('websocket', (socket) => sockets.push(socket.url()));
-  const expiring = await issuer.token({ claims: { exp: Math.ceil(Date.now() / 1_000) + 2 } });
+  stoppedAt = Date.now();
+  onTestFinished(() => void (stoppedAt = null));
+  const expiring = await issuer.token({ claims: { exp: Math.ceil(stoppedAt / 1_000) + 2 } });
   await use(page, expiring);
   await untilLive(page);
+  await waitFor('both WebSockets are opened', () => sockets.length >= 2);
+  stoppedAt = null;
   await page.locator('[role=alert]', { hasText: 'The token has expired' }).waitFor();
   expect(await stored(page)).not.toContain(expiring);
   await use(page, await issuer.token());
