@@ -39,7 +39,7 @@ export class ReadAhead {
   #argumentValues: ArgumentValues | undefined;
   #fetching: Promise<void> | undefined;
   #readsInFlight = 0;
-  #idleCheck: NodeJS.Immediate | undefined;
+  #isIdleCheckScheduled = false;
   #hasEnded = false;
 
   constructor(options: ReadAheadOptions) {
@@ -77,12 +77,13 @@ export class ReadAhead {
       return await serve();
     } finally {
       this.#readsInFlight -= 1;
-      this.#idleCheck ??= setImmediate(() => this.#endIfIdle());
+      if (!this.#isIdleCheckScheduled) setImmediate(() => this.#endIfIdle());
+      this.#isIdleCheckScheduled = true;
     }
   }
 
   #endIfIdle(): void {
-    this.#idleCheck = undefined;
+    this.#isIdleCheckScheduled = false;
     if (this.#readsInFlight > 0) return;
     this.#hasEnded = true;
     this.#rows.clear();
@@ -97,7 +98,7 @@ export class ReadAhead {
     if (reads.size < 2 || !reads.has(toKey(firstRead))) return;
 
     // A row that was read before its turn would be outdated.
-    await Promise.all(new Set(Array.from(reads.values(), log.before)));
+    for (const read of reads.values()) await log.before(read);
     const reading = Array.from(reads, async ([key, read]) => this.#rows.set(key, await readRow(read)));
     await Promise.allSettled(reading);
   }

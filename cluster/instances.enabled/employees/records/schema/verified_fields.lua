@@ -30,7 +30,7 @@ end
 
 -- Adds the values that a declaration allows to a mark. Returns false if it does not restrict the field.
 ---@param mark FieldMark
----@param declared table<string, BoundSpace>
+---@param declared table<string, table> The spaces, by their stored names.
 local function widen(mark, declared)
     local name, number, values = mark[1], mark[2], mark[3]
     local field = declared[name] and declared[name].fields[number]
