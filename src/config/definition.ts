@@ -1,7 +1,7 @@
 /*
  * Turns a parsed Tarantool config.yaml into what the gateway needs: nodes, users, timeouts and spaces. "The role" is
  * `roles.records`, our Lua code on the nodes. "The declaration" is its setting `spaces`, which describes the spaces
- * (tables) that the gateway serves, together with its setting `access`.
+ * (tables) that the gateway serves, together with its settings `access` and `removed_spaces`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { AccessPolicy } from '../auth/access-policy.js';
@@ -9,6 +9,7 @@ import { type DeclaredAccess, parseAccess } from '../auth/declared-access.js';
 import { asObject, isObject } from '../base/json.js';
 import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
+import { parseRemovedSpaces } from '../records/declaration/former-names.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
 import { computeVariant, type DeclarationId } from '../records/declaration/variant.js';
 import { listDeclaredSpaces, type Space } from '../records/model/space.js';
@@ -47,8 +48,12 @@ export interface ClusterContent {
   readonly spaces: readonly Space[];
   /** The permissions of visitors, users and roles; null if config.yaml has no `access`. */
   readonly access: DeclaredAccess | null;
-  /** The keys `spaces` (`given`) and `access` as they are written in config.yaml, and the hash of both. */
-  readonly declaration: DeclarationId & { readonly given: unknown; readonly givenAccess: unknown };
+  /** The keys `spaces` (`given`), `access` and `removed_spaces` as they are written in config.yaml, and their hash. */
+  readonly declaration: DeclarationId & {
+    readonly given: unknown;
+    readonly givenAccess: unknown;
+    readonly removedSpaces?: readonly string[];
+  };
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
   /** The default for tasks and routes; undefined if config.yaml lacks `read_own_writes`. */
@@ -172,7 +177,11 @@ function interpretRoleSettings(
     for (const problem of parsed.problems) report(`roles_cfg["roles.records"].${problem}`);
   }
   for (const problem of accessProblems) report(`roles_cfg["roles.records"].${problem}`);
-  for (const key of ['spaces', 'access']) reportDifferentSetting(instances, key, report);
+  const [givenRemovals] = instances.map((instance) => getSetting(instance, 'removed_spaces'));
+  const reportSetting = (path: string, message: string) =>
+    report(`roles_cfg["roles.records"].${path}: ${message}`);
+  const removedSpaces = parseRemovedSpaces(givenRemovals, declaration, reportSetting);
+  for (const key of ['spaces', 'access', 'removed_spaces']) reportDifferentSetting(instances, key, report);
 
   // Nodes can run the role as a dependency of another role, although `roles` does not name it. The gateway assumes
   // so if the nodes use elections and a declared space is not marked `existing`: only the role can create such a space.
@@ -180,11 +189,13 @@ function interpretRoleSettings(
   const isSelectOnly = !namesRole && !impliesRole;
   const modeProblems = isSelectOnly ? listDeclaredSpaces(parsed.spaces).flatMap(checkSelectOnlySpace) : [];
   for (const problem of modeProblems) report(`roles_cfg["roles.records"].${problem}`);
+  if (isSelectOnly && removedSpaces.length > 0)
+    reportSetting('removed_spaces', 'is not for select-only mode: only nodes with roles.records drop spaces');
   // In select-only mode no node reads the declaration, so `{{ }}` in its strings does no harm.
   const templateWarnings = isSelectOnly ? [] : warnOfTemplates(declaration, 'spaces');
   const wildcardWarnings = new AccessPolicy({ spaces: parsed.spaces, access }).warnOfWithheldPermissions();
 
-  const hash = hashDeclaration(declaration, givenAccess);
+  const hash = hashDeclaration(declaration, givenAccess, removedSpaces);
   const variant = computeVariant(declaration, hash);
   const spaces = parsed.spaces.map((space) => ({
     ...space,
@@ -196,7 +207,13 @@ function interpretRoleSettings(
   return {
     spaces,
     access,
-    declaration: { given: declaration, givenAccess, hash, variant },
+    declaration: {
+      given: declaration,
+      givenAccess,
+      hash,
+      variant,
+      ...(givenRemovals !== undefined && { removedSpaces }),
+    },
     warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings, ...wildcardWarnings],
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),

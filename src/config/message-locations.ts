@@ -35,7 +35,7 @@ export function createMessageLocator(configText: string): LocateMessage {
   return (message) => {
     const hasRolePrefix = message.startsWith(rolePrefix);
     const text = hasRolePrefix ? message.slice(rolePrefix.length) : message;
-    if (!hasRolePrefix && !/^(?:spaces|access)\./.test(text)) return message;
+    if (!hasRolePrefix && !/^(?:spaces\.|access\.|removed_spaces\[)/.test(text)) return message;
 
     document ??= parseDocument(configText.replaceAll(/\r\n?/g, '\n'), { schema: 'failsafe', lineCounter });
     const entries = findEntries(document, text);

@@ -51,6 +51,11 @@ export const roleKeys = {
     description:
       'With `true`, tasks and routes [see their own writes](own-operations.md#reading-and-writing), unless they declare `readOwnWrites: false`. `init` writes `true`.',
   },
+  removed_spaces: {
+    type: 'list',
+    shape: shapes.spaceNames,
+    description: 'Former spaces that a [release](releases.md#drop-a-space) drops with all their rows.',
+  },
   spaces: {
     type: 'any',
     shape: shapes.map,

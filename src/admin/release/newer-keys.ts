@@ -21,7 +21,7 @@ export interface ReleasedCode {
 }
 
 export interface ReleasedProject extends Pick<ClusterDefinition, 'readOwnWrites'>, Partial<ReleasedCode> {
-  readonly declaration: Pick<ClusterDefinition['declaration'], 'given' | 'givenAccess'>;
+  readonly declaration: Pick<ClusterDefinition['declaration'], 'given' | 'givenAccess' | 'removedSpaces'>;
   readonly spaces?: readonly Space[];
 }
 
@@ -80,6 +80,10 @@ const additions: readonly Additions[] = [
         ...describeUses(withEach, 'each'),
       ];
     },
+  },
+  {
+    version: '0.8.0',
+    inSettings: ({ declaration }) => (declaration.removedSpaces === undefined ? [] : ['removed_spaces']),
   },
 ];
 

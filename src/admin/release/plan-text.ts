@@ -45,6 +45,7 @@ function describeEstimate(estimate: NonNullable<PlannedStep['estimate']>): strin
 /** Describes the cost of a step, by the leader's estimate or else by the typical time per row. Empty if the step touches no rows. */
 function describeWork({ work, rows, estimate }: PlannedStep): string {
   if (work === 'expire') return describeExpiry(rows);
+  if (work === 'drop') return `ERASES ${formatQuantity(rows, 'row')}`;
   if (work === undefined || rows === 0) return '';
 
   const { text, microseconds } = workKinds[work];

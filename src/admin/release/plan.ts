@@ -69,11 +69,12 @@ export async function planRelease(
   const replies = await Promise.all(
     nodes.shards.all.map((shard) => {
       // A leader of version 0.5.0 has only this step.
-      if (access === null && !testsAllConstraints)
+      if (access === null && declaration.removedSpaces === undefined && !testsAllConstraints)
         return nodes.runOnLeader(shard, 'release.plan', declaration.given);
       const request = {
         spaces: declaration.given,
         access: declaration.givenAccess,
+        removed_spaces: declaration.removedSpaces,
         tests_all: testsAllConstraints,
       };
       return nodes.runOnLeader(shard, 'release.plan_with_options', request);
@@ -153,14 +154,15 @@ function mergeLayouts(layouts: readonly StoredSpaceLayout[]): readonly StoredSpa
 
 /**
  * Keeps each step once, as planned by the shard with the most rows: shards work in parallel, so that shard decides the duration. The
- * rows that expire are added up instead.
+ * rows that expire or are dropped are added up instead.
  */
 function mergeSteps(steps: readonly PlannedStep[]): readonly PlannedStep[] {
   const smallestFirst = steps.toSorted((a, b) => a.rows - b.rows);
   const stepsByText = new Map<string, PlannedStep>();
   for (const step of smallestFirst) {
     const text = `${step.subject} ${step.text}`;
-    const rowsOfOtherShards = step.work === 'expire' ? (stepsByText.get(text)?.rows ?? 0) : 0;
+    const removesRows = step.work === 'expire' || step.work === 'drop';
+    const rowsOfOtherShards = removesRows ? (stepsByText.get(text)?.rows ?? 0) : 0;
     stepsByText.set(text, { ...step, rows: step.rows + rowsOfOtherShards });
   }
   return [...stepsByText.values()].toSorted(

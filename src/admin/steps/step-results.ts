@@ -13,7 +13,7 @@ const plannedStepSchema = z.object({
   /** When the change may run: a value of `releaseStages`. */
   stage: z.number(),
   /** What the change does with each row. Absent if it touches no rows. */
-  work: z.enum(['scan', 'pause', 'rewrite', 'erase', 'words', 'expire']).optional(),
+  work: z.enum(['scan', 'pause', 'rewrite', 'erase', 'words', 'expire', 'drop']).optional(),
   /** The number of rows in the space. With the work `expire`, the number of rows whose time has passed. */
   rows: z.number(),
   /** True if the nodes then refuse some writes that the former config.yaml allowed. */

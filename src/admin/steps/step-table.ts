@@ -71,9 +71,14 @@ const success = z.literal(true);
 export const stepTable = {
   /** Takes the key `spaces` of a config.yaml, which the node validates. */
   'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
-  /** Like `release.plan`, with `access` of the file, or with a test of all constraints. */
+  /** Like `release.plan`, with `access` and `removed_spaces` of the file, or with a test of all constraints. */
   'release.plan_with_options': {
-    arguments: takes<{ spaces: unknown; access: unknown; tests_all?: boolean }>(),
+    arguments: takes<{
+      spaces: unknown;
+      access: unknown;
+      removed_spaces?: readonly string[] | undefined;
+      tests_all?: boolean;
+    }>(),
     result: shardPlanSchema,
   },
   /** Returns a page of the stored values of one field. */
@@ -84,7 +89,7 @@ export const stepTable = {
     result: z.union([z.string(), z.object({ hash: z.string(), variant: z.string() })]).nullable(),
   },
   'release.progress': { arguments: takesNothing, result: releaseProgressSchema },
-  /** Returns `space.field` for each erased field. */
+  /** Returns `space.field` for each erased field, and the name of each dropped space. */
   'release.erasures': { arguments: takesNothing, result: z.array(z.string()) },
   'release.announce': {
     arguments: takes<{ id: string; hash: string; variant?: string | undefined }>(),

@@ -40,6 +40,30 @@ export function checkFormerNames(
   }
 }
 
+/** Returns the names in `removed_spaces`, and reports what the file alone shows to be wrong. catalog/removed_spaces.lua checks the rest. */
+export function parseRemovedSpaces(
+  given: unknown,
+  declaration: unknown,
+  report: ReportProblem,
+): readonly string[] {
+  if (given == null) return [];
+  if (!Array.isArray(given)) {
+    report('removed_spaces', 'must be a list');
+    return [];
+  }
+
+  const declaredSpaces = Object.entries(asObject(declaration));
+  for (const [index, name] of given.entries()) {
+    const path = `removed_spaces[${index}]`;
+    const [owner] =
+      declaredSpaces.find(([key, space]) => key === name || asObject(space)['renamed_from'] === name) ?? [];
+    if (!isIdentifier(name)) report(path, identifierRule);
+    else if (owner !== undefined)
+      report(path, `${name} is a name of the declared space ${owner}; delete this entry`);
+  }
+  return given.filter(isIdentifier);
+}
+
 function checkFormerFieldNames({ space, removed }: ParsedSpace, report: ReportProblem): void {
   const path = `spaces.${space.name}`;
   const currentNames = space.fields.map(({ name }) => name);

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 import { asObject } from '../../base/json.js';
 
 /*
- * Hashes `spaces` and `access` of a declaration. The gateway and the nodes identify a declaration by this hash, so declaration/hash.lua
- * must compute exactly the same value.
+ * Hashes `spaces`, `access` and `removed_spaces`. The gateway and the nodes identify a declaration by this hash, so
+ * declaration/hash.lua must compute exactly the same value.
  */
 
 /** The number of hexadecimal digits in the hash. */
@@ -48,11 +48,16 @@ export function clearUnhashedKeys(space: unknown): object {
   return { ...entry, rows: null, label: null };
 }
 
-/** Returns the hash for the values of `spaces` and `access` in config.yaml. Without `access`, it is the hash of version 0.5.0. */
-export function hashDeclaration(declaration: unknown, access?: unknown): string {
+/** Returns the hash for the values of these keys in config.yaml. With only `spaces`, it is the hash of version 0.5.0. */
+export function hashDeclaration(
+  declaration: unknown,
+  access?: unknown,
+  removedSpaces: readonly string[] = [],
+): string {
   const spaces = listEntries(declaration).map(([name, space]) => [name, clearUnhashedKeys(space)]);
   const encodedSpaces = encode(Object.fromEntries(spaces));
   const hasAccess = typeof access === 'object' && access !== null;
   const encodedAccess = hasAccess ? encode(access) : '';
-  return hash('sha1', encodedSpaces + encodedAccess).slice(0, hashLength);
+  const encodedRemovals = removedSpaces.length > 0 ? `removed${encode(removedSpaces)}` : '';
+  return hash('sha1', encodedSpaces + encodedAccess + encodedRemovals).slice(0, hashLength);
 }

@@ -65,6 +65,7 @@ export const shapes = {
     },
   },
   positiveInteger: { text: 'positive integer', schema: { type: 'integer', minimum: 1 } },
+  spaceNames: { text: 'list of space names', schema: strings },
   fieldNames: { text: 'list of field names', schema: strings },
   fieldNameLists: {
     text: 'list of lists of field names',

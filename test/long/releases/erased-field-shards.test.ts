@@ -21,10 +21,10 @@ const declare = (
 const cluster = useShardedCluster({ spaces: declare('name:string?') });
 const { command, send } = useShop(() => cluster().nodes, '{ clients { totalCount } }');
 
-async function release(spaces: object): Promise<void> {
+async function release(spaces: object, settings: object = {}): Promise<void> {
   const sharding = withSharding({ bucket_count: bucketCount, rebalancer_mode: 'off' });
   await cluster().nodes.reconfigure((config) => {
-    for (const adjust of [groupByShard, sharding, withSettings({ spaces })]) adjust(config);
+    for (const adjust of [groupByShard, sharding, withSettings({ ...settings, spaces })]) adjust(config);
   });
   expect(await command('release')).toEqual({ code: 0, output: expect.stringContaining('Released') });
 }
@@ -59,4 +59,14 @@ test('each shard gives the name of an empty field to the renamed one', async () 
   expect(await send('ann', '{ clients { nodes { town } } }')).toEqual({
     clients: { nodes: ids.map(() => ({ town: 'Oslo' })) },
   });
+});
+
+test('each shard drops a removed space, and buckets move again', async () => {
+  await send('ann', 'mutation { addClient(input: { name: "Anna" }) { __typename } }');
+  await release({ notes: declare('text:string').clients }, { removed_spaces: ['clients'] });
+  const isGone = `return box.space.clients == nil and box.space['records.bucket_ids']:len() == 0
+    and box.space._space:pairs(512, 'GE'):all(function(space)
+      return not require('msgpack').encode(box.space[space.id]:pairs():totable()):find('Anna') end)`;
+  for (const shard of cluster().shards) expect(await cluster().evaluate(shard, isGone)).toBe(true);
+  await cluster().moveBucket(3, 'shard-b');
 });

@@ -23,8 +23,8 @@ export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
 
   const command = (line: string) => run(line.split(' '), { CLUSTER_CONFIG: cluster().definition.path });
   /** Puts a file on the hosts that has these spaces beside the released ones. A space that is undefined is left out. */
-  const save = (changed: object) =>
-    cluster().reconfigure(withSettings({ spaces: { ...released, ...changed } }));
+  const save = (changed: object, settings: object = {}) =>
+    cluster().reconfigure(withSettings({ ...settings, spaces: { ...released, ...changed } }));
   const post = (query: string) => callerOf(gateway.url).post(query);
   return {
     cluster,
@@ -39,13 +39,13 @@ export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
       expect(errors).toBeUndefined();
       return Object(data);
     },
-    plan: async (changed: object) => {
-      await save(changed);
+    plan: async (changed: object, settings?: object) => {
+      await save(changed, settings);
       return command('plan');
     },
     /** Resolves to the output of a complete release. */
-    release: async (changed: object) => {
-      await save(changed);
+    release: async (changed: object, settings?: object) => {
+      await save(changed, settings);
       const { code, output } = await command('release');
       expect(code === 0 ? '' : output).toBe('');
       released = { ...released, ...changed };

@@ -115,3 +115,8 @@ test('text, scale, the default of a nullable field, and before need version 0.7.
   const places = ['update', 'fields[1].type', 'fields[2].scale', 'fields[2].default'];
   expect(keys).toEqual(places.map((place) => ({ version: '0.7.0', place: `spaces.rooms.${place}` })));
 });
+
+test('removed_spaces needs version 0.8.0, even if it is empty', () => {
+  const declaration = { given: {}, givenAccess: undefined, removedSpaces: [] };
+  expect(listNewerKeys({ declaration })).toEqual([{ version: '0.8.0', place: 'removed_spaces' }]);
+});

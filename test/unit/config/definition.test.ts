@@ -307,7 +307,7 @@ describe('a configuration is rejected', () => {
         { ...election, roles_cfg: { 'roles.records': { space: { rooms: { fields } } } } },
       ),
       [
-        'roles_cfg["roles.records"].space: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, read_own_writes, spaces',
+        'roles_cfg["roles.records"].space: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, read_own_writes, removed_spaces, spaces',
       ],
     ],
     [
@@ -400,3 +400,25 @@ test.each(['Dear {{ name }}', '{{name}}', '{{}}', '{{ instance_name }}', '{{\nna
     ]);
   },
 );
+
+const removing = (names: unknown) => {
+  const settings = { spaces: { rooms: { fields, renamed_from: 'halls' } }, removed_spaces: names };
+  return oneReplicaSet({ a: listening('h:1') }, { ...election, roles_cfg: { 'roles.records': settings } });
+};
+
+test.each([
+  ['faxes', 'removed_spaces: must be a list'],
+  [['faxes', '_user'], 'removed_spaces[1]: must have letters'],
+  [['rooms'], 'removed_spaces[0]: rooms is a name of the declared space rooms'],
+  [['halls'], 'removed_spaces[0]: halls is a name of the declared space rooms'],
+])('removed_spaces: %j is refused', (names, problem) => {
+  expect(problemsOf(removing(names))).toEqual([expect.stringContaining(problem)]);
+});
+
+test('removed_spaces changes the hash, unless it is empty', () => {
+  const [absent, empty, listed] = [undefined, [], ['faxes']].map(
+    (names) => define(removing(names)).declaration.hash,
+  );
+  expect(empty).toBe(absent);
+  expect(listed).not.toBe(absent);
+});

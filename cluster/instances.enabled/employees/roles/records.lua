@@ -114,7 +114,7 @@ end
 
 local SETTINGS = {
     access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, read_own_writes = true,
-    spaces = true,
+    removed_spaces = true, spaces = true,
 }
 local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
@@ -168,6 +168,21 @@ local function problem_with_count(path, value)
     return not is_count and ('%s: must be an integer from 1 on, not %s'):format(path, tostring(value)) or nil
 end
 
+local function problem_with_removed_spaces(names)
+    -- An empty key is '' on Tarantool 2.6.
+    if names == nil or names == '' then
+        return nil
+    elseif type(names) ~= 'table' or entries.is_map(names) then
+        return 'removed_spaces: must be a list'
+    end
+    for i, name in ipairs(names) do
+        if not entries.is_name(name) then
+            return ('removed_spaces[%d]: %s'):format(i - 1, entries.NAME_RULE)
+        end
+    end
+    return nil
+end
+
 -- Raises one error that lists all problems.
 function role.validate(config)
     config = config or {}
@@ -184,6 +199,7 @@ function role.validate(config)
     elseif changes ~= nil and changes ~= '' and type(changes) ~= 'boolean' then
         table.insert(found, 'changes: must be false, or a map with max_bytes, max_rows, ttl')
     end
+    found[#found + 1] = problem_with_removed_spaces(config.removed_spaces)
     for name in pairs(config) do
         found[#found + 1] = problem_with_name('', name, SETTINGS)
     end
@@ -200,7 +216,7 @@ local function configure(config)
     shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = function() running.ensure_again() end})
     samples.take(declared)
     outcomes.configure(config)
-    own_file.configure(config.spaces, config.access)
+    own_file.configure(config.spaces, config.access, config.removed_spaces)
     spaces.configure(declared, problems.sorted(mistakes, unpublished))
     attempts.forget()
     older_leaders.start()

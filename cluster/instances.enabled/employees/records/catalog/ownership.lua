@@ -43,6 +43,11 @@ function ownership.claim(name)
     end
 end
 
+-- For the transaction that drops a space: another program can use the name afterward.
+function ownership.disclaim(name)
+    box.space._schema:delete(CLAIM_PREFIX .. name)
+end
+
 -- Older versions claim nothing, but leave a sequence or an entry in _schema.
 local function has_older_marks(space)
     local marks = box.space._schema

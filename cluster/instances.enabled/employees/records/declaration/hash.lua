@@ -85,14 +85,18 @@ function hash.extract_essence(declaration)
     return essence
 end
 
--- Returns the hash for the values of `spaces` and `access`. Without `access`, it is the hash of version 0.5.0.
+-- Returns the hash for the values of `spaces`, `access` and `removed_spaces`. With only `spaces`, it is the hash of version 0.5.0.
 ---@param declaration table
 ---@param access any
+---@param removed_spaces any
 ---@return string
-function hash.compute(declaration, access)
+function hash.compute(declaration, access, removed_spaces)
     local encoded = encode_spaces(hash.extract_essence(declaration))
     if type(access) == 'table' then
         encoded = encoded .. encode(access)
+    end
+    if #entries.table_of(removed_spaces) > 0 then
+        encoded = encoded .. 'removed' .. encode(removed_spaces)
     end
     return digest.sha1_hex(encoded):sub(1, LENGTH)
 end

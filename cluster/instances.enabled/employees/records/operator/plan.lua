@@ -1,6 +1,8 @@
 -- Compares a declaration with what this leader stores, for `employee-gateway plan`. Changes nothing. The declared spaces are first bound
 -- to the stored spaces (catalog/binding.lua): `name` is then the name in Tarantool, and `declared_name` the name in the file.
 -- src/admin/steps/step-results.ts describes the resulting plan.
+local agreement = require('records.schema.agreement')
+local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
 local constraint_plan = require('records.operator.constraint_plan')
@@ -13,10 +15,12 @@ local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local plan_warnings = require('records.operator.plan_warnings')
 local problems = require('records.declaration.problems')
+local removed_spaces = require('records.catalog.removed_spaces')
 local space_plan = require('records.operator.space_plan')
 local spaces = require('records.catalog.spaces')
 
-local SPACE_NOT_DECLARED = 'spaces: %s is no longer declared, and keeps its rows. To rename it, add "renamed_from: %s" to the new space'
+local SPACE_NOT_DECLARED = 'spaces: %s is no longer declared, and keeps its rows. To rename it, add "renamed_from: %s" to the new space. '
+    .. 'To drop it, add "removed_spaces: [%s]" beside "spaces"'
 
 -- Marks a table to be encoded as a JSON array, even if it is empty.
 local function as_array(items)
@@ -62,29 +66,52 @@ local function add_space(plan, space, catalogs_in_use)
     end
 end
 
+---@param removals Removals
+local function add_removals(plan, removals)
+    for _, space in ipairs(removals.spaces) do
+        table.insert(plan.steps, {
+            subject = space.declared_name,
+            text = removed_spaces.STEP_TEXT,
+            stage = agreement.ALL_AGREE,
+            work = 'drop',
+            rows = removed_spaces.count_rows(space),
+        })
+    end
+    for _, obstacle in ipairs(removals.obstacles) do
+        table.insert(plan.obstacles, problems.text(obstacle))
+    end
+    -- A shard that is newer than a hidden space has never stored that space.
+    for _, warning in ipairs(buckets.is_home() and removals.warnings or {}) do
+        table.insert(plan.warnings, problems.text(warning))
+    end
+end
+
 -- Warns of the spaces of this project that the running declaration has, and the new declaration lacks.
-local function warn_of_hidden_spaces(plan, new_spaces)
-    local is_kept = {}
+local function warn_of_hidden_spaces(plan, new_spaces, removed_names)
+    local is_named = {}
+    for _, name in ipairs(removed_names) do
+        is_named[binding.stored_name({name = name})] = true
+    end
     for stored_name, space in pairs(new_spaces) do
-        is_kept[stored_name] = true
-        is_kept[space.declared_name] = true
+        is_named[stored_name] = true
+        is_named[space.declared_name] = true
     end
 
     for stored_name, space in pairs(spaces.declared()) do
-        if not is_kept[stored_name] and not ownership.is_existing(space) then
-            table.insert(plan.warnings, SPACE_NOT_DECLARED:format(space.declared_name, space.declared_name))
+        if not is_named[stored_name] and not ownership.is_existing(space) then
+            table.insert(plan.warnings, SPACE_NOT_DECLARED:format(space.declared_name, space.declared_name, space.declared_name))
         end
     end
 end
 
 -- Returns the plan for the declaration `given`. `options.is_backup` says that this process has only opened a backup. The time and
 -- memory of the steps are then not estimated, because the process has no peers, and its host can differ from the hosts of the nodes.
--- `options.access` is the key `access` of the same file, which is part of its hash.
----@param options {is_backup: boolean?, access: table?}?
+-- `options.access` and `options.removed_spaces` are these keys of the same file, which are part of its hash.
+---@param options {is_backup: boolean?, access: table?, removed_spaces: string[]?}?
 local function make_plan(given, options)
     options = options or {}
     local parsed, mistakes = declaration.parse(given, layout.has_text_times())
-    local changed_meanings = spaces.find_changed_meanings(parsed, hash.compute(given, options.access))
+    local changed_meanings = spaces.find_changed_meanings(parsed, hash.compute(given, options.access, options.removed_spaces))
     local new_spaces, binding_problems = catalog.bind(parsed, changed_meanings)
     local declaration_problems = problems.sorted(mistakes, binding_problems)
 
@@ -106,10 +133,11 @@ local function make_plan(given, options)
         constraint_plan.add(plan, space, new_spaces, options and options.tests_all)
         expiry_plan.add(plan, space, new_spaces)
     end
+    add_removals(plan, removed_spaces.match(options.removed_spaces, given))
 
     -- A space with a mistake is missing from `new_spaces` although the file declares it, and would get a false warning.
     if #mistakes == 0 and buckets.is_home() then
-        warn_of_hidden_spaces(plan, new_spaces)
+        warn_of_hidden_spaces(plan, new_spaces, options.removed_spaces or {})
     end
     for _, warning in ipairs(plan_warnings.find(plan.steps)) do
         table.insert(plan.warnings, warning)

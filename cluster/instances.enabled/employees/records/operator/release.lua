@@ -13,6 +13,7 @@ local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local schema = require('records.schema.schema')
+local space_drops = require('records.schema.space_drops')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.operator.steps')
 local stored = require('records.releases.stored')
@@ -26,10 +27,10 @@ local release = {}
 release.plan = steps.on_leader(make_plan)
 release.read_values = steps.on_leader(value_pages.read)
 
--- Takes {spaces, access} of a config.yaml, and `tests_all`: true to test the stored rows against all constraints, not only new ones.
+-- Takes {spaces, access, removed_spaces} of a config.yaml, and `tests_all`: true to test the stored rows against old constraints too.
 -- The argument of `release.plan` is fixed by the commands of version 0.5.0.
 release.plan_with_options = steps.on_leader(function(request)
-    return make_plan(request.spaces, {access = request.access, tests_all = request.tests_all})
+    return make_plan(request.spaces, {access = request.access, removed_spaces = request.removed_spaces, tests_all = request.tests_all})
 end)
 
 -- Reads config.yaml again. Returns the hash of its declaration, or {hash, variant} with `options.with_variant`.
@@ -137,11 +138,17 @@ local function add_pending_erasures(is_erased, space)
     end
 end
 
--- Returns `space.field` for each field that this leader has erased since its start, or will erase by its config.yaml.
+-- Returns `space.field` for each field, and the name of each space, that this leader has erased since its start, or will erase.
 release.erasures = steps.on_leader(function()
     local is_erased = table.copy(alterations.erased)
     for _, space in pairs(spaces.declared()) do
         add_pending_erasures(is_erased, space)
+    end
+    for name in pairs(space_drops.dropped) do
+        is_erased[name] = true
+    end
+    for _, space in ipairs(space_drops.find_pending().spaces) do
+        is_erased[space.declared_name] = true
     end
     return setmetatable(entries.sorted_keys(is_erased), {__serialize = 'seq'})
 end)

@@ -23,6 +23,7 @@ local public_role = require('records.schema.public_role')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
 local shard = require('records.sharding.shard')
+local space_drops = require('records.schema.space_drops')
 local space_schema = require('records.schema.space_schema')
 local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
@@ -240,9 +241,18 @@ local function restrict(own, found)
     return left, stage, binding.schema_version() ~= version
 end
 
+-- Drops the removed spaces if `is_agreed()` allows it. Returns the steps that remain.
+local function drop_spaces(removals, found, is_agreed)
+    for _, obstacle in ipairs(removals.obstacles) do
+        table.insert(found, obstacle)
+    end
+    local has_failed = #removals.obstacles > 0 or not space_drops.run(removals, found, is_agreed)
+    return space_drops.list_remaining({has_failed = has_failed})
+end
+
 -- Returns true if all spaces have what they can get now; and true if a step has restricted or removed something.
 local function ensure_spaces(on_served, found, ensure_again)
-    local parsed = spaces.parsed
+    local parsed, term = spaces.parsed, leadership.term()
     local own, is_complete = own_spaces(), true
     vinyl_writes.ensure(spaces.declared())
     for declared in each_with_pause(own) do
@@ -264,11 +274,19 @@ local function ensure_spaces(on_served, found, ensure_again)
         return false, false
     end
     local is_released = is_complete and stage == agreement.ALL_AGREE and not has_changed
-    if is_released and #stored.list() > 1 and not changes_meanings() then
+    local removals = space_drops.find_pending()
+    -- An earlier declaration can be the only record that a removed space belongs to another program.
+    if is_released and #stored.list() > 1 and not changes_meanings() and #removals.obstacles == 0 then
         stored.remove_others()
         enums.check_again()
     end
     word_schema.ensure(found)
+    local function is_agreed()
+        return is_released and #stored.list() == 1 and parsed == spaces.parsed and term == leadership.term()
+    end
+    for _, step in ipairs(drop_spaces(removals, found, is_agreed)) do
+        table.insert(left, step)
+    end
     enums.check_rows(spaces.declared(), found)
     remaining = left
     -- If no step waits, the next pass has work only when the earlier declarations can be removed.

@@ -111,9 +111,18 @@ local function build_first_rows(space)
     return rows
 end
 
+local function first_rows_mark(space)
+    return space.name .. '_sample'
+end
+
+-- Lets a later space with this name get its initial rows.
+function space_schema.forget_first_rows(space)
+    box.space._schema:delete(first_rows_mark(space))
+end
+
 -- Inserts the initial rows that belong to this shard, only once and only into an empty space.
 local function ensure_first_rows(space)
-    local mark = space.name .. '_sample'
+    local mark = first_rows_mark(space)
     if #space.rows == 0 or box.space._schema:get(mark) ~= nil then
         return
     end

@@ -39,7 +39,7 @@ local function find_unprepared_space()
     end
     for _, row in box.space._space:pairs() do
         if bucket_field.find_in(row.format) and (spaces.declared()[row.name] or {}).sharding_key == nil then
-            return ('%s is sharded: declare it with its sharding_key, or drop it'):format(row.name)
+            return ('%s is sharded: declare it with its sharding_key, or list it in removed_spaces'):format(row.name)
         end
     end
     return nil

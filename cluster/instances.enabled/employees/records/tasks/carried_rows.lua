@@ -1,4 +1,4 @@
--- Erases values in the rows that the tasks of `on` carry (tasks/change_tasks.lua). The tasks stay, and run with what is left.
+-- Erases values in the rows that the tasks of `on` carry (tasks/change_tasks.lua). A task stays as long as its space does.
 -- The functions run on the leader, yield, and are idempotent. Call them after the same erasure in the change log, which could
 -- otherwise make new tasks with the values.
 local batches = require('records.storage.batches')
@@ -90,6 +90,20 @@ function carried_rows.erase_field(space, erased_number)
         local payload = task.lane:startswith(lane_prefix) and task.payload
         if payload and payload.change ~= nil and clear_values(payload.change, function(number) return number == erased_number end) then
             store_erased(task, payload)
+        end
+    end)
+end
+
+--- Removes all tasks about the changes of a space. They cannot run without its declaration.
+---@param space_name string
+function carried_rows.remove_tasks(space_name)
+    local lane_prefix = change_tasks.get_lane(space_name, '')
+    change_each_task(function(task)
+        -- A row with an invalid key has no lane, and the task of an oversized row has no change.
+        local change = task.payload.change
+        if task.lane:startswith(lane_prefix) or (change ~= nil and change.space == space_name) then
+            -- The removal of an earlier task of the batch can have changed the state of this task.
+            queue.remove(storage.tasks():get(task.id))
         end
     end)
 end

@@ -1,5 +1,6 @@
 -- Shows operators which kinds follow the changes of a space, and lets a kind skip its backlog. The cursor of a kind stays when its code
 -- is gone, because a leader cannot tell that from a downtime of the gateways. All functions work without the spaces of tasks.
+local batches = require('records.storage.batches')
 local declared_kinds = require('records.tasks.declared_kinds')
 local fiber = require('fiber')
 local log = require('records.changes.log')
@@ -89,6 +90,21 @@ function followers.skip(request)
     storage.update_kind(request.kind, {{'=', 'cursors', cursors}})
     storage.set_extra(request.kind, 'starts_anew', true)
     return {is_follower = true, skipped = skipped}
+end
+
+-- Removes the cursors of all kinds for a space, so that a later space with this name has no missed changes. Yields.
+---@param space_name string
+function followers.forget_space(space_name)
+    if storage.tasks() == nil then
+        return
+    end
+    batches.change_rows(box.space[storage.KINDS].index[0], nil, function(kind)
+        local cursors = kind.cursors
+        if cursors[space_name] ~= nil then
+            cursors[space_name] = nil
+            storage.update_kind(kind.name, {{'=', 'cursors', cursors}})
+        end
+    end)
 end
 
 return followers

@@ -6,6 +6,7 @@
 --
 -- An id of a sharded space names its bucket, `id % bucket_count + 1`, and grows with the time, so that new rows come last
 -- without a central sequence. The last id of each bucket is stored in it: no clock can repeat an id.
+local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local fun = require('fun')
@@ -120,6 +121,34 @@ function ids.ensure(space, is_new)
     end
     store_entry(space, name, {})
     leadership.commit()
+end
+
+-- A space shares the sequence of a hidden space with the same `singular`. Another program can attach a sequence to its index.
+local function is_in_use(sequence)
+    local has_entry = box.space._schema:pairs():any(function(row) return row[1]:endswith('_sequence') and row[2] == sequence.name end)
+    return has_entry or box.space._space_sequence.index.sequence:count(sequence.id) > 0
+end
+
+-- For the transaction that drops a space.
+function ids.drop_sequence(space)
+    local entry = box.space._schema:delete(space.name .. '_sequence')
+    local sequence = entry and box.sequence[entry[2]]
+    if sequence ~= nil and not is_in_use(sequence) then
+        sequence:drop()
+    end
+end
+
+-- Removes the last id of each bucket, for a space that is being dropped. Yields.
+function ids.forget_buckets(space)
+    local last_ids = internal_spaces.find(internal_spaces.IDS)
+    if last_ids == nil then
+        return
+    end
+    batches.change_rows(last_ids.index[0], nil, function(row)
+        if row.id == space.name then
+            last_ids:delete({row.bucket_id, row.id})
+        end
+    end)
 end
 
 local function last_in_bucket(space, bucket)
