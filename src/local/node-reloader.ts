@@ -110,8 +110,8 @@ export class NodeReloader {
   }
 
   /**
-   * Resolves to a warning for each field whose values the nodes erase, because the config.yaml with which they have started lists
-   * the field as removed. Rejects with OperatorError.
+   * Resolves to a warning for each field or space whose values the nodes erase, because the config.yaml with which they have started lists
+   * it as removed. Rejects with OperatorError.
    */
   async describeErasuresAtStart(): Promise<readonly string[]> {
     const replies = await Promise.all(
@@ -144,7 +144,7 @@ export class NodeReloader {
 function listWarnings(plan: ReleasePlan): string[] {
   const accessWarnings = plan.widenings.map((line) => `More access: ${line}`);
   const grantLines = plan.grantChanges.map((line) => `Permissions: ${line}`);
-  const erasingSteps = plan.steps.filter((step) => step.work === 'erase');
+  const erasingSteps = plan.steps.filter((step) => step.work === 'erase' || step.work === 'drop');
   const erasureWarnings = erasingSteps.map((step) => `ERASES values: ${step.subject}: ${step.text}`);
   const expiringSteps = plan.steps.filter((step) => step.work === 'expire' && step.rows > 0);
   const expiryWarnings = expiringSteps.map((step) => `expires: ${step.subject} ${describeExpiry(step.rows)}`);

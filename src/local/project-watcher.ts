@@ -130,7 +130,7 @@ export class ProjectWatcher {
   }
 
   /**
-   * Warns of the fields whose values the nodes erase, because a space in config.yaml lists them under `removed`. Normally a reload gives
+   * Warns of the fields and spaces that the nodes erase, because config.yaml lists them as removed. Normally a reload gives
    * this warning, but there was no reload if the user added that entry while nothing was running.
    */
   async #reportErasuresAtStart(): Promise<void> {
@@ -138,7 +138,7 @@ export class ProjectWatcher {
     // `given` is the section `spaces` as it is written in config.yaml.
     const declaredSpaces = Object.values(asObject(declaration.given));
     const hasRemovedFields = declaredSpaces.some((space) => 'removed' in asObject(space));
-    if (!hasRemovedFields) return;
+    if (!hasRemovedFields && declaration.removedSpaces === undefined) return;
 
     try {
       const warnings = await this.#nodeReloader.describeErasuresAtStart();

@@ -50,8 +50,9 @@ export function describeComparison(
 export function explainLoss(loss: RestoreLoss): string {
   const name = nameLoss(loss);
   const rows = formatQuantity(loss.rows, 'row');
+  const key = loss.field === undefined ? 'removed_spaces' : 'removed';
   if (loss.kind === 'erase')
-    return `${name} would be erased in ${rows}. To keep the values, take it out of \`removed\`, and ${adviseDeclaring(loss)}. To erase them, give --erase ${name}`;
+    return `${name} would be erased in ${rows}. To keep the values, take it out of \`${key}\`, and ${adviseDeclaring(loss)}. To erase them, give --erase ${name}`;
   return `${name} would be hidden in ${rows}. ${adviseRenaming(loss)}To show it as before, ${adviseDeclaring(loss)}. To hide it, give --hide ${name}`;
 }
 

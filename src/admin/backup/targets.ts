@@ -27,7 +27,9 @@ export interface RestoreTarget {
   readonly spaces: unknown;
   /** The key `access` of config.yaml, not parsed. */
   readonly access: unknown;
-  /** The hash of `spaces` and `access`. */
+  /** The key `removed_spaces` of config.yaml. */
+  readonly removedSpaces?: readonly string[] | undefined;
+  /** The hash of these three keys. */
   readonly declarationHash: string;
   /** The number of generated ids to skip. */
   readonly idGap: number;
@@ -136,6 +138,7 @@ function buildTarget(
     sharding: bucketCount === null ? undefined : { bucketCount, index: shardIndex },
     spaces: declaration.given,
     access: declaration.givenAccess,
+    removedSpaces: declaration.removedSpaces,
     declarationHash: declaration.hash,
     idGap,
   };

@@ -32,8 +32,8 @@ export const restoreOptions: OptionDefinitions = {
     description: 'Allow config.yaml to hide this space or field of the backup. Repeatable',
   },
   '--erase': {
-    placeholder: 'space.field',
-    description: 'Allow `removed` in config.yaml to erase this field of the backup. Repeatable',
+    placeholder: 'space[.field]',
+    description: 'Allow config.yaml to erase this space or field of the backup. Repeatable',
   },
   '--ignore-obstacles': {
     description:

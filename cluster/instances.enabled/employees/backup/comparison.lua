@@ -13,6 +13,7 @@ local layout = require('records.catalog.layout')
 local make_plan = require('records.operator.plan')
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
+local removed_spaces = require('records.catalog.removed_spaces')
 local spaces = require('records.catalog.spaces')
 local validation = require('records.values.validation')
 
@@ -109,11 +110,21 @@ end
 
 -- Returns the spaces with rows that are no longer declared, and the lost fields of the other spaces.
 ---@param shown table<string, ShownSpace>
+---@param removed RemovedSpace[]
 ---@return Loss[]
-local function find_losses(shown, bound)
+local function find_losses(shown, bound, removed)
     local losses = {}
+    local is_removed = {}
+    for _, space in ipairs(removed) do
+        is_removed[space.name] = true
+        local rows = removed_spaces.count_rows(space)
+        if rows > 0 then
+            table.insert(losses, {kind = 'erase', space = space.declared_name, rows = rows, new_names = {}})
+        end
+    end
+
     for stored_name, space in pairs(shown) do
-        local is_left_out = bound[stored_name] == nil and has_primary_index(stored_name)
+        local is_left_out = bound[stored_name] == nil and not is_removed[stored_name] and has_primary_index(stored_name)
         local rows = is_left_out and box.space[stored_name]:count() or 0
         if rows > 0 then
             table.insert(losses, {kind = 'hide', space = space.name, rows = rows, new_names = list_new_spaces(bound)})
@@ -133,7 +144,7 @@ end
 -- stop the restore, which an operator can overrule.
 ---@param file DeclaredFile
 local function try_plan(file)
-    local ok, result = pcall(make_plan, file.spaces, {is_backup = true, access = file.access})
+    local ok, result = pcall(make_plan, file.spaces, {is_backup = true, access = file.access, removed_spaces = file.removed_spaces})
     if ok then
         return result
     end
@@ -181,7 +192,8 @@ end
 ---@return table[]? layouts how the new declaration maps to the stored spaces: operator/plan.lua
 function comparison.compare(in_use, file)
     local plan = plan_release(in_use[#in_use], file)
-    local losses = find_losses(declarations.find_shown(in_use), declarations.bind(file.spaces))
+    local removals = removed_spaces.match(file.removed_spaces, file.spaces)
+    local losses = find_losses(declarations.find_shown(in_use), declarations.bind(file.spaces), removals.spaces)
     return {steps = plan.steps, obstacles = plan.obstacles, warnings = plan.warnings, losses = losses}, plan.layouts
 end
 

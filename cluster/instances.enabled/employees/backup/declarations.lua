@@ -13,6 +13,7 @@ local declarations = {}
 ---@class DeclaredFile the keys of a config.yaml, not parsed
 ---@field spaces table
 ---@field access table?
+---@field removed_spaces string[]? not stored in a backup
 
 ---@class ShownField
 ---@field name string the declared name

@@ -74,7 +74,8 @@ local function restore(request, backup_declarations, complete_conversion)
         -- This process runs no vshard, so the catalog must be told that the data is that of a shard.
         vshard.assume(target.sharding.bucketCount, target.sharding.index)
     end
-    local differences, layouts = comparison.compare(backup_declarations, {spaces = target.spaces, access = target.access})
+    local file = {spaces = target.spaces, access = target.access, removed_spaces = target.removedSpaces}
+    local differences, layouts = comparison.compare(backup_declarations, file)
 
     complete_conversion()
     -- Skips the ids that the original cluster may have generated after the backup.

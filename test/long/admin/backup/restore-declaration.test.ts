@@ -127,6 +127,15 @@ test('a field in `removed` is erased only with --erase', async () => {
   );
 });
 
+test('a space in `removed_spaces` is dropped only with --erase', async () => {
+  const cluster = await prepare({});
+  await cluster.reconfigure(withSettings({ spaces: { tickets }, removed_spaces: ['accounts'] }));
+  expect(await expectExit(restore(cluster, '--hide', 'accounts'), 1)).toContain(
+    'accounts would be erased in 2 rows. To keep the values, take it out of `removed_spaces`',
+  );
+  expect(await expectExit(restore(cluster, '--erase', 'accounts'), 0)).toMatch(/ERASES\n +accounts +2 rows/);
+});
+
 test('rows that do not fit a new type stop the restore, unless it is told to ignore them', async () => {
   const cluster = await prepare({ accounts: { fields: [id, { ...credit, type: 'unsigned' }, fax] } });
   const refusal = await expectExit(restore(cluster), 1);
