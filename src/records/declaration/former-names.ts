@@ -44,7 +44,7 @@ export function checkFormerNames(
 export function parseRemovedSpaces(
   given: unknown,
   declaration: unknown,
-  report: ReportProblem,
+  report: (path: string, message: string) => void,
 ): readonly string[] {
   if (given == null) return [];
   if (!Array.isArray(given)) {
