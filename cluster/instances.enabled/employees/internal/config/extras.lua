@@ -72,7 +72,9 @@ function extras.initialize()
     local cfg = box.cfg
     box.cfg = function(options)
         box.cfg = cfg
+        local stop_broadcasting = require('replicaset.load_progress').broadcast()
         start(options)
+        stop_broadcasting()
     end
 end
 
