@@ -12,6 +12,7 @@ local make_plan = require('records.operator.plan')
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
+local row_progress = require('records.storage.row_progress')
 local schema = require('records.schema.schema')
 local space_drops = require('records.schema.space_drops')
 local spaces = require('records.catalog.spaces')
@@ -120,6 +121,7 @@ release.progress = steps.on_leader(function()
         problems = problems.texts(schema.problems()),
         obstacles = list_obstacles(),
         position = get_wal_position(),
+        processed_rows = row_progress.get(),
     }
 end)
 

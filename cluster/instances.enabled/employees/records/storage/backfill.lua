@@ -5,6 +5,7 @@ local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
+local row_progress = require('records.storage.row_progress')
 local slices = require('records.storage.slices')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
@@ -37,6 +38,7 @@ local function change_batch(stored_space, rows, job)
         if job.should_write(row[job.number], value) then
             stored_space:replace(spaces.change(row, {[job.number] = value}))
         end
+        row_progress.add(1)
         bytes = bytes + row:bsize()
         if bytes >= MAX_BYTES or slice:is_over() then
             return row

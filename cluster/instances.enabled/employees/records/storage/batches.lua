@@ -3,6 +3,7 @@ local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
+local row_progress = require('records.storage.row_progress')
 local slices = require('records.storage.slices')
 
 local batches = {}
@@ -26,6 +27,7 @@ local function change_batch(rows, prefix, change)
         if change(row) then
             changed_count = changed_count + 1
         end
+        row_progress.add(1)
         bytes = bytes + row:bsize()
         last_row = row
         if slice:is_over() then

@@ -7,6 +7,7 @@ local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
+local row_progress = require('records.storage.row_progress')
 local slices = require('records.storage.slices')
 local triggers = require('records.catalog.triggers')
 local word_entries = require('records.storage.word_entries')
@@ -144,6 +145,7 @@ local function index_older_rows(index, indexed_space, progress)
     end
     for _, row in ipairs(rows) do
         progress.last_key = word_indexes.extract_row_key(index, row)
+        row_progress.add(1)
         local is_indexed = word_entries.update(index, nil, row)
         if not is_indexed then
             -- The transaction has reached its limit of text, and the row is pending now.
