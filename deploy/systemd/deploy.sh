@@ -271,9 +271,9 @@ plan() (
   on "$host" "$staged_project/node_modules/.bin/employee-gateway" plan --environment-file /etc/employees/plan.env "$@"
 )
 
+# Without --timeout, the command waits for as long as a node loads or copies its data.
 wait_for_nodes() {
-  echo 'Waiting for the nodes, at most 300 s'
-  run_command wait --timeout 300
+  run_command wait
 }
 
 # HAProxy resolves the names of the gateways only when it starts or reloads. A reload keeps the open connections.

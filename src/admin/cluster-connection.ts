@@ -11,12 +11,13 @@ import { type Log, silentLog } from '../observability/log.js';
 import { buildPollArguments } from '../records/protocol/declaration.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import { createNodeOpener } from '../select-only/select-only-node.js';
-import { waitForViews } from '../shards/observed-shards.js';
+import { getUsedMemory, waitForViews } from '../shards/observed-shards.js';
 import { OpenShards } from '../shards/open-shards.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
 import { connectToNodeOnce } from './checks/cluster-facts.js';
 import type { EvaluateOnNode } from './node-steps.js';
+import { scaleTimeout } from './waits.js';
 
 export interface ClusterConnectionOptions {
   /**
@@ -27,7 +28,7 @@ export interface ClusterConnectionOptions {
   readonly accessesRows?: boolean;
 }
 
-/** Long enough for the slowest call: planning the release of a new config.yaml, which reads all rows of the spaces that change. */
+/** The limit of a call, unless the node has much data. The slowest calls read all rows, to plan a release or to write a snapshot. */
 const evaluationTimeoutMs = 600_000;
 
 /** The connections of a command to all nodes of config.yaml, as the gateway's Tarantool user. The constructor does not connect. */
@@ -96,8 +97,11 @@ export class ClusterConnection {
       const address = this.#cluster.nodes.find((node) => node.name === name);
       if (address === undefined) throw new Error(`There is no node ${name}`);
 
+      const timeoutMs = scaleTimeout(evaluationTimeoutMs, getUsedMemory(this.shards, name));
       try {
-        return await withNodeConnection(address, login, (node) => evaluateLua(node, expression, signal));
+        return await withNodeConnection(address, login, (node) =>
+          evaluateLua(node, expression, { signal, timeoutMs }),
+        );
       } catch (cause) {
         // A missing privilege has the code NOT_READY.
         const isRefused = cause instanceof NodeError && ['ACCESS_DENIED', 'NOT_READY'].includes(cause.code);
@@ -130,7 +134,11 @@ export async function withNodeConnection<T>(
 }
 
 /** Resolves to the string that a Lua expression yields. A call cannot be canceled, so the signal closes the connection. */
-async function evaluateLua(node: TarantoolNode, expression: string, signal: AbortSignal): Promise<string> {
+async function evaluateLua(
+  node: TarantoolNode,
+  expression: string,
+  { signal, timeoutMs }: { signal: AbortSignal; timeoutMs: number },
+): Promise<string> {
   signal.throwIfAborted();
   // Aborting `callEnded` removes the listener from `signal`. `once` then rejects, which is ignored.
   const callEnded = new AbortController();
@@ -142,7 +150,7 @@ async function evaluateLua(node: TarantoolNode, expression: string, signal: Abor
   try {
     // `dostring` is Tarantool's function that runs Lua source. `node.call` expects each reply to be a map with a `status`.
     const code = `return {status = 'ok', text = ${expression}}`;
-    const reply = await node.call('dostring', [code], systemClock.now() + evaluationTimeoutMs);
+    const reply = await node.call('dostring', [code], systemClock.now() + timeoutMs);
     return String(reply['text']);
   } finally {
     callEnded.abort();

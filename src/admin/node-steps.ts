@@ -102,6 +102,19 @@ export class NodeSteps {
     return attempt.isDone ? attempt.result : undefined;
   }
 
+  /**
+   * Works like `tryOnNode`, but ignores the status polls, which take a node for unreachable after a second of silence. Waits for the
+   * reply until the connection fails or `abandon` aborts.
+   */
+  async tryDespiteSilence<Name extends NodeStepName>(
+    { node, abandon }: { node: string; abandon: AbortSignal },
+    step: Name,
+    ...args: NodeStepArguments<Name>
+  ): Promise<NodeStepResult<Name> | undefined> {
+    const attempt = await this.#call(node, prepareStepCall(step, ...args), [abandon]);
+    return attempt.isDone ? attempt.result : undefined;
+  }
+
   /** Runs a step, and repeats it after an interruption. Resolves when the step is done, or when the node is unreachable. */
   async runWhileReachable<Name extends NodeStepName>(
     node: string,
@@ -187,17 +200,33 @@ export class NodeSteps {
     abandon?: AbortSignal,
   ): Promise<Attempt<Result>> {
     if (!this.isReachable(node)) return { isDone: false, reasons: [`${node} is unreachable`] };
+
+    const unreachable = new AbortController();
+    const stopWatching = attachToShards(this.shards, ({ replicaSet }) =>
+      replicaSet.onView(() => {
+        if (!this.isReachable(node)) unreachable.abort();
+      }),
+    );
+    const signals = abandon === undefined ? [unreachable.signal] : [unreachable.signal, abandon];
+    try {
+      return await this.#call(node, call, signals);
+    } finally {
+      stopWatching();
+    }
+  }
+
+  /** Calls a node once. Stops waiting if one of `abandonSignals` aborts. */
+  async #call<Result>(
+    node: string,
+    call: StepCall<Result>,
+    abandonSignals: readonly AbortSignal[],
+  ): Promise<Attempt<Result>> {
     this.#assertSupportsStep(node, call.step);
 
     const abandoned = new AbortController();
     const abandonCall = () => abandoned.abort();
-    const stopWatching = attachToShards(this.shards, ({ replicaSet }) =>
-      replicaSet.onView(() => {
-        if (!this.isReachable(node)) abandonCall();
-      }),
-    );
     // AbortSignal.any() would leave a reference in the signal of the command for each call, and `archive` makes millions of calls.
-    const signals = abandon === undefined ? [this.signal] : [this.signal, abandon];
+    const signals = [this.signal, ...abandonSignals];
     for (const signal of signals) signal.addEventListener('abort', abandonCall);
     if (signals.some(({ aborted }) => aborted)) abandonCall();
 
@@ -213,10 +242,9 @@ export class NodeSteps {
       // Any other error is final, unless the call was abandoned. The node can have died just now, so the pause first gives the
       // status polls time to find it unreachable.
       await this.pause();
-      if (!abandoned.signal.aborted) throw error;
+      if (!abandoned.signal.aborted && this.isReachable(node)) throw error;
       return { isDone: false, reasons: [`${node} does not reply`] };
     } finally {
-      stopWatching();
       for (const signal of signals) signal.removeEventListener('abort', abandonCall);
     }
   }

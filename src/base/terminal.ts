@@ -97,6 +97,27 @@ async function printProgress<T>(
   }
 }
 
+/** Takes a phrase that says how far some work is, such as `12 MiB of 80 MiB`. */
+export type ReportProgress = (text: string) => void;
+
+/** Like `Terminal.showProgress`. From the first second on, the line has the elapsed time, and what the work has last reported. */
+export function showReportedProgress<T>(
+  terminal: Terminal,
+  label: string,
+  work: (onProgress: ReportProgress) => Promise<T>,
+): Promise<T> {
+  const startedAt = performance.now();
+  let suffix = '';
+  const renderLine = () => {
+    const seconds = Math.round((performance.now() - startedAt) / 1000);
+    return seconds === 0 ? `${label} ...` : `${label} ... ${seconds} s${suffix}`;
+  };
+  const running = work((text) => {
+    suffix = `, ${text}`;
+  });
+  return terminal.showProgress(renderLine, running);
+}
+
 /** Pads each column to its widest cell, with two spaces between columns. */
 export function alignColumns(rows: readonly (readonly string[])[]): string[] {
   const widths: number[] = [];

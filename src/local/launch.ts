@@ -11,9 +11,11 @@ import { getErrorMessage } from '../base/errors.js';
 import type { LocalNodeControl } from '../http/local-nodes.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
 import { type ObservedShards, listReplicaSetViews, waitForViews } from '../shards/observed-shards.js';
-import { type Terminal, openTerminal } from '../base/terminal.js';
+import { type ReportProgress, type Terminal, openTerminal, showReportedProgress } from '../base/terminal.js';
 import { createTimeoutSignal } from '../base/clock.js';
 import type { RestoreChoices } from '../admin/backup/restore-nodes.js';
+import { measureLocalLoad } from '../admin/load-progress.js';
+import { runWhileProgressing } from '../admin/waits.js';
 import { installTarantoolPackage } from '../node-setup/debian-package.js';
 import type { LocalNodes } from './local-nodes.js';
 import {
@@ -35,7 +37,7 @@ import { recordRunningStart } from './running-start.js';
 import { getAppliedConfigPath } from './applied-config.js';
 import { describeViewAsLink } from './view-as-link.js';
 
-/** How long the cluster may take to become ready. Even a first start normally takes only two or three seconds. */
+/** How long the nodes may make no progress, unless they have much data. Even a first start takes only two or three seconds. */
 const startTimeoutMs = 60_000;
 /** How long the startup summary waits for followers, which are normally reachable shortly after the leader. */
 const followersTimeoutMs = 3_000;
@@ -192,7 +194,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
   releases.push(() => service.stop());
   shards = service.shards;
 
-  await waitUntilReady(service, nodeExit.signal, context);
+  await waitUntilReady(service, { nodes, nodeExited: nodeExit.signal }, context);
   const startupSeconds = measureSecondsSinceCommand();
   await waitForFollowers(service, shutdown);
   const viewAsLink = await describeViewAsLink(configuration, service.url);
@@ -289,21 +291,23 @@ function listLatestLeaders(shards: ObservedShards): readonly string[] {
   return leaders.filter((leader) => leader !== null);
 }
 
-/** Rejects with OperatorError when a node exits, or if there is no leader in time. */
+/** Rejects with OperatorError when a node exits, or if the nodes have stopped loading data and still have no leader. */
 async function waitUntilReady(
   service: ClusterService,
-  nodeExited: AbortSignal,
+  { nodes, nodeExited }: { nodes: LocalNodes; nodeExited: AbortSignal },
   { configuration, terminal, shutdown }: LaunchContext,
 ): Promise<void> {
-  const timeout = createTimeoutSignal(startTimeoutMs);
+  const waitForService = (timedOut: AbortSignal) =>
+    service.ready(AbortSignal.any([shutdown.signal, nodeExited, timedOut]));
+  const waitWhileLoading = (onProgress: ReportProgress) =>
+    runWhileProgressing(waitForService, {
+      measure: () => measureLocalLoad([...nodes.pids.values()], { timeoutMs: startTimeoutMs, onProgress }),
+      createError: (wait) => createStartTimeoutError(service.shards, wait, configuration.settings.dataDir),
+    });
   try {
-    const ready = service.ready(AbortSignal.any([shutdown.signal, nodeExited, timeout]));
-    await terminal.showProgress('Waiting for a leader', ready);
+    await showReportedProgress(terminal, 'Waiting for a leader', waitWhileLoading);
   } catch (error) {
     nodeExited.throwIfAborted();
-    if (timeout.aborted) {
-      throw createStartTimeoutError(service.shards, startTimeoutMs, configuration.settings.dataDir);
-    }
     throw error;
   }
 }

@@ -6,7 +6,7 @@ import { NodeSteps } from '../admin/node-steps.js';
 import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { describeExpiry } from '../admin/release/plan-text.js';
 import { Release } from '../admin/release/release.js';
-import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
+import { getUsedMemory, listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { createConsoleEvaluator } from './node-console.js';
 import { prefixWithShard, listShardViews } from './shard-reports.js';
@@ -47,7 +47,8 @@ export class NodeReloader {
   #appliedCluster: ClusterDefinition;
 
   constructor({ shards, cluster, dataDir, signal }: NodeReloaderOptions) {
-    this.#nodes = new NodeSteps(shards, { evaluate: createConsoleEvaluator(dataDir), signal });
+    const evaluate = createConsoleEvaluator(dataDir, (node) => getUsedMemory(shards, node));
+    this.#nodes = new NodeSteps(shards, { evaluate, signal });
     this.#dataDir = dataDir;
     this.#appliedCluster = cluster;
   }

@@ -2,6 +2,7 @@
  * Reports the state of a local cluster on the terminal. Each shard is one replica set, and its view is the last known state of its
  * nodes. A sharded cluster distributes its rows in `bucketCount` buckets; without sharding, `bucketCount` is null.
  */
+import { describeTimeout, type WaitMeasurement } from '../admin/waits.js';
 import { readFileSync } from 'node:fs';
 import { OperatorError } from '../base/errors.js';
 import { decodeText } from '../base/text-file.js';
@@ -119,7 +120,7 @@ function createFailurePrinter(print: (text: string) => void): (view: ReplicaSetV
 /** Builds the error for a start in which all nodes run, but the cluster does not become ready in time. */
 export function createStartTimeoutError(
   shards: ObservedShards,
-  timeoutMs: number,
+  wait: WaitMeasurement,
   dataDir: string,
 ): OperatorError {
   const views = listShardViews(shards);
@@ -131,7 +132,7 @@ export function createStartTimeoutError(
     .filter(({ problem }) => problem !== null)
     .map(({ name, problem }) => `${name}: ${problem}`);
 
-  return new OperatorError(`The cluster is not ready after ${timeoutMs / 1000} s`, [
+  return new OperatorError(`The cluster is not ready after ${describeTimeout(wait)}`, [
     ...reasons,
     ...nodeProblems,
     `see the logs of the nodes: ${dataDir}/<node>/node.log`,

@@ -13,6 +13,10 @@ export const listReplicaSetViews = ({ all }: Pick<ObservedShards, 'all'>): reado
 export const listAllNodes = (shards: ObservedShards): readonly NodeView[] =>
   listReplicaSetViews(shards).flatMap(({ nodes }) => nodes);
 
+/** Returns the bytes of rows and indexes that a node has last reported; 0 if they are unknown. */
+export const getUsedMemory = (shards: ObservedShards, node: string): number =>
+  listAllNodes(shards).find(({ name }) => name === node)?.status?.memory?.used ?? 0;
+
 /** Returns the last status of the leader; null without a writable leader. */
 export const findLeaderStatus = ({ leader, nodes }: ReplicaSetView): NodeStatus | null =>
   nodes.find(({ name }) => name === leader)?.status ?? null;

@@ -117,7 +117,9 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
   const { shards } = gateway;
   const signal = createTimeoutSignal(startTimeoutMs);
   await waitForFirstResponse(url, { spaces: cluster.spaces, shards, signal }).catch((error: unknown) => {
-    throw signal.aborted ? createStartTimeoutError(shards, startTimeoutMs, settings.dataDir) : error;
+    throw signal.aborted
+      ? createStartTimeoutError(shards, { timeoutMs: startTimeoutMs }, settings.dataDir)
+      : error;
   });
   return { gateway, url };
 }

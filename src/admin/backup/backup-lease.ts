@@ -2,11 +2,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { OperatorError } from '../../base/errors.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { NodeStepArguments, NodeStepName, NodeStepResult } from '../steps/step-table.js';
+import { runWhileProgressing, WaitTracker } from '../waits.js';
 
 type Shard = NodeSteps['shards']['all'][number];
 
-/** A tenth of the time after which records/operator/backup.lua lets a lease expire. */
-const renewalIntervalMs = 1_000;
+/** The time after which records/operator/backup.lua lets a lease expire. It is useless to wait longer for a silent node. */
+const leaseMs = 10_000;
+const renewalIntervalMs = leaseMs / 10;
 
 /** The node has failed, has stopped leading, or has let the lease expire. The backup must begin again. */
 export class LostLeaseError extends OperatorError {}
@@ -58,11 +60,24 @@ export class BackupLease {
   async *readFile(name: string): AsyncGenerator<Buffer> {
     let offset = 0;
     for (;;) {
-      const encoded = await this.#run('backup.read', { id: this.#id, name, offset });
-      const chunk = Buffer.from(encoded, 'base64url');
+      const chunk = await this.#readChunk(name, offset);
       if (chunk.length === 0) return;
       offset += chunk.length;
       yield chunk;
+    }
+  }
+
+  /** Repeats an interrupted read. The node keeps the files for as long as the lease lasts, even if another node leads by then. */
+  async #readChunk(name: string, offset: number): Promise<Buffer> {
+    const waits = new WaitTracker();
+    for (;;) {
+      const encoded = await this.#try('backup.read', { id: this.#id, name, offset, accepts_plain: true });
+      if (encoded === null) throw this.#createLostError();
+      if (encoded !== undefined) return Buffer.from(encoded, 'base64url');
+
+      const timedOut = waits.update([{ text: this.node, timeoutMs: leaseMs }], performance.now());
+      if (timedOut.length > 0) throw this.#createLostError();
+      await this.#nodes.pause();
     }
   }
 
@@ -92,12 +107,30 @@ export class BackupLease {
     step: Name,
     ...args: NodeStepArguments<Name>
   ): Promise<NonNullable<NodeStepResult<Name>>> {
-    const result = await this.#nodes.tryOnNode(this.node, step, ...args);
-    // Undefined means that the call was interrupted, and null that the node no longer has the lease or the leadership.
-    if (result == null)
-      throw new LostLeaseError(`${this.node} has failed or stopped leading`, [
-        'run check, and repeat the backup',
-      ]);
+    const result = await this.#try(step, ...args);
+    if (result == null) throw this.#createLostError();
     return result;
+  }
+
+  /** Resolves to undefined if the call was interrupted, and to null if the node no longer has the lease or the leadership. */
+  #try<Name extends NodeStepName>(
+    step: Name,
+    ...args: NodeStepArguments<Name>
+  ): Promise<NodeStepResult<Name> | undefined> {
+    const { node } = this;
+    let timesReachable = 0;
+    return runWhileProgressing((abandon) => this.#nodes.tryDespiteSilence({ node, abandon }, step, ...args), {
+      measure: () => {
+        if (this.#nodes.isReachable(node)) timesReachable += 1;
+        return { progress: timesReachable, timeoutMs: leaseMs };
+      },
+      createError: () => this.#createLostError(),
+    });
+  }
+
+  #createLostError(): LostLeaseError {
+    return new LostLeaseError(`${this.node} has failed or stopped leading`, [
+      'run check, and repeat the backup',
+    ]);
   }
 }

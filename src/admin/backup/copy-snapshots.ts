@@ -2,6 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { OperatorError } from '../../base/errors.js';
+import { formatMebibytes } from '../../base/quantities.js';
+import type { ReportProgress } from '../../base/terminal.js';
 import type { NodeSteps } from '../node-steps.js';
 import { BackupLease, LostLeaseError } from './backup-lease.js';
 import { dataFileNamePattern, selectSnapshotFiles } from './manifest.js';
@@ -19,6 +21,11 @@ export interface CopiedShard {
   readonly shardIndex: string | number;
 }
 
+interface CopyOptions {
+  readonly folder: string;
+  readonly onProgress: ReportProgress;
+}
+
 /** Three attempts outlast a rolling restart that moves the leadership twice. */
 const maxAttempts = 3;
 
@@ -26,13 +33,13 @@ const maxAttempts = 3;
  * Copies a new snapshot of each leader into `folder`/SHARD. Meanwhile a lease on each leader keeps its buckets from moving, and its files
  * from being deleted. Begins again after a failover. Rejects with OperatorError.
  */
-export async function copySnapshots(nodes: NodeSteps, folder: string): Promise<readonly CopiedShard[]> {
+export async function copySnapshots(nodes: NodeSteps, options: CopyOptions): Promise<readonly CopiedShard[]> {
   const id = randomUUID();
   for (let attempt = 1; ; attempt++) {
     const leases: BackupLease[] = [];
     try {
       for (const shard of nodes.shards.all) leases.push(await BackupLease.acquire(nodes, shard, id));
-      return await takeAndDownloadSnapshots(leases, folder);
+      return await takeAndDownloadSnapshots(leases, options);
     } catch (error) {
       const canRetry = error instanceof LostLeaseError && attempt < maxAttempts;
       if (!canRetry) throw error;
@@ -49,14 +56,15 @@ interface LeasedSnapshot {
 
 async function takeAndDownloadSnapshots(
   leases: readonly BackupLease[],
-  folder: string,
+  options: CopyOptions,
 ): Promise<readonly CopiedShard[]> {
   // No bucket moves until all shards have their snapshots, so each bucket is in exactly one snapshot.
   await Promise.all(leases.map((lease) => lease.waitForBucketMoves()));
+  options.onProgress('the leaders write their snapshots');
   const snapshots = await Promise.all(leases.map(takeSnapshot));
   await Promise.all(leases.map((lease) => lease.releaseBuckets()));
 
-  for (const snapshot of snapshots) await downloadSnapshot(snapshot, folder);
+  for (const snapshot of snapshots) await downloadSnapshot(snapshot, options);
   return snapshots.map(({ shard }) => shard);
 }
 
@@ -74,14 +82,26 @@ async function takeSnapshot(lease: BackupLease): Promise<LeasedSnapshot> {
   return { lease, shard };
 }
 
-async function downloadSnapshot({ lease, shard }: LeasedSnapshot, folder: string): Promise<void> {
+async function downloadSnapshot(
+  { lease, shard }: LeasedSnapshot,
+  { folder, onProgress }: CopyOptions,
+): Promise<void> {
   const shardFolder = join(folder, shard.name);
   // An earlier attempt can have left files.
   await rm(shardFolder, { recursive: true, force: true });
 
+  let copiedBytes = 0;
+  async function* readWithProgress(name: string): AsyncGenerator<Buffer> {
+    for await (const chunk of lease.readFile(name)) {
+      copiedBytes += chunk.length;
+      onProgress(`${formatMebibytes(copiedBytes)} from ${lease.node}`);
+      yield chunk;
+    }
+  }
+
   for (const name of shard.files) {
     const path = join(shardFolder, name);
     await mkdir(dirname(path), { recursive: true });
-    await writeFile(path, lease.readFile(name), { mode: 0o600, flush: true });
+    await writeFile(path, readWithProgress(name), { mode: 0o600, flush: true });
   }
 }

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { OperatorError } from '../../base/errors.js';
-import type { Terminal } from '../../base/terminal.js';
+import { showReportedProgress, type Terminal } from '../../base/terminal.js';
 import { BucketSet } from '../../shards/bucket-set.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
@@ -54,12 +54,16 @@ export async function createBackup(
   try {
     // Keeps the data out of Git, even if the project's .gitignore does not list this folder.
     await writeFile(join(folder, '.gitignore'), '*\n');
-    const copies = await terminal.showProgress('Copying snapshots', copySnapshots(nodes, folder));
+    const copies = await showReportedProgress(terminal, 'Copying snapshots', (onProgress) =>
+      copySnapshots(nodes, { folder, onProgress }),
+    );
 
     const shards = [];
     for (const copy of copies) {
       const sourceNode = statuses.find(({ name }) => name === copy.node);
-      const shard = await terminal.showProgress(`Verifying ${copy.name}`, inspectCopy(copy, workspace));
+      const shard = await showReportedProgress(terminal, `Verifying ${copy.name}`, (onProgress) =>
+        inspectCopy(copy, { ...workspace, onProgress }),
+      );
       shards.push({ ...shard, declaration: sourceNode?.declaration?.hash });
     }
 
@@ -117,6 +121,8 @@ export async function verifyBackup(workspace: BackupWorkspace): Promise<BackupMa
   assertSameMajorVersion(workspace.tarantool, manifest.tarantool);
 
   for (const shard of manifest.shards)
-    await workspace.terminal.showProgress(`Verifying ${shard.name}`, openShard(shard, workspace));
+    await showReportedProgress(workspace.terminal, `Verifying ${shard.name}`, (onProgress) =>
+      openShard(shard, { ...workspace, onProgress }),
+    );
   return manifest;
 }

@@ -21,7 +21,7 @@ import { describeGrantChanges } from '../release/access/grant-changes.js';
 import { matchSpaces } from '../release/access/matches.js';
 import { findWidenings } from '../release/access/widenings.js';
 import type { ReleasePlan } from '../release/plan.js';
-import type { Terminal } from '../../base/terminal.js';
+import { showReportedProgress, type Terminal } from '../../base/terminal.js';
 import { readSnapshotVersion } from '../../node-setup/data-directory.js';
 import { getNodeDirectory } from '../../node-setup/node-command.js';
 import {
@@ -148,7 +148,9 @@ async function restoreNodes(job: RestoreJob, scratch: string): Promise<readonly 
   // Only the command `backup` counts the rows.
   const hasRowCounts = job.manifest.shards.some(({ rows }) => Object.keys(rows).length > 0);
   if (hasRowCounts) terminal.say(describeBackup(job.manifest));
-  const shards = await terminal.showProgress('Loading the backup', prepareShards(job, scratch));
+  const shards = await showReportedProgress(terminal, 'Loading the backup', (onProgress) =>
+    prepareShards({ ...job, onProgress }, scratch),
+  );
 
   const comparison = mergeComparisons(shards.flatMap((shard) => shard.comparison ?? []));
   terminal.say(describeComparison({ ...comparison, ...compareAccess(shards, cluster) }, cluster.path));

@@ -4,11 +4,14 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { OperatorError } from '../../base/errors.js';
+import type { ReportProgress } from '../../base/terminal.js';
 import { buildLuaPath, bundledApplicationDir, toNodeEnvironment } from '../../node-setup/node-command.js';
 import type { TarantoolBinary } from '../../node-setup/tarantool-binary.js';
+import { measureLocalLoad } from '../load-progress.js';
+import { describeTimeout, runWhileProgressing } from '../waits.js';
 
-/** An hour is enough to load all rows that fit into the memory of a machine. */
-export const loadTimeoutMs = 3_600_000;
+/** How long a script may make no visible progress, unless it has much data. Sorting and comparing rows are invisible. */
+export const loadTimeoutMs = 600_000;
 const maxOutputBytes = 2 ** 26;
 /** The share of this machine's memory that Tarantool may use. This is only a limit: Tarantool uses what the rows need. */
 const memoryShare = 0.9;
@@ -30,6 +33,7 @@ export interface ScriptOptions {
   /** The folder with the project's Lua modules. */
   readonly project: string;
   readonly signal: AbortSignal;
+  readonly onProgress?: ReportProgress;
 }
 
 /** A Lua script that opens a copy of data in a Tarantool process of its own. */
@@ -48,13 +52,12 @@ interface TarantoolScript {
 /** Resolves to the output of the script. Rejects with OperatorError. */
 export async function runScript(
   { name, folder, request, subject, onOutputLine }: TarantoolScript,
-  { tarantool, project, signal }: ScriptOptions,
+  { tarantool, project, signal, onProgress }: ScriptOptions,
 ): Promise<string> {
   const running = promisify(execFile)(resolve(tarantool.path), [join(bundledApplicationDir, name)], {
     cwd: folder,
     env: buildScriptEnvironment(project),
     signal,
-    timeout: loadTimeoutMs,
     killSignal: 'SIGKILL',
     maxBuffer: maxOutputBytes,
   });
@@ -65,10 +68,21 @@ export async function runScript(
   if (output !== null && onOutputLine !== undefined)
     createInterface({ input: output }).on('line', onOutputLine);
 
-  const { stdout } = await running.catch((cause: Error & { stderr?: string }) => {
+  const exited = running.catch((cause: Error & { stderr?: string }) => {
     signal.throwIfAborted();
     const errorText = cause.stderr || cause.message;
     throw new OperatorError(`Tarantool cannot open ${subject}`, takeLastLines(errorText), { cause });
   });
-  return stdout;
+  try {
+    const { stdout } = await runWhileProgressing(() => exited, {
+      measure: () => measureLocalLoad([running.child.pid], { timeoutMs: loadTimeoutMs, onProgress }),
+      createError: (wait) =>
+        new OperatorError(`Tarantool has not opened ${subject} after ${describeTimeout(wait)}`, [
+          'check the disk and the free memory of this machine, and repeat the command',
+        ]),
+    });
+    return stdout;
+  } finally {
+    running.child.kill('SIGKILL');
+  }
 }

@@ -1,3 +1,4 @@
+import { formatMebibytes } from '../../base/quantities.js';
 import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
@@ -16,8 +17,6 @@ const errorShare = 0.9;
 const slabBytes = 16 * 2 ** 20;
 
 const formatPercent = (share: number): string => `${Math.ceil(100 * share)} %`;
-const formatMebibytes = (bytes: number): string =>
-  `${Math.round(bytes / 2 ** 20).toLocaleString('en-US')} MiB`;
 
 /** The checks of the command `check` about whether the nodes keep their writes, and have room for more. */
 export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {

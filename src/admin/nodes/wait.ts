@@ -1,5 +1,6 @@
-import { createTimeoutSignal } from '../../base/clock.js';
+import { parseAddress } from '../../base/address.js';
 import { OperatorError } from '../../base/errors.js';
+import type { ReportProgress } from '../../base/terminal.js';
 import {
   describeUnreachable,
   explainNotWritable,
@@ -7,27 +8,62 @@ import {
   type ReplicaSetView,
 } from '../../replicaset/view.js';
 import { listReplicaSetViews, waitForViews, type ObservedShards } from '../../shards/observed-shards.js';
+import { pollLoadingNode, type ProcessUsage } from '../../tarantool/loading-node.js';
+import { describeUsage, summarizeLoad } from '../load-progress.js';
+import { describeTimeout, runWhileProgressing, type WaitMeasurement } from '../waits.js';
 
 export interface WaitLimits {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-/** Resolves when each shard has a leader, and all of its nodes replicate from each other. Rejects with OperatorError. */
+interface ReplicationWait extends WaitLimits {
+  /** True if the timeout restarts whenever a node has loaded more data. Otherwise the timeout is a total. */
+  readonly followsProgress?: boolean;
+  readonly onProgress?: ReportProgress;
+  /** Tests replace the poll. */
+  readonly pollNode?: typeof pollLoadingNode;
+}
+
+/**
+ * Resolves when each shard has a leader, and all of its nodes replicate from each other. Rejects with OperatorError, or with the reason
+ * of the signal.
+ */
 export async function waitForReplication(
   shards: Pick<ObservedShards, 'all'>,
-  { timeoutMs, signal }: WaitLimits,
+  { timeoutMs, signal, followsProgress = false, onProgress, pollNode = pollLoadingNode }: ReplicationWait,
 ): Promise<void> {
-  const expiry = createTimeoutSignal(timeoutMs, signal);
-  for (;;) {
-    const problems = listReplicaSetViews(shards).flatMap(findProblems);
-    if (problems.length === 0) return;
-    if (expiry.aborted)
-      throw new OperatorError(`Not all nodes replicate after ${timeoutMs / 1000} s`, problems);
+  const listProblems = () => listReplicaSetViews(shards).flatMap(findProblems);
+  /** A node keeps its last usage when it has loaded its data, so that the sum grows with the progress of any other node. */
+  const usageByNode = new Map<string, ProcessUsage>();
 
-    // After a timeout, the next iteration reports the problems that remain.
-    await waitForViews(shards, isHealthy, expiry).catch(() => {});
+  async function waitUntilHealthy(timedOut: AbortSignal): Promise<void> {
+    const ended = AbortSignal.any([signal, timedOut]);
+    while (listProblems().length > 0) await waitForViews(shards, isHealthy, ended);
   }
+
+  async function pollUsage({ name, uri }: NodeView): Promise<void> {
+    const address = parseAddress(uri);
+    const usage = typeof address === 'string' ? null : await pollNode(address);
+    if (usage === null) return;
+    usageByNode.set(name, usage);
+    onProgress?.(`${name}: ${describeUsage(usage)}`);
+  }
+
+  async function measure(): Promise<WaitMeasurement> {
+    // A poll of a frozen node takes seconds, and would delay the end of a total.
+    if (!followsProgress) return { timeoutMs };
+    const nodes = listReplicaSetViews(shards).flatMap((view) => view.nodes);
+    await Promise.all(nodes.filter(({ reach }) => reach !== 'reachable').map(pollUsage));
+    return summarizeLoad([...usageByNode.values()], timeoutMs);
+  }
+
+  if (listProblems().length === 0) return;
+  await runWhileProgressing(waitUntilHealthy, {
+    measure,
+    createError: (wait) =>
+      new OperatorError(`Not all nodes replicate after ${describeTimeout(wait)}`, listProblems()),
+  });
 }
 
 const isHealthy = (view: ReplicaSetView) => findProblems(view).length === 0;

@@ -72,6 +72,9 @@ function encodeStepCall(step: NodeStepName, argument: unknown): string {
 /** The line that has the reply. A console prints it as an item of a YAML list. */
 const replyLine = /^(?:- )?reply_([\da-f]+)$/m;
 
+/** Precedes a string that the node has not encoded. A command asks for such a result only over a binary connection. */
+const plainPrefix = 'plain_';
+
 const replySchema = z.object({
   result: z.unknown().optional(),
   /** The message for the operator. Absent if the step has succeeded. */
@@ -82,6 +85,8 @@ const replySchema = z.object({
 
 /** Returns the result, not yet parsed. @throws StepRefusedError, or OperatorError if the output has no reply */
 function decodeStepReply(node: string, output: string): unknown {
+  if (output.startsWith(plainPrefix)) return output.slice(plainPrefix.length);
+
   const hex = replyLine.exec(output)?.[1];
   if (hex === undefined) throw new OperatorError(`${node} has sent no valid reply`, [output]);
 

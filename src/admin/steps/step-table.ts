@@ -111,9 +111,9 @@ export const stepTable = {
   'backup.wait_for_moves': { arguments: takes<BackupRequest>(), result: success.nullable() },
   'backup.snapshot': { arguments: takes<BackupRequest>(), result: leaderSnapshotSchema.nullable() },
   'backup.release_buckets': { arguments: takes<BackupRequest>(), result: success.nullable() },
-  /** Returns a chunk of a file in Base64url, which is empty at the end of the file. */
+  /** Returns a chunk of a file in Base64url, which is empty at the end of the file. Older nodes ignore `accepts_plain`. */
   'backup.read': {
-    arguments: takes<BackupRequest & { name: string; offset: number }>(),
+    arguments: takes<BackupRequest & { name: string; offset: number; accepts_plain?: true }>(),
     result: z.string().nullable(),
   },
 

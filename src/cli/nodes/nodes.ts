@@ -2,6 +2,7 @@ import { expelFromShard } from '../../admin/nodes/expel.js';
 import { transferToAny } from '../../admin/nodes/transfer-to-any.js';
 import { waitForReplication } from '../../admin/nodes/wait.js';
 import { OperatorError } from '../../base/errors.js';
+import { showReportedProgress } from '../../base/terminal.js';
 import { findUnlistedMembers } from '../../replicaset/members.js';
 import { getFirstShard, listNodeNames, type Shard, type Shards } from '../../shards/shards.js';
 import { runAsOperator, runOnCluster } from '../cluster-command.js';
@@ -38,7 +39,10 @@ export function runWaitCommand(args: CommandArguments, { signal }: Shutdown): Pr
   return runOnCluster(args, { signal }, async ({ connection, terminal }) => {
     const { shards } = connection;
     const timeoutMs = parseTimeoutMs(args, 'wait');
-    await terminal.showProgress('Waiting for the nodes', waitForReplication(shards, { timeoutMs, signal }));
+    const followsProgress = !args.has('--timeout');
+    await showReportedProgress(terminal, 'Waiting for the nodes', (onProgress) =>
+      waitForReplication(shards, { timeoutMs, signal, followsProgress, onProgress }),
+    );
 
     for (const { name, replicaSet } of shards.all)
       terminal.say(`${replicaSet.view.leader} leads ${name}, and all of its nodes replicate`);

@@ -4,18 +4,19 @@ import type { OptionDefinitions } from '../command.js';
 
 /**
  * `transfer` and `expel` wait only for elections and connections, and `release` for a usual restart of a node.
- * `wait` must outlast the start of a large node, which reads all of its data.
+ * `wait` must outlast the start of an older node, which does not show its progress.
  */
 const defaultTimeoutSeconds = { transfer: 15, wait: 300, expel: 30, release: 60 } as const;
 
 type CommandWithTimeout = keyof typeof defaultTimeoutSeconds;
 
 export function defineTimeoutOption(command: CommandWithTimeout): OptionDefinitions {
+  const seconds = defaultTimeoutSeconds[command];
   return {
     '--timeout': {
       placeholder: 'seconds',
       description: 'Give up after this time',
-      default: defaultTimeoutSeconds[command],
+      default: command === 'wait' ? `${seconds} without progress` : seconds,
     },
   };
 }

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { pollLoadingNode } from '../../../src/tarantool/loading-node.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster } from '../../support/cluster.js';
@@ -28,3 +29,20 @@ test(
     expect((await cluster.status('a1')).archive).toBeUndefined();
   },
 );
+
+test('a node shows its progress only until it has its data', needs('Tarantool 3'), async () => {
+  const cluster = await TestCluster.prepare({ names: ['a1', 'a2'] });
+  onTestFinished(() => cluster.stop());
+  const address = cluster.definition.nodes[0] ?? expect.unreachable();
+
+  // The first start waits for all nodes.
+  await cluster.restart('a1');
+  await waitFor('the node shows its usage', async () => {
+    const usage = await pollLoadingNode(address);
+    return usage !== null && usage.memoryBytes > 0;
+  });
+
+  await cluster.restart('a2');
+  await cluster.waitForLeader();
+  await waitFor('the event is withdrawn', async () => (await pollLoadingNode(address)) === null);
+});

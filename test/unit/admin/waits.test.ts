@@ -1,5 +1,14 @@
-import { expect, test } from 'vitest';
-import { WaitTracker } from '../../../src/admin/waits.js';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { measureLocalLoad, summarizeLoad } from '../../../src/admin/load-progress.js';
+import { waitForReplication } from '../../../src/admin/nodes/wait.js';
+import { runWhileProgressing, WaitTracker } from '../../../src/admin/waits.js';
+import { systemClock } from '../../../src/base/clock.js';
+import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const mebibyte = 2 ** 20;
 
 const node = { text: 'a node', timeoutMs: 10_000 };
 const gateway = { text: 'a gateway', timeoutMs: 10_000 };
@@ -21,4 +30,107 @@ test('a long wait is reported once, and a short one never', () => {
   waits.update([node], 3_000);
   waits.update([node], 4_000);
   expect(reports).toEqual(['Waiting for a node, at most 10 s']);
+});
+
+test('only a new maximum of the progress restarts a timeout', () => {
+  const waits = new WaitTracker();
+  const hasTimedOut = (progress: number, now: number) =>
+    waits.update([{ ...node, progress }], now).length > 0;
+  expect(hasTimedOut(1, 0)).toBe(false);
+  expect(hasTimedOut(5, 50_000)).toBe(false);
+  expect(hasTimedOut(2, 59_999)).toBe(false);
+  expect(hasTimedOut(5, 60_000)).toBe(true);
+});
+
+describe('long work', () => {
+  const createError = () => new Error('stalled');
+
+  test('runs while it makes progress, and is aborted when the progress has stopped', async () => {
+    const work = vi.fn((_: AbortSignal) => new Promise(() => {}));
+    const startedAt = performance.now();
+    const measure = () => ({ timeoutMs: 10_000, progress: Math.min(performance.now() - startedAt, 100_000) });
+    const outcome = runWhileProgressing(work, { measure, createError }).catch(String);
+    const signal = work.mock.lastCall?.[0];
+
+    await vi.advanceTimersByTimeAsync(109_999);
+    expect(signal?.aborted).toBe(false);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(signal?.aborted).toBe(true);
+    expect(await outcome).toBe('Error: stalled');
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  test('leaves no timer if it ends during a measurement', async () => {
+    async function measure() {
+      await new Promise((resolve) => setTimeout(resolve, 500));
+      return { timeoutMs: 10_000 };
+    }
+    expect(await runWhileProgressing(async () => 'done', { measure, createError })).toBe('done');
+    await vi.advanceTimersByTimeAsync(500);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+});
+
+describe('the load of data', () => {
+  const summarize = (memory: number, io: number) =>
+    summarizeLoad([{ memoryBytes: memory * mebibyte, ioBytes: io * mebibyte }], 60_000);
+
+  test('progresses with memory and with I/O, but not with the little I/O of an idle node', () => {
+    expect(summarize(64, 1)).toEqual({ progress: 4, timeoutMs: 60_000 });
+    expect(summarize(64, 3).progress).toBe(4);
+    expect(summarize(64, 16).progress).toBe(5);
+    expect(summarize(80, 1).progress).toBe(5);
+  });
+
+  test('may be silent for longer if there is more to sort', () => {
+    expect(summarize(8_000, 0).timeoutMs).toBe(2_000_000);
+  });
+
+  test('is measured by the counters of a process', async () => {
+    const { progress } = await measureLocalLoad([process.pid, undefined], { timeoutMs: 60_000 });
+    expect(progress).toBeGreaterThan(0);
+  });
+});
+
+describe('wait, while a node copies data for 1,000 s', () => {
+  function startWaiting(options: { followsProgress: boolean }) {
+    const replicaSet = new FakeReplicaSet(systemClock);
+    replicaSet.observeNode('instance003', { reach: 'unreachable' });
+    const state = { outcome: 'waiting', shown: '' };
+    let polls = 0;
+    waitForReplication(unsharded(replicaSet), {
+      ...options,
+      timeoutMs: 300_000,
+      signal: new AbortController().signal,
+      onProgress: (text) => (state.shown = text),
+      pollNode: async () => {
+        polls += 1;
+        return { memoryBytes: Math.min(polls, 1_000) * mebibyte, ioBytes: 0 };
+      },
+    }).then(
+      () => (state.outcome = 'ready'),
+      (error) => (state.outcome = String(error)),
+    );
+    return { replicaSet, state };
+  }
+
+  test('shows the progress, and succeeds', async () => {
+    const { replicaSet, state } = startWaiting({ followsProgress: true });
+    await vi.advanceTimersByTimeAsync(1_000_000);
+    replicaSet.observeNode('instance003', { reach: 'reachable' });
+    await vi.advanceTimersByTimeAsync(0);
+    expect(state).toEqual({ outcome: 'ready', shown: 'instance003: 1,000 MiB in memory, 0 MiB of I/O' });
+  });
+
+  test('fails if the node hangs afterward', async () => {
+    const { state } = startWaiting({ followsProgress: true });
+    await vi.advanceTimersByTimeAsync(1_300_000);
+    expect(state.outcome).toMatch(/after 300 s without progress.*instance003: unreachable/s);
+  });
+
+  test('takes an explicit timeout as a total', async () => {
+    const { state } = startWaiting({ followsProgress: false });
+    await vi.advanceTimersByTimeAsync(300_000);
+    expect(state.outcome).toContain('Not all nodes replicate after 300 s:');
+  });
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { alignColumns, openTerminal } from '../../../src/base/terminal.js';
+import { alignColumns, openTerminal, showReportedProgress } from '../../../src/base/terminal.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -53,6 +53,17 @@ describe('the terminal', () => {
       Promise.resolve(),
     );
     expect(printed().replaceAll('\u001B[K', '').split('\r')).toEqual(['', shown, '']);
+  });
+
+  test('shows what long work has last reported', async () => {
+    const { output, printed } = record(false);
+    const shown = showReportedProgress(openTerminal(output, {}), 'Copying', (onProgress) => {
+      setTimeout(() => onProgress('5 MiB'), 15_000);
+      return new Promise((resolve) => setTimeout(resolve, 25_000));
+    });
+    await vi.advanceTimersByTimeAsync(25_000);
+    await shown;
+    expect(printed()).toBe('Copying ...\nCopying ... 10 s\nCopying ... 20 s, 5 MiB\n');
   });
 
   test('prints other lines above the progress line', async () => {

@@ -3,14 +3,17 @@ import { join, normalize, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { runWithTimeout } from '../../../base/clock.js';
 import { OperatorError } from '../../../base/errors.js';
 import { parseJson } from '../../../base/json.js';
 import { bundledApplicationDir } from '../../../node-setup/node-command.js';
 import type { TarantoolBinary } from '../../../node-setup/tarantool-binary.js';
+import { measureLocalLoad } from '../../load-progress.js';
+import { describeTimeout, runWhileProgressing } from '../../waits.js';
 import { selectSnapshotFiles } from '../manifest.js';
-import { buildScriptEnvironment, getMemoryLimit, loadTimeoutMs, takeLastLines } from '../tarantool-script.js';
+import { buildScriptEnvironment, getMemoryLimit, takeLastLines } from '../tarantool-script.js';
 
+/** The limit for a start or a snapshot, which can also wait for the nodes. Much data extends all limits. */
+const loadTimeoutMs = 3_600_000;
 /** The status is read from memory. But the replica replies to nothing while it builds an index for a release. */
 const statusTimeoutMs = 300_000;
 /** Enough for the last lines, which an error shows. */
@@ -118,11 +121,14 @@ export class ArchiveReplica {
     });
     this.#child.stdin.write(`${JSON.stringify({ id, ...request })}\n`);
     try {
-      return await runWithTimeout(
-        () => reply,
-        timeoutMs,
-        () => createError(`no reply to "${request.name}"`),
-      );
+      return await runWhileProgressing(() => reply, {
+        measure: async () => {
+          const wait = await measureLocalLoad([this.#child.pid], { timeoutMs });
+          // After its start, the replica keeps receiving rows even if a request hangs.
+          return request.name === 'start' ? wait : { timeoutMs: wait.timeoutMs };
+        },
+        createError: (wait) => createError(`no reply to "${request.name}" after ${describeTimeout(wait)}`),
+      });
     } finally {
       this.#requests.delete(id);
     }

@@ -39,6 +39,14 @@ function steps.refuse(code, message)
     error(setmetatable({code = code, message = message}, Refusal))
 end
 
+-- The metatable of the results of steps.plain().
+local PlainResult = {}
+
+-- Marks a string in Base64url as a result that is sent unchanged. The usual encoding takes too long for a large result.
+function steps.plain(text)
+    return setmetatable({text = text}, PlainResult)
+end
+
 -- True for an error of Tarantool that comes from a failover, a concurrent write or a full disk.
 local function is_transient_error(err)
     return type(err) == 'cdata' and transient_errors[err.code] ~= nil
@@ -122,6 +130,10 @@ function steps.run(name, encoded_argument)
     local argument = json.decode(encoded_argument:fromhex())
 
     local ok, result = pcall(call_step, name, argument)
+    if ok and getmetatable(result) == PlainResult then
+        return 'plain_' .. result.text
+    end
+
     local reply
     if ok then
         reply = {result = result or box.NULL}
