@@ -8,6 +8,7 @@ import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
 import { OperatorError } from '../base/errors.js';
+import { showReportedProgress } from '../base/terminal.js';
 import { closedToVisitorsWarning } from '../config/access-mode.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
@@ -59,11 +60,20 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
     const { hash, variant } = connection.configuration.cluster.declaration;
     const timeoutMs = parseTimeoutMs(args, 'release');
     // `--timeout` applies to each kind of wait: for an unreachable node, for the file to be read, and for replication.
-    const timeouts = { absenceMs: timeoutMs, agreementMs: timeoutMs, replicationMs: timeoutMs };
+    const timeouts = {
+      absenceMs: timeoutMs,
+      agreementMs: timeoutMs,
+      replicationMs: timeoutMs,
+      isTotal: args.has('--timeout'),
+    };
     const release = new Release({ nodes, hash, variant, plan, timeouts });
-    await terminal.showProgress('Preparing the nodes', release.begin());
-    await terminal.showProgress('Switching the gateways', release.switchGateways());
-    const outcome = await terminal.showProgress('Completing', release.finish());
+    await showReportedProgress(terminal, 'Preparing the nodes', (onProgress) => release.begin(onProgress));
+    await showReportedProgress(terminal, 'Switching the gateways', (onProgress) =>
+      release.switchGateways(onProgress),
+    );
+    const outcome = await showReportedProgress(terminal, 'Completing', (onProgress) =>
+      release.finish(onProgress),
+    );
 
     const remainingWork = describeRemainingWork(release, outcome, nodes);
     const locate = await readMessageLocator(connection.configuration.cluster);

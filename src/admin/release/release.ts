@@ -1,12 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { OperatorError } from '../../base/errors.js';
+import { formatQuantity } from '../../base/quantities.js';
+import type { ReportProgress } from '../../base/terminal.js';
 import type { DeclarationId } from '../../records/declaration/variant.js';
-import { listAllNodes } from '../../shards/observed-shards.js';
+import { getUsedMemory, listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { NodeStepResult } from '../steps/step-table.js';
-import type { CommandWait, WaitTracker } from '../waits.js';
+import { type CommandWait, describeTimeout, WaitTracker } from '../waits.js';
 import { ConfigRollout } from './config-rollout.js';
 import { releaseStages, type ReleasePlan } from './plan.js';
+import { ProcessedRows } from './processed-rows.js';
 
 /*
  * A release applies a changed config.yaml to a running cluster. The leader of each shard changes its spaces by itself, in three stages:
@@ -21,7 +24,7 @@ type Progress = NodeStepResult<'release.progress'> & { readonly shard: Shard; re
 
 /** How long one call waits for a follower to catch up. Between the calls, the command checks whether the leader has changed. */
 const positionTimeoutMs = 3_000;
-/** The limit for all steps of one stage. A step takes seconds for a million rows. */
+/** How long a stage may process no row. The limit is long, because Tarantool does not show the progress of an index build. */
 const stageTimeoutMs = 3_600_000;
 
 interface ReleaseTimeouts {
@@ -31,6 +34,8 @@ interface ReleaseTimeouts {
   readonly agreementMs: number;
   /** How long to wait for a follower to have the changes of its leader. */
   readonly replicationMs: number;
+  /** True if `replicationMs` is a total. Otherwise it restarts whenever the data of the follower has grown. */
+  readonly isTotal?: boolean;
 }
 
 /** `hash` and `variant` are those of the new file. */
@@ -59,6 +64,8 @@ export class Release {
   readonly #options: ReleaseOptions;
   readonly #rollout: ConfigRollout;
   readonly #waits: WaitTracker;
+  /** Takes the progress of the method that is running. */
+  #onProgress: ReportProgress | undefined;
 
   constructor(options: ReleaseOptions) {
     this.#options = options;
@@ -77,14 +84,16 @@ export class Release {
   }
 
   /** Resolves when the gateways can switch to the new file. */
-  async begin(): Promise<void> {
+  async begin(onProgress?: ReportProgress): Promise<void> {
+    this.#onProgress = onProgress;
     const { obstacles } = this.#options.plan;
     if (obstacles.length > 0) throw new OperatorError('This declaration cannot be released', obstacles);
     if (!this.#mustSwitchGatewaysFirst) await this.#prepareNodes();
   }
 
   /** Announces the release on the leaders. Gateways see the announcement there, and reload. */
-  async switchGateways(): Promise<void> {
+  async switchGateways(onProgress?: ReportProgress): Promise<void> {
+    this.#onProgress = onProgress;
     const { nodes, hash, variant } = this.#options;
     const announcement = { id: randomUUID(), hash, variant };
     for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'release.announce', announcement);
@@ -96,7 +105,8 @@ export class Release {
   }
 
   /** Waits for the steps of the last stage. Resolves to what is not done, and why. */
-  async finish(): Promise<ReleaseRemainder> {
+  async finish(onProgress?: ReportProgress): Promise<ReleaseRemainder> {
+    this.#onProgress = onProgress;
     const leaders = await this.#waitForStage(releaseStages.allAgree, (progress) => !progress.is_changing);
     await this.#waitForStragglers();
 
@@ -149,6 +159,7 @@ export class Release {
       const currentWaits = lagging.map((name) => ({
         text: `${name} to catch up`,
         timeoutMs: timeouts.replicationMs,
+        progress: timeouts.isTotal ? undefined : getUsedMemory(nodes.shards, name),
       }));
       const timedOut = waits.update(currentWaits, performance.now());
       if (timedOut.length > 0)
@@ -189,7 +200,8 @@ export class Release {
    */
   async #waitForStage(stage: number, isDone: (progress: Progress) => boolean): Promise<readonly Progress[]> {
     const { nodes, hash } = this.#options;
-    const giveUpAt = performance.now() + stageTimeoutMs;
+    const processedRows = new ProcessedRows();
+    const stageWaits = new WaitTracker();
     // `is_ensured` means that the leader has added all spaces, fields and indexes of its file that it can.
     const hasMadeAdditions = (progress: Progress) => progress.hash === hash && progress.is_ensured;
     const hasEnded = (progress: Progress) =>
@@ -209,10 +221,16 @@ export class Release {
       if (timedOut.length > 0 && areAllBlocked) return leaders;
 
       this.#failIfLeaderDoesNotReload(unfinished, timedOut);
-      if (performance.now() > giveUpAt)
-        throw new OperatorError(`${unfinished[0]?.leader} is still changing its spaces`, [
-          'employee-gateway check shows its problems',
-        ]);
+
+      const rowCount = processedRows.record(leaders);
+      if (rowCount > 0) this.#onProgress?.(`${formatQuantity(rowCount, 'row')} processed`);
+      const stageWait = { text: 'the stage', timeoutMs: stageTimeoutMs, progress: rowCount };
+      const hasStalled = stageWaits.update([stageWait], performance.now()).length > 0;
+      if (hasStalled)
+        throw new OperatorError(
+          `${unfinished[0]?.leader} is still changing its spaces after ${describeTimeout(stageWait)}`,
+          ['employee-gateway check shows its problems'],
+        );
       await nodes.pause();
     }
   }

@@ -80,6 +80,8 @@ export const releaseProgressSchema = z.object({
   /** The problems that keep a space from being served completely. */
   obstacles: z.array(z.string()),
   position: walPositionSchema,
+  /** The rows that long changes have processed since the start of the node. Nodes before version 0.8 do not count them. */
+  processed_rows: z.number().default(0),
 });
 
 /** A node that is registered in a replica set. Tarantool 2.6 knows no `name` for a node that config.yaml lacks. */

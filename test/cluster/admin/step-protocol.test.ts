@@ -119,6 +119,10 @@ function testSteps(version: 'current' | '0.5.0'): void {
     expect(await run('backup.release_buckets', backup)).toBe(true);
     const chunk = await run('backup.read', { ...backup, name: snapshot?.files[0] ?? '', offset: 0 });
     expect(Buffer.from(chunk ?? '', 'base64url').toString()).toMatch(/^SNAP/);
+    const plainRead = { ...backup, name: snapshot?.files[0] ?? '', offset: 0, accepts_plain: true } as const;
+    expect(await run('backup.read', plainRead)).toBe(chunk);
+    const output = await lua(`return ${prepareStepCall('backup.read', plainRead).expression}`);
+    expect(output).toMatch(isCurrent ? /^plain_/ : /^reply_/);
     await run('backup.finish', backup);
     expect(await run('backup.snapshot', backup)).toBeNull();
 
@@ -151,6 +155,16 @@ function testSteps(version: 'current' | '0.5.0'): void {
     const newerSteps = Object.keys(featuresByStep).toSorted();
     expect(uncalledSteps.toSorted()).toEqual(isCurrent ? [] : newerSteps);
   });
+
+  if (isCurrent)
+    test('counts the rows that a long change has processed', async () => {
+      const before = await run('release.progress');
+      await lua(`box.space.books:replace({1})
+        require('records.storage.backfill').rewrite({name = 'books'}, 1, function() end)
+        box.space.books:delete(1)`);
+      const after = await run('release.progress');
+      expect(after.processed_rows).toBe(before.processed_rows + 1);
+    });
 
   test('refuses a second backup with FAILED', async () => {
     await run('backup.begin', { id: 'first' });

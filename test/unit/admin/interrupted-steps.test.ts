@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { expect, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { BackupLease, LostLeaseError } from '../../../src/admin/backup/backup-lease.js';
 import { systemClock } from '../../../src/base/clock.js';
 import { OperatorError } from '../../../src/base/errors.js';
 import { NodeSteps, type EvaluateOnNode } from '../../../src/admin/node-steps.js';
@@ -106,16 +107,29 @@ test('a step moves to the next leader while the deposed one is reachable, and do
 
 const getPosition = (node: string) => ({ id: Number(node.at(-1)), lsn: 10 });
 
+const progress = {
+  hash,
+  is_ensured: true,
+  is_changing: false,
+  stage: 2,
+  remaining: [],
+  problems: [],
+  obstacles: [],
+};
+const plan = {
+  steps: [],
+  obstacles: [],
+  warnings: [],
+  layouts: [],
+  currentSpaces: [],
+  spacesWithFirstRule: [],
+  widenings: [],
+  grantChanges: [],
+  derivedChanges: [],
+};
+const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000 };
+
 test('a release does not wait for the rows that only a deposed leader had', async () => {
-  const progress = {
-    hash,
-    is_ensured: true,
-    is_changing: false,
-    stage: 2,
-    remaining: [],
-    problems: [],
-    obstacles: [],
-  };
   const caughtUp: string[] = [];
   const { nodes, replicaSet } = setUp(async (node, expression) => {
     if (expression.includes('release.reload')) return reply({ result: hash });
@@ -128,18 +142,109 @@ test('a release does not wait for the rows that only a deposed leader had', asyn
     if (replicaSet.view.leader === 'instance001') replicaSet.elect('instance002');
     return reply({ refusal: 'replication takes more than 20 s', code: 'INTERRUPTED' });
   });
-  const plan = {
-    steps: [],
-    obstacles: [],
-    warnings: [],
-    layouts: [],
-    currentSpaces: [],
-    spacesWithFirstRule: [],
-    widenings: [],
-    grantChanges: [],
-    derivedChanges: [],
-  };
-  const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000 };
   await new Release({ nodes, hash, plan, timeouts }).begin();
   expect(caughtUp).toEqual(['instance001', 'instance002', 'instance003']);
+});
+
+afterEach(() => void vi.useRealTimers());
+
+/** Simulates the clock, and lets each pause between two attempts take `pauseMs` on that clock. */
+function simulatePauses(nodes: NodeSteps, pauseMs: number): void {
+  vi.useFakeTimers();
+  nodes.pause = async () => void (await vi.advanceTimersByTimeAsync(pauseMs));
+}
+
+describe('a stage of a release that takes three hours', () => {
+  function begin({ rowsPerMinute = 1_000, minutesPerTerm = Infinity }, onProgress?: (text: string) => void) {
+    let minutes = 0;
+    const { nodes, replicaSet } = setUp(async (node, expression) => {
+      if (expression.includes('release.reload')) return reply({ result: hash });
+      if (!expression.includes('release.progress')) return reply({ result: null });
+      minutes += 1;
+      if (minutes % minutesPerTerm === 0) replicaSet.elect(node);
+      const work = { is_ensured: minutes > 180, processed_rows: minutes * rowsPerMinute };
+      return reply({ result: { ...progress, ...work, position: getPosition(node) } });
+    });
+    simulatePauses(nodes, 60_000);
+    return new Release({ nodes, hash, plan, timeouts }).begin(onProgress);
+  }
+
+  test('completes and shows its rows', async () => {
+    const shown: string[] = [];
+    await begin({}, (text) => shown.push(text));
+    expect(shown.at(-1)).toBe('179,000 rows processed');
+  });
+
+  test.for([
+    ['processes no row', { rowsPerMinute: 0 }],
+    ['starts over with each election', { minutesPerTerm: 10 }],
+  ] as const)('fails if it %s', async ([, work]) => {
+    await expect(begin(work)).rejects.toThrow('after 3600 s without progress');
+  });
+});
+
+test.for([
+  { isTotal: false, outcome: 'done' },
+  { isTotal: true, outcome: 'have not reached' },
+])('a release with a slow follower whose data grows: %o', async ({ isTotal, outcome }) => {
+  let used = 0;
+  const { nodes, replicaSet } = setUp(async (node, expression) => {
+    if (expression.includes('release.reload')) return reply({ result: hash });
+    if (expression.includes('release.progress'))
+      return reply({ result: { ...progress, position: getPosition(node) } });
+    if (node !== 'instance002' || used === 10) return reply({ result: null });
+    used += 1;
+    replicaSet.observeNode(node, {}, { memory: { used, limit: 100 } });
+    throw failedCall('TIMEOUT');
+  });
+  simulatePauses(nodes, 30_000);
+  const release = new Release({ nodes, hash, plan, timeouts: { ...timeouts, isTotal } });
+  expect(await release.begin().then(() => 'done', String)).toContain(outcome);
+});
+
+describe('a backup', () => {
+  const chunk = (text: string) => reply({ result: Buffer.from(text).toString('base64url') });
+
+  /** Reads a file of two chunks. The leader becomes unreachable between them, and `readSecond` replies for the second. */
+  async function readFile(readSecond: (signal: AbortSignal) => Promise<string>): Promise<string> {
+    const { nodes, shard, replicaSet } = setUp(async (node, expression, signal) => {
+      const isReadAt = (offset: number) =>
+        expression.includes(encode({ id: 'id', name: 'file', offset, accepts_plain: true }));
+      if (isReadAt(0)) return chunk('a');
+      if (isReadAt(2)) return chunk('');
+      if (!isReadAt(1)) return reply({ result: true });
+      replicaSet.observeNode(node, { reach: 'unreachable' });
+      return readSecond(signal);
+    });
+    simulatePauses(nodes, 1_000);
+    const lease = await BackupLease.acquire(nodes, shard, 'id');
+    onTestFinished(() => lease.end());
+
+    let content = '';
+    for await (const bytes of lease.readFile('file')) content += bytes.toString();
+    return content;
+  }
+
+  const replyAfter = (silenceMs: number) => async (signal: AbortSignal) => {
+    await vi.advanceTimersByTimeAsync(silenceMs);
+    return signal.aborted ? neverReply(signal) : chunk('b');
+  };
+
+  test('continues after the leader was silent for some seconds', async () => {
+    expect(await readFile(replyAfter(8_000))).toBe('ab');
+  });
+
+  test('continues at the same offset after a lost connection', async () => {
+    const readSecond = vi.fn(async () => chunk('b')).mockRejectedValueOnce(failedCall('CONNECTION_LOST'));
+    expect(await readFile(readSecond)).toBe('ab');
+  });
+
+  test.for([
+    ['stays silent', replyAfter(12_000)],
+    ['stays down', () => Promise.reject(failedCall('NOT_CONNECTED'))],
+    ['loads its data after a restart', () => Promise.reject(failedCall('NOT_READY'))],
+    ['has lost the lease', async () => reply({ result: null })],
+  ] as const)('starts over if the leader %s', async ([, readSecond]) => {
+    await expect(readFile(readSecond)).rejects.toThrow(LostLeaseError);
+  });
 });
