@@ -42,19 +42,23 @@ export async function waitForReplication(
     while (listProblems().length > 0) await waitForViews(shards, isHealthy, ended);
   }
 
-  async function pollUsage({ name, uri }: NodeView): Promise<void> {
+  /** Records the usage of a node. Resolves to a description, or to null if the node shows no usage. */
+  async function pollUsage({ name, uri }: NodeView): Promise<string | null> {
     const address = parseAddress(uri);
     const usage = typeof address === 'string' ? null : await pollNode(address);
-    if (usage === null) return;
+    if (usage === null) return null;
     usageByNode.set(name, usage);
-    onProgress?.(`${name}: ${describeUsage(usage)}`);
+    return `${name}: ${describeUsage(usage)}`;
   }
 
   async function measure(): Promise<WaitMeasurement> {
     // A poll of a frozen node takes seconds, and would delay the end of a total.
     if (!followsProgress) return { timeoutMs };
     const nodes = listReplicaSetViews(shards).flatMap((view) => view.nodes);
-    await Promise.all(nodes.filter(({ reach }) => reach !== 'reachable').map(pollUsage));
+    const silentNodes = nodes.filter(({ reach }) => reach !== 'reachable');
+    const results = await Promise.all(silentNodes.map(pollUsage));
+    const descriptions = results.filter((text) => text !== null);
+    if (descriptions.length > 0) onProgress?.(descriptions.join('; '));
     return summarizeLoad([...usageByNode.values()], timeoutMs);
   }
 
