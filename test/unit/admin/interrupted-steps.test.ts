@@ -151,27 +151,30 @@ afterEach(() => void vi.useRealTimers());
 /** Simulates the clock, and lets each pause between two attempts take `pauseMs` on that clock. */
 function simulatePauses(nodes: NodeSteps, pauseMs: number): void {
   vi.useFakeTimers();
-  nodes.pause = async () => void (await vi.advanceTimersByTimeAsync(pauseMs));
+  nodes.pause = async () => void vi.advanceTimersByTime(pauseMs);
+}
+
+function beginLongRelease(
+  { rowsPerMinute = 1_000, minutesPerTerm = Infinity },
+  onProgress?: (text: string) => void,
+) {
+  let minutes = 0;
+  const { nodes, replicaSet } = setUp(async (node, expression) => {
+    if (expression.includes('release.reload')) return reply({ result: hash });
+    if (!expression.includes('release.progress')) return reply({ result: null });
+    minutes += 1;
+    if (minutes % minutesPerTerm === 0) replicaSet.elect(node);
+    const work = { is_ensured: minutes > 180, processed_rows: minutes * rowsPerMinute };
+    return reply({ result: { ...progress, ...work, position: getPosition(node) } });
+  });
+  simulatePauses(nodes, 60_000);
+  return new Release({ nodes, hash, plan, timeouts }).begin(onProgress);
 }
 
 describe('a stage of a release that takes three hours', () => {
-  function begin({ rowsPerMinute = 1_000, minutesPerTerm = Infinity }, onProgress?: (text: string) => void) {
-    let minutes = 0;
-    const { nodes, replicaSet } = setUp(async (node, expression) => {
-      if (expression.includes('release.reload')) return reply({ result: hash });
-      if (!expression.includes('release.progress')) return reply({ result: null });
-      minutes += 1;
-      if (minutes % minutesPerTerm === 0) replicaSet.elect(node);
-      const work = { is_ensured: minutes > 180, processed_rows: minutes * rowsPerMinute };
-      return reply({ result: { ...progress, ...work, position: getPosition(node) } });
-    });
-    simulatePauses(nodes, 60_000);
-    return new Release({ nodes, hash, plan, timeouts }).begin(onProgress);
-  }
-
   test('completes and shows its rows', async () => {
     const shown: string[] = [];
-    await begin({}, (text) => shown.push(text));
+    await beginLongRelease({}, (text) => shown.push(text));
     expect(shown.at(-1)).toBe('179,000 rows processed');
   });
 
@@ -179,7 +182,7 @@ describe('a stage of a release that takes three hours', () => {
     ['processes no row', { rowsPerMinute: 0 }],
     ['starts over with each election', { minutesPerTerm: 10 }],
   ] as const)('fails if it %s', async ([, work]) => {
-    await expect(begin(work)).rejects.toThrow('after 3600 s without progress');
+    await expect(beginLongRelease(work)).rejects.toThrow('after 3600 s without progress');
   });
 });
 
@@ -202,34 +205,34 @@ test.for([
   expect(await release.begin().then(() => 'done', String)).toContain(outcome);
 });
 
+const chunk = (text: string) => reply({ result: Buffer.from(text).toString('base64url') });
+
+/** Reads a file of two chunks. The leader becomes unreachable between them, and `readSecond` replies for the second. */
+async function readFile(readSecond: (signal: AbortSignal) => Promise<string>): Promise<string> {
+  const { nodes, shard, replicaSet } = setUp(async (node, expression, signal) => {
+    const isReadAt = (offset: number) =>
+      expression.includes(encode({ id: 'id', name: 'file', offset, accepts_plain: true }));
+    if (isReadAt(0)) return chunk('a');
+    if (isReadAt(2)) return chunk('');
+    if (!isReadAt(1)) return reply({ result: true });
+    replicaSet.observeNode(node, { reach: 'unreachable' });
+    return readSecond(signal);
+  });
+  simulatePauses(nodes, 1_000);
+  const lease = await BackupLease.acquire(nodes, shard, 'id');
+  onTestFinished(() => lease.end());
+
+  let content = '';
+  for await (const bytes of lease.readFile('file')) content += bytes.toString();
+  return content;
+}
+
+const replyAfter = (silenceMs: number) => async (signal: AbortSignal) => {
+  await vi.advanceTimersByTimeAsync(silenceMs);
+  return signal.aborted ? neverReply(signal) : chunk('b');
+};
+
 describe('a backup', () => {
-  const chunk = (text: string) => reply({ result: Buffer.from(text).toString('base64url') });
-
-  /** Reads a file of two chunks. The leader becomes unreachable between them, and `readSecond` replies for the second. */
-  async function readFile(readSecond: (signal: AbortSignal) => Promise<string>): Promise<string> {
-    const { nodes, shard, replicaSet } = setUp(async (node, expression, signal) => {
-      const isReadAt = (offset: number) =>
-        expression.includes(encode({ id: 'id', name: 'file', offset, accepts_plain: true }));
-      if (isReadAt(0)) return chunk('a');
-      if (isReadAt(2)) return chunk('');
-      if (!isReadAt(1)) return reply({ result: true });
-      replicaSet.observeNode(node, { reach: 'unreachable' });
-      return readSecond(signal);
-    });
-    simulatePauses(nodes, 1_000);
-    const lease = await BackupLease.acquire(nodes, shard, 'id');
-    onTestFinished(() => lease.end());
-
-    let content = '';
-    for await (const bytes of lease.readFile('file')) content += bytes.toString();
-    return content;
-  }
-
-  const replyAfter = (silenceMs: number) => async (signal: AbortSignal) => {
-    await vi.advanceTimersByTimeAsync(silenceMs);
-    return signal.aborted ? neverReply(signal) : chunk('b');
-  };
-
   test('continues after the leader was silent for some seconds', async () => {
     expect(await readFile(replyAfter(8_000))).toBe('ab');
   });

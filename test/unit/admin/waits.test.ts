@@ -42,17 +42,22 @@ test('only a new maximum of the progress restarts a timeout', () => {
   expect(hasTimedOut(5, 60_000)).toBe(true);
 });
 
-describe('long work', () => {
-  const createError = () => new Error('stalled');
+const createError = () => new Error('stalled');
 
+async function measureSlowly() {
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  return { timeoutMs: 10_000 };
+}
+
+describe('long work', () => {
   test('runs while it makes progress, and is aborted when the progress has stopped', async () => {
-    const work = vi.fn((_: AbortSignal) => new Promise(() => {}));
+    const work = vi.fn<(signal: AbortSignal) => Promise<void>>(() => new Promise(() => {}));
     const startedAt = performance.now();
-    const measure = () => ({ timeoutMs: 10_000, progress: Math.min(performance.now() - startedAt, 100_000) });
+    const measure = () => ({ timeoutMs: 10_000, progress: Math.min(performance.now() - startedAt, 20_000) });
     const outcome = runWhileProgressing(work, { measure, createError }).catch(String);
     const signal = work.mock.lastCall?.[0];
 
-    await vi.advanceTimersByTimeAsync(109_999);
+    await vi.advanceTimersByTimeAsync(29_999);
     expect(signal?.aborted).toBe(false);
     await vi.advanceTimersByTimeAsync(1);
     expect(signal?.aborted).toBe(true);
@@ -61,20 +66,18 @@ describe('long work', () => {
   });
 
   test('leaves no timer if it ends during a measurement', async () => {
-    async function measure() {
-      await new Promise((resolve) => setTimeout(resolve, 500));
-      return { timeoutMs: 10_000 };
-    }
-    expect(await runWhileProgressing(async () => 'done', { measure, createError })).toBe('done');
+    expect(await runWhileProgressing(async () => 'done', { measure: measureSlowly, createError })).toBe(
+      'done',
+    );
     await vi.advanceTimersByTimeAsync(500);
     expect(vi.getTimerCount()).toBe(0);
   });
 });
 
-describe('the load of data', () => {
-  const summarize = (memory: number, io: number) =>
-    summarizeLoad([{ memoryBytes: memory * mebibyte, ioBytes: io * mebibyte }], 60_000);
+const summarize = (memory: number, io: number) =>
+  summarizeLoad([{ memoryBytes: memory * mebibyte, ioBytes: io * mebibyte }], 60_000);
 
+describe('the load of data', () => {
   test('progresses with memory and with I/O, but not with the little I/O of an idle node', () => {
     expect(summarize(64, 1)).toEqual({ progress: 4, timeoutMs: 60_000 });
     expect(summarize(64, 3).progress).toBe(4);
@@ -92,45 +95,45 @@ describe('the load of data', () => {
   });
 });
 
-describe('wait, while a node copies data for 1,000 s', () => {
-  function startWaiting(options: { followsProgress: boolean }) {
-    const replicaSet = new FakeReplicaSet(systemClock);
-    replicaSet.observeNode('instance003', { reach: 'unreachable' });
-    const state = { outcome: 'waiting', shown: '' };
-    let polls = 0;
-    waitForReplication(unsharded(replicaSet), {
-      ...options,
-      timeoutMs: 300_000,
-      signal: new AbortController().signal,
-      onProgress: (text) => (state.shown = text),
-      pollNode: async () => {
-        polls += 1;
-        return { memoryBytes: Math.min(polls, 1_000) * mebibyte, ioBytes: 0 };
-      },
-    }).then(
-      () => (state.outcome = 'ready'),
-      (error) => (state.outcome = String(error)),
-    );
-    return { replicaSet, state };
-  }
+function startWaiting(options: { followsProgress: boolean }) {
+  const replicaSet = new FakeReplicaSet(systemClock);
+  replicaSet.observeNode('instance003', { reach: 'unreachable' });
+  const state = { outcome: 'waiting', shown: '' };
+  let polls = 0;
+  waitForReplication(unsharded(replicaSet), {
+    ...options,
+    timeoutMs: 3_000,
+    signal: new AbortController().signal,
+    onProgress: (text) => (state.shown = text),
+    pollNode: async () => {
+      polls += 1;
+      return { memoryBytes: Math.min(polls, 10) * mebibyte, ioBytes: Math.min(polls, 10) * 16 * mebibyte };
+    },
+  }).then(
+    () => (state.outcome = 'ready'),
+    (error) => (state.outcome = String(error)),
+  );
+  return { replicaSet, state };
+}
 
+describe('wait, while a node copies data for 10 s', () => {
   test('shows the progress, and succeeds', async () => {
     const { replicaSet, state } = startWaiting({ followsProgress: true });
-    await vi.advanceTimersByTimeAsync(1_000_000);
+    await vi.advanceTimersByTimeAsync(10_000);
     replicaSet.observeNode('instance003', { reach: 'reachable' });
     await vi.advanceTimersByTimeAsync(0);
-    expect(state).toEqual({ outcome: 'ready', shown: 'instance003: 1,000 MiB in memory, 0 MiB of I/O' });
+    expect(state).toEqual({ outcome: 'ready', shown: 'instance003: 10 MiB in memory, 160 MiB of I/O' });
   });
 
   test('fails if the node hangs afterward', async () => {
     const { state } = startWaiting({ followsProgress: true });
-    await vi.advanceTimersByTimeAsync(1_300_000);
-    expect(state.outcome).toMatch(/after 300 s without progress.*instance003: unreachable/s);
+    await vi.advanceTimersByTimeAsync(13_000);
+    expect(state.outcome).toMatch(/after 3 s without progress.*instance003: unreachable/s);
   });
 
   test('takes an explicit timeout as a total', async () => {
     const { state } = startWaiting({ followsProgress: false });
-    await vi.advanceTimersByTimeAsync(300_000);
-    expect(state.outcome).toContain('Not all nodes replicate after 300 s:');
+    await vi.advanceTimersByTimeAsync(3_000);
+    expect(state.outcome).toContain('Not all nodes replicate after 3 s:');
   });
 });
