@@ -51,7 +51,7 @@ local function ballot_of(address)
     return done and ballot or nil, 'No reply'
 end
 
--- Requests the ballots of all `list` ({uri}) at once. Returns {leader, holders, missing}: the leader is an entry of
+-- Requests the ballots of all `list` ({uri}) at once. Returns {leader, leader_vclock, holders, missing}: the leader is an entry of
 -- `list` or nil, `holders` are the addresses of nodes with data, `missing` those of nodes that did not reply, with the
 -- reason.
 function bootstrap.survey(list)
@@ -66,7 +66,10 @@ function bootstrap.survey(list)
                 table.insert(found.missing, ('%s (%s)'):format(name, problem))
             elseif next(ballot[VCLOCK]) ~= nil then
                 table.insert(found.holders, name)
-                found.leader = not ballot[IS_RO_CFG] and not ballot[IS_RO] and peer or found.leader
+                if not ballot[IS_RO_CFG] and not ballot[IS_RO] then
+                    found.leader = peer
+                    found.leader_vclock = ballot[VCLOCK]
+                end
             end
         end)
         workers[i]:set_joinable(true)

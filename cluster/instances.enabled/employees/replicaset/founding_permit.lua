@@ -17,13 +17,13 @@ local path = given_path ~= '' and fio.abspath(given_path) or nil
 
 --- Waits until one of the nodes leads, or this node may found a replica set. Only an operator can end the wait otherwise.
 ---@param nodes {uri: string}[]
----@return boolean has_leader
+---@return {uri: string}? leader
 function founding_permit.wait(nodes)
     local report_at = fiber.clock()
     while true do
         local found = bootstrap.survey(nodes)
         if found.leader ~= nil or path == nil or fio.path.exists(path) then
-            return found.leader ~= nil
+            return found.leader
         end
         if fiber.clock() >= report_at then
             log.warn(WAITING, path, #found.holders > 0 and table.concat(found.holders, ', ') or 'none')

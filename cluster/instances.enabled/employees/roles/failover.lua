@@ -7,6 +7,7 @@ local early_election = require('replicaset.early_election')
 local fiber = require('fiber')
 local handover = require('replicaset.handover')
 local log = require('log')
+local log_rotation = require('replicaset.joins.log_rotation')
 local members = require('replicaset.members')
 local passwords = require('replicaset.passwords')
 local process = require('replicaset.process')
@@ -77,6 +78,7 @@ function role.apply()
         passwords.watch(),
         resignation.start(),
         admission.watch(),
+        log_rotation.watch(),
     }
     box.ctl.on_shutdown(resign)
 end

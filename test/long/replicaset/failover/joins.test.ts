@@ -1,9 +1,12 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
 import { countLogLines } from '../../../support/health.js';
+import { reloadNodes, startClusterToGrow, startHeldNode } from '../../../support/joins.js';
 import { Load } from '../../../support/load/load.js';
+import { Writers } from '../../../support/load/writers.js';
 import { needs } from '../../../support/needs.js';
+import { GatewayProcess } from '../../../support/processes/gateway-process.js';
 import { expectNothingLost, waitForLinks, waitForReplication } from '../../../support/replication.js';
 
 const restartLine = 'Restarting to join again';
@@ -89,5 +92,33 @@ describe('A node without data', needs('Tarantool 3'), () => {
     await waitForReplication(cluster());
     expect((await cluster().status(leader)).disturbedJoins).toBeUndefined();
     expect(cluster().deaths).toEqual([]);
+  });
+});
+
+describe('An additional node', needs('Tarantool 3'), () => {
+  test('counts for the quorum only when it can confirm: no write fails from one node to three', async () => {
+    const cluster = await startClusterToGrow(['instance001']);
+    const gateway = await GatewayProcess.start(cluster.definition.path);
+    onTestFinished(async () => {
+      await gateway.end('SIGKILL');
+    });
+    const writers = new Writers('While it grows', [gateway.url]);
+    onTestFinished(() => writers.stop());
+
+    const added = ['instance002', 'instance003'];
+    await cluster.addNodes(added);
+    await reloadNodes(cluster, ['instance001']);
+    const held = await Promise.all(added.map((name) => startHeldNode(cluster, name)));
+    expect((await cluster.status('instance001')).membership?.quorum).toBe(1);
+    await writers.waitForProgress();
+
+    await Promise.all(held.map(({ release }) => release()));
+    await waitForLinks(cluster);
+    await writers.waitForProgress();
+    await writers.stop();
+    await waitForReplication(cluster);
+    await writers.expectAllThere(['instance001'], gateway.url);
+    expect((await cluster.status('instance003')).membership?.quorum).toBe(2);
+    expect(await countLogLines(cluster, restartLine)).toBe(0);
   });
 });

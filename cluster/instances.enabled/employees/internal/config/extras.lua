@@ -3,11 +3,13 @@
 -- (replication.bootstrap_strategy: auto). That can leave the data behind on an absent node: docs/decisions/0026.
 local extras = {}
 
-local function get_snapshot_directory(options)
-    if options.work_dir ~= nil and not options.memtx_dir:startswith('/') then
-        return require('fio').pathjoin(options.work_dir, options.memtx_dir)
+-- Returns an absolute path, because box.cfg() changes the working directory.
+local function resolve_directory(options, directory)
+    local fio = require('fio')
+    if options.work_dir ~= nil and not directory:startswith('/') then
+        return fio.abspath(fio.pathjoin(options.work_dir, directory))
     end
-    return options.memtx_dir
+    return fio.abspath(directory)
 end
 
 -- Includes this node, unless it is the only one.
@@ -39,14 +41,20 @@ local function join_or_found(options, nodes, has_leader)
     box.cfg({replication_connect_timeout = timeout})
 end
 
-local function start_empty(options)
-    local nodes = list_nodes(options)
-    local has_leader = require('replicaset.founding_permit').wait(nodes)
+---@param node_start NodeStart
+local function start_empty(node_start)
+    local learner = require('replicaset.joins.learner')
+    local options = node_start.options
+    local nodes = node_start.nodes
+    local leader = require('replicaset.founding_permit').wait(nodes)
     if options.replication == nil then
         return box.cfg(options)
     end
+    if leader ~= nil and learner.is_needed(node_start, leader) then
+        return learner.join(node_start, leader)
+    end
     local stop_watching = require('replicaset.joins.stuck_join').watch()
-    join_or_found(options, nodes, has_leader)
+    join_or_found(options, nodes, leader ~= nil)
     stop_watching()
 end
 
@@ -54,21 +62,29 @@ end
 local function start(options)
     local founding_permit = require('replicaset.founding_permit')
     local memory_limit = require('replicaset.memory_limit')
-    local directory = get_snapshot_directory(options)
-    if #require('replicaset.files').find(directory, '*.snap') > 0 then
-        memory_limit.load_data(options, directory)
+    local directory = resolve_directory(options, options.memtx_dir)
+    local node_start = {
+        options = options,
+        nodes = list_nodes(options),
+        directories = {snapshots = directory, logs = resolve_directory(options, options.wal_dir)},
+    }
+    if #require('replicaset.files').find(directory, '*.snap') == 0 then
+        start_empty(node_start)
+    elseif require('replicaset.joins.unfinished_join').is_marked(directory, options.instance_name) then
+        require('replicaset.joins.learner').resume(node_start)
     else
-        start_empty(options)
+        memory_limit.load_data(options, directory)
     end
     founding_permit.revoke()
     memory_limit.watch()
 end
 
-function extras.initialize()
+function extras.initialize(config)
     -- Notes the working directory before process.work_dir changes it.
     require('replicaset.process')
     -- Tarantool stores the users, and vshard its schema, before the roles are loaded.
     require('replicaset.health.synchronous_schema').start()
+    require('replicaset.joins.unfinished_join').accept_snapshot(config._instance_name)
     local cfg = box.cfg
     box.cfg = function(options)
         box.cfg = cfg

@@ -1,4 +1,4 @@
--- Restarts a new node whose join to the replica set hangs (Tarantool 3).
+-- Restarts a new node whose join to the replica set hangs (Tarantool 3). For Tarantool's own join: that of learner.lua cannot hang so.
 --
 -- A new node gets a copy of the leader's data. A copy that ends between a write and its confirmation leaves that write in the
 -- synchronous queue. That is a deadlock: the first snapshot waits for the queue, and replication, which would bring the
