@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { pollLoadingNode } from '../../../../src/tarantool/loading-node.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
 import { countLogLines } from '../../../support/health.js';
@@ -110,6 +111,8 @@ describe('An additional node', needs('Tarantool 3'), () => {
     await reloadNodes(cluster, ['instance001']);
     const held = await Promise.all(added.map((name) => startHeldNode(cluster, name)));
     expect((await cluster.status('instance001')).membership?.quorum).toBe(1);
+    for (const { name, port } of cluster.definition.nodes.slice(1))
+      await waitFor(`${name} shows its progress`, () => pollLoadingNode({ host: '127.0.0.1', port }));
     await writers.waitForProgress();
 
     await Promise.all(held.map(({ release }) => release()));

@@ -14,6 +14,7 @@ local bootstrap = require('replicaset.bootstrap')
 local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local load_progress = require('replicaset.load_progress')
 ---@diagnostic disable-next-line: different-requires
 local log = require('log')
 local memory_limit = require('replicaset.memory_limit')
@@ -327,7 +328,9 @@ end
 ---@param leader {uri: string}
 function learner.join(start, leader)
     unfinished_join.mark(start.directories.snapshots, start.options.instance_name)
+    local stop_serving = load_progress.serve(start.options.listen)
     start_without_name(box.cfg, build_learner_options(start, leader))
+    stop_serving()
     become_member(start)
     finish(start)
 end
@@ -348,7 +351,9 @@ function learner.resume(start)
         unfinished_join.refuse_if_abandoned(directory, start.options.instance_name)
         local leader = wait_for_leader(start.nodes)
         refuse_lost_registration(start, leader, progress.uuid)
+        local stop_serving = load_progress.serve(start.options.listen)
         start_without_name(memory_limit.load_data, build_learner_options(start, leader), directory)
+        stop_serving()
         become_member(start)
     end
     finish(start)
