@@ -80,9 +80,9 @@ local function wait_for_leader(nodes)
     end
 end
 
--- Calls `fn` with the leader's space `_cluster`, which the user of replication may read and write. Returns what pcall() does.
+-- Calls `fn` with the leader's space `_cluster`, which the user of replication may write, and with all spaces. Returns what pcall() does.
 ---@param leader {uri: string}
----@param fn fun(members: table): any
+---@param fn fun(members: table, spaces: table): any
 ---@return boolean has_succeeded
 ---@return any result
 local function use_members(leader, fn)
@@ -95,7 +95,7 @@ local function use_members(leader, fn)
     local has_succeeded = false
     local result = connection.error or 'No reply'
     if connection.state == 'active' then
-        has_succeeded, result = pcall(fn, connection.space._cluster)
+        has_succeeded, result = pcall(fn, connection.space._cluster, connection.space)
     end
     connection:close()
     return has_succeeded, result
@@ -114,6 +114,18 @@ local function can_listen(listen)
     return true
 end
 
+-- False while a replica set is being founded: it has nothing to copy, and no client writes yet.
+---@param spaces table
+---@return boolean
+local function has_synchronous_space(spaces)
+    for _, space in pairs(spaces) do
+        if space.is_sync and not space.name:startswith('_') then
+            return true
+        end
+    end
+    return false
+end
+
 -- True if this node, which has no data, is an additional member. Otherwise Tarantool's own join is the right one: a node that
 -- replaces a member does not change the quorum, and a wrong configuration is refused there before the registration.
 ---@param start NodeStart
@@ -126,19 +138,19 @@ function learner.is_needed(start, leader)
         return false
     end
 
-    local has_reply, reply = use_members(leader, function(members)
-        return members:select({}, {timeout = REQUEST_TIMEOUT_SECONDS})
+    local has_reply, reply = use_members(leader, function(members, spaces)
+        return {members = members:select({}, {timeout = REQUEST_TIMEOUT_SECONDS}), is_founded = has_synchronous_space(spaces)}
     end)
     if not has_reply then
         log.warn('The leader has not listed its members, so writes can pause while this node joins: %s', reply)
         return false
     end
-    for _, member in ipairs(reply) do
+    for _, member in ipairs(reply.members) do
         if member[2] == options.instance_uuid or member[3] == options.instance_name then
             return false
         end
     end
-    return #reply <= #start.nodes and can_listen(options.listen)
+    return reply.is_founded and #reply.members <= #start.nodes and can_listen(options.listen)
 end
 
 ---@param start NodeStart
