@@ -83,7 +83,7 @@ describe('help', () => {
   );
 
   test('shows placeholders and defaults', () => {
-    expect(readReply('wait -h')).toMatch(/--timeout <seconds> .*\(default: 300\)/);
+    expect(readReply('wait -h')).toMatch(/--timeout <seconds> .*\(default: 300 without\s+progress\)/);
   });
 
   test.each(['import a b --state --help', 'import --nonsense --help'])('%s only shows the help', (line) => {
