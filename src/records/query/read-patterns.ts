@@ -49,8 +49,9 @@ export function collectArgumentValues(args: object): ArgumentValues {
     } else if (Array.isArray(value)) {
       for (const item of value.slice(0, maxListItems)) queue.push({ path, value: item });
     } else if (typeof value === 'object' && value !== null) {
+      // Getters are left alone: that of a row throws for an invalid value.
       for (const name of Object.keys(value).slice(0, maxListItems))
-        queue.push({ path: `${path}.${name}`, value: Reflect.get(value, name) });
+        queue.push({ path: `${path}.${name}`, value: Object.getOwnPropertyDescriptor(value, name)?.value });
     }
   }
   return byPath;

@@ -67,3 +67,13 @@ test('visits a limited part of the arguments', () => {
   endless.push(endless, endless);
   expect(collectArgumentValues({ endless }).get('.endless')?.length).toBeLessThan(1_000);
 });
+
+test('calls no getter', () => {
+  const row = {
+    id: 1,
+    get state() {
+      throw new Error('Invalid');
+    },
+  };
+  expect([...collectArgumentValues({ row })]).toEqual([['.row.id', ['1']]]);
+});
