@@ -246,11 +246,15 @@ function conditions.matches(compiled, value)
     return true
 end
 
+local function is_untrimmed(text)
+    return #text > 1 and (text:startswith(' ') or text:endswith(' '))
+end
+
 -- False if the column cannot have this value. An untrimmed text is looked up: it is rare, and a range costs more than the lookup.
 local function can_have(index, column, value)
     if value == nil then
         return column.is_nullable
-    elseif column.field.type.forms and column == index.columns[1] and index.is_tree and (value:match('^ .') or value:match('. $')) then
+    elseif column.field.type.forms and column == index.columns[1] and index.is_tree and is_untrimmed(value) then
         return #index.handle:select({value}, {limit = 1}) > 0
     end
     return type(value) ~= 'number' or column.field.type.parse(value) ~= nil

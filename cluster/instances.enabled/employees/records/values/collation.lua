@@ -41,9 +41,25 @@ for code = 0x1F80, 0x1FFC do
     FOLDED[char] = compare(char, utf8.upper(char)) ~= 0 and utf8.upper(char) or nil
 end
 
+-- A plain search spares most texts a pattern, which takes 50 to 100 ms for a megabyte.
+local function has_any_byte(text, bytes)
+    for i = 1, #bytes do
+        if text:find(bytes:sub(i, i), 1, true) then
+            return true
+        end
+    end
+    return false
+end
+
+local FOLDABLE_FIRST_BYTES = '\196\205\225\226'
+local FOLDABLE = '[' .. FOLDABLE_FIRST_BYTES .. '][\128-\191]+'
+
 -- A text matches a filter as it is, or folded.
 local function fold(text)
-    return (text:gsub('[\196\205\225\226][\128-\191]+', FOLDED))
+    if not has_any_byte(text, FOLDABLE_FIRST_BYTES) then
+        return text
+    end
+    return (text:gsub(FOLDABLE, FOLDED))
 end
 
 collation.fold = fold
@@ -51,6 +67,7 @@ collation.fold = fold
 -- A pattern for the characters that can equal one of BASES in an upper case text: Latin, Greek, punctuation, and their
 -- decorated forms. Asking ICU about every character of a long filter would stop the node for longer than its heartbeats allow.
 local CANDIDATE = "()([I'\195-\206\225\226\239\240][\128-\191]*)"
+local CANDIDATE_FIRST_BYTES = "I'\195\196\197\198\199\200\201\202\203\204\205\206\225\226\239\240"
 local BASES = {'', 'i', "'", 'ι', 'α', 'η', 'ω'}
 local TAKES_SUBSCRIPT = {['α'] = true, ['η'] = true, ['ω'] = true}
 
@@ -69,6 +86,9 @@ end})
 -- The inverse of fold(). Iterates over an upper case text: the position of a character, that character, and what a stored
 -- text can have in its place.
 function collation.variants(upper)
+    if not has_any_byte(upper, CANDIDATE_FIRST_BYTES) then
+        return function() return nil end
+    end
     local next_char, letter = upper:gmatch(CANDIDATE), false
     return function()
         for at, char in next_char do
