@@ -83,7 +83,7 @@ export class ReadPatterns {
    * that cannot be predicted: code may have a reason to read a hot row late.
    */
   learn(values: ArgumentValues, reads: readonly RowAddress[]): void {
-    const unexplained = new Map(reads.map((read) => [toKey(read.space, formatId(read.id)), read]));
+    const unexplained = new Map(reads.map((read) => [toAddressKey(read), read]));
     const readKeys = new Set(unexplained.keys());
     const followed: Pattern[] = [];
     for (const pattern of this.#patterns) {
@@ -101,10 +101,11 @@ export class ReadPatterns {
   }
 }
 
-const toKey = (space: Space, id: string): string => `${space.name} ${id}`;
+/** Identifies a row. A renamed space has other rows under each of its names. */
+export const toAddressKey = ({ space, id }: RowAddress): string => `${space.name} ${formatId(id)}`;
 
 const listKeys = (pattern: Pattern, values: ArgumentValues): readonly string[] =>
-  listIds(pattern, values).map((id) => toKey(pattern.space, id));
+  listIds(pattern, values).map((id) => toAddressKey({ space: pattern.space, id }));
 
 /** Pairs the items of lists by their position. A single value stands in each id. */
 function listIds({ sources }: Pattern, values: ArgumentValues): readonly string[] {
@@ -137,7 +138,7 @@ function findWidestPattern(
   for (const sources of listCandidates(id, values)) {
     const pattern = { space, sources, runCount: 1 };
     const keys = listKeys(pattern, values);
-    const isFollowed = keys.includes(toKey(space, formatId(id))) && keys.every((key) => readKeys.has(key));
+    const isFollowed = keys.includes(toAddressKey({ space, id })) && keys.every((key) => readKeys.has(key));
     const count = new Set(keys).size;
     if (!isFollowed || count <= widestCount) continue;
     widest = pattern;

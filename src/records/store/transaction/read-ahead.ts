@@ -1,10 +1,10 @@
-import { formatId } from '../../model/ids.js';
 import type { Row } from '../../model/row.js';
 import { everyRow } from '../../query/filter.js';
 import { repeatableMode } from '../../query/read-mode.js';
 import { createRowRead, type Read, type ReadLog } from '../../query/read.js';
 import {
   collectArgumentValues,
+  toAddressKey,
   type ArgumentValues,
   type ReadPatterns,
   type RowAddress,
@@ -22,9 +22,6 @@ interface ReadAheadOptions {
 
 const isPlainRowRead = (read: Read): read is Read<'row'> =>
   read.kind === 'row' && (read.rule ?? everyRow) === everyRow && read.viewpoint === undefined;
-
-/** A renamed space has other rows under each of its names. */
-const toKey = ({ space, id }: RowAddress): string => `${space.name} ${formatId(id)}`;
 
 /**
  * Serves the leading reads of a serializable run with one round trip: its reads by id, until it waits for anything else. That saves
@@ -54,7 +51,7 @@ export class ReadAhead {
   /** Returns the stored row, or undefined if the caller must read it. */
   take(read: Read): Row | null | undefined {
     if (this.#rows.size === 0 || !isPlainRowRead(read)) return undefined;
-    const key = toKey(read);
+    const key = toAddressKey(read);
     const row = this.#rows.get(key);
     // Code that polls a row must see it change.
     this.#rows.delete(key);
@@ -94,8 +91,8 @@ export class ReadAhead {
     const { log, readRow } = this.#options;
     const reads = new Map<string, Read<'row'>>();
     for (const row of this.#listExpectedRows().slice(0, maxRows))
-      reads.set(toKey(row), createRowRead(row.space, row.id, repeatableMode));
-    if (reads.size < 2 || !reads.has(toKey(firstRead))) return;
+      reads.set(toAddressKey(row), createRowRead(row.space, row.id, repeatableMode));
+    if (reads.size < 2 || !reads.has(toAddressKey(firstRead))) return;
 
     // A row that was read before its turn would be outdated.
     for (const read of reads.values()) await log.before(read);

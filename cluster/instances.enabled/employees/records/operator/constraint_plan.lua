@@ -189,7 +189,7 @@ function constraint_plan.add(plan, space, new_spaces, tests_all)
         end
         local is_about_rows = constraint.is_check or constraint.is_scale or constraint.reference ~= nil
         local is_due = is_new or tests_all
-        local is_small = stored_space:len() < write_pause.MANY_ROWS
+        local is_small = not write_pause.has_many_rows(stored_space)
         if is_about_rows and is_due then
             test_stored_rows(plan, space, constraint)
         elseif constraint.is_tree and (is_due or is_small) then

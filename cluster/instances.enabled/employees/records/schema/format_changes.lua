@@ -39,17 +39,13 @@ local function has_longer_rows(space)
     return false
 end
 
-local function has_many_rows(space)
-    return space.index[0] ~= nil and space:len() >= write_pause.MANY_ROWS
-end
-
 --- Decides whether new nullable fields are added to a space as checked fields. Yields.
 ---@param space table A space of Tarantool.
 ---@return boolean can_add_checked
 ---@return string? obstacle The reason for false. Nil for a small space and on Tarantool 2.6, which never get checked fields.
 function format_changes.can_add_checked(space)
     local is_tarantool_3 = leadership.has_synchronous_spaces()
-    if not is_tarantool_3 or not has_many_rows(space) then
+    if not is_tarantool_3 or not write_pause.has_many_rows(space) then
         return false, nil
     elseif not all_nodes_know_checked_types() then
         return false, 'a node is unreachable, or older than version 0.6'

@@ -23,11 +23,6 @@ local function read_marks()
     return row and row[2] or {}
 end
 
-local function is_large(name)
-    local space = box.space[name]
-    return space ~= nil and space.index[0] ~= nil and space:len() >= write_pause.MANY_ROWS
-end
-
 -- Adds the values that a declaration allows to a mark. Returns false if it does not restrict the field.
 ---@param mark FieldMark
 ---@param declared table<string, table> The spaces, by their stored names.
@@ -63,7 +58,7 @@ end
 local function store_valid_marks(marks)
     local valid = {}
     for _, mark in ipairs(marks) do
-        if is_large(mark[1]) and adapt(mark) then
+        if write_pause.has_many_rows(box.space[mark[1]]) and adapt(mark) then
             table.insert(valid, mark)
         end
     end

@@ -20,7 +20,12 @@ local SHORT_PAUSE = 0.001
 local MANY_ROWS = 20000
 local TOO_LONG = 'its index or format takes longer than writes can wait (%d s); it will be complete when no client writes for long enough'
 
-local write_pause = {LIMIT = LIMIT, MANY_ROWS = MANY_ROWS}
+local write_pause = {LIMIT = LIMIT}
+
+--- True if a space of Tarantool exists, and has at least MANY_ROWS rows.
+function write_pause.has_many_rows(space)
+    return space ~= nil and space.index[0] ~= nil and space:len() >= MANY_ROWS
+end
 
 -- During a pause: the name of the space or ALL, and the deadline of the pause.
 local paused, ends_at = nil, 0
