@@ -4,12 +4,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  # With the slow scenarios, which the gate of a change leaves out.
+  schedule:
+    - cron: '17 2 * * *'
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 env:
@@ -22,7 +25,7 @@ jobs:
     container:
       image: node:24-bookworm
       options: --privileged --init
-    timeout-minutes: 120
+    timeout-minutes: 240
     needs: tarantool3
     steps:
       - uses: actions/checkout@v6
@@ -51,6 +54,8 @@ jobs:
           cp -R "$RUNNER_TEMP/vshard/vshard" /usr/local/share/tarantool/
           tarantool3 -e "print(require('vshard.consts').VERSION) os.exit(0)"
       - run: .ci/run
+        env:
+          BEFORE_RELEASE: ${{ github.event_name == 'schedule' && '1' || '' }}
 
   # The packages of both engines are named tarantool, so one system cannot install both. Tarantool 3 is one static binary.
   tarantool3:

@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests subscriptions under faults.
 import { once } from 'node:events';
 import { createClient } from 'graphql-ws';
 import { pino } from 'pino';

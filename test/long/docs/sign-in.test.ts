@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests tokens and their keys.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests the results of rules.
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests the kinds of spaces on one replica set.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findSpace } from '../../../src/records/model/space.js';
 import { startShardNodes } from '../../../tools/testkit/sharded-nodes.js';

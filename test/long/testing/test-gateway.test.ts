@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests tasks with this gateway.
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';

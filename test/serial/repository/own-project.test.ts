@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests the contents of the package.
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, writeFile, copyFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

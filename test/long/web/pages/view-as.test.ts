@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests Playground, GraphiQL and the README in browsers.
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
