@@ -58,6 +58,10 @@ export interface ClusterContent {
   readonly isolation?: Isolation | undefined;
   /** The default for tasks and routes; undefined if config.yaml lacks `read_own_writes`. */
   readonly readOwnWrites?: boolean | undefined;
+  /** The lowest `rebuild_min_rows` of the nodes; undefined if a node lacks that key. */
+  readonly rebuildMinRows?: number | undefined;
+  /** Likewise for `memtx.memory`, in bytes. */
+  readonly memtxMemory?: number | undefined;
   /** True if config.yaml has `changes: false` for any node. */
   readonly isChangeLogOff?: boolean | undefined;
   /** True if the nodes lack the role: the gateway only reads, with SELECT requests. */
@@ -218,9 +222,14 @@ function interpretRoleSettings(
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),
     readOwnWrites: ownWrites.every((value) => value === undefined) ? undefined : ownWrites.includes(true),
+    rebuildMinRows: findLowest(instances.map((instance) => getSetting(instance, 'rebuild_min_rows'))),
+    memtxMemory: findLowest(instances.map(({ options }) => valueAt(options, 'memtx', 'memory'))),
     isChangeLogOff: instances.some((instance) => getSetting(instance, 'changes') === false),
   };
 }
+
+const findLowest = (values: readonly unknown[]): number | undefined =>
+  values.every((value) => typeof value === 'number') ? Math.min(...values) : undefined;
 
 /** Returns a problem for each key of a space that needs the role. */
 function checkSelectOnlySpace({ name, expires, derived, fields }: Space): readonly string[] {

@@ -1,6 +1,6 @@
 import { asObject } from '../base/json.js';
 import { isolationLevels, type Isolation } from '../extensions/declaration.js';
-import { checkRetention } from './retention-settings.js';
+import { checkLimit, checkRetention } from './retention-settings.js';
 import { roleKeys } from './role-keys.js';
 import { type ConfigMap, valueAt } from './scopes.js';
 
@@ -75,6 +75,11 @@ export function getConfiguredIsolation(options: ConfigMap): Isolation | undefine
   return isolationLevels.find((level) => level === isolation);
 }
 
+function checkRebuildMinRows(options: ConfigMap): readonly string[] {
+  const value = getRecordsRoleSettings(options)['rebuild_min_rows'];
+  return value == null ? [] : checkLimit('rebuild_min_rows', value, 'rows');
+}
+
 function checkReadOwnWrites(options: ConfigMap): readonly string[] {
   const value = getRecordsRoleSettings(options)['read_own_writes'] ?? false;
   return typeof value === 'boolean' ? [] : ['read_own_writes: must be true or false'];
@@ -106,6 +111,7 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
     ...checkRetention(getRecordsRoleSettings(options)),
     ...checkIsolation(options),
     ...checkReadOwnWrites(options),
+    ...checkRebuildMinRows(options),
   ];
   return problems.map((problem) => `roles_cfg["${role}"].${problem}`);
 }

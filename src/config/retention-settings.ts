@@ -26,7 +26,7 @@ function checkChangeLogLimits(changes: unknown): readonly string[] {
   });
 }
 
-function checkLimit(path: string, value: unknown, unit: string): readonly string[] {
+export function checkLimit(path: string, value: unknown, unit: string): readonly string[] {
   const isValid = typeof value === 'number' && Number.isInteger(value) && value >= 1;
   return isValid ? [] : [`${path}: must be a whole number of ${unit}, at least 1`];
 }

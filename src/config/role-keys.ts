@@ -51,6 +51,13 @@ export const roleKeys = {
     description:
       'With `true`, tasks and routes [see their own writes](own-operations.md#reading-and-writing), unless they declare `readOwnWrites: false`. `init` writes `true`.',
   },
+  rebuild_min_rows: {
+    type: 'number',
+    shape: shapes.positiveInteger,
+    default: '`20000`',
+    description:
+      'From how many rows on a space is [rebuilt](releases.md#large-spaces) for a new index, instead of pausing its writes.',
+  },
   removed_spaces: {
     type: 'list',
     shape: shapes.spaceNames,

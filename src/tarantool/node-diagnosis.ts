@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { type RebuildProgress, rebuildProgressSchema } from './rebuild-progress.js';
 import { orNull, parseAs } from './node-status.js';
 
 /** The configuration of one node: the result of the Lua function `records.diagnosis`. */
@@ -27,6 +28,8 @@ export interface NodeDiagnosis {
   readonly shardingConflict?: string | undefined;
   /** An entry for each space with `expires`. Only a leader reports them. */
   readonly expiry?: readonly ExpiryReport[] | undefined;
+  /** Only a leader reports it, while it rebuilds a space. */
+  readonly rebuild?: RebuildProgress | undefined;
   /** Tarantool's `election_fencing_mode`; null if the node does not report it. */
   readonly fencing: string | null;
   /** The number of nodes that confirm a write; null if this version of Tarantool does not report it. */
@@ -114,6 +117,7 @@ const diagnosisSchema = z
     }),
     sharding_conflict: shortString.optional(),
     expiry: z.array(expirySchema).optional(),
+    rebuild: rebuildProgressSchema.optional(),
     fencing: orNull(shortString),
     quorum: orNull(nonNegative),
     replication_timeout: nonNegative,

@@ -2,6 +2,7 @@ import { formatMebibytes } from '../../base/quantities.js';
 import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
+import { describeRebuild } from '../../tarantool/rebuild-progress.js';
 import { archiveCheck } from './archive-check.js';
 import { type ClusterFacts, listDiagnosedNodes, listReachableNodes } from './cluster-facts.js';
 import { expiryCheck } from './expiry-checks.js';
@@ -32,6 +33,13 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   },
   archive: archiveCheck,
   expiry: expiryCheck,
+  rebuild: {
+    rule: 'Shows the progress of a space that is being rebuilt.',
+    run: (facts) =>
+      listDiagnosedNodes(facts).flatMap(({ name, diagnosis }) =>
+        diagnosis.rebuild ? [ok(`${name} is ${describeRebuild(diagnosis.rebuild)}`)] : [],
+      ),
+  },
   disk: {
     rule: 'Every node has disk space for its next snapshot, and for the logs until then.',
     run: (facts) => {

@@ -20,7 +20,8 @@ export interface ReleasedCode {
   readonly routes: readonly TaskOrRoute[];
 }
 
-export interface ReleasedProject extends Pick<ClusterDefinition, 'readOwnWrites'>, Partial<ReleasedCode> {
+export interface ReleasedProject
+  extends Pick<ClusterDefinition, 'readOwnWrites' | 'rebuildMinRows'>, Partial<ReleasedCode> {
   readonly declaration: Pick<ClusterDefinition['declaration'], 'given' | 'givenAccess' | 'removedSpaces'>;
   readonly spaces?: readonly Space[];
 }
@@ -83,7 +84,10 @@ const additions: readonly Additions[] = [
   },
   {
     version: '0.8.0',
-    inSettings: ({ declaration }) => (declaration.removedSpaces === undefined ? [] : ['removed_spaces']),
+    inSettings: ({ declaration, rebuildMinRows }) => [
+      ...(declaration.removedSpaces === undefined ? [] : ['removed_spaces']),
+      ...(rebuildMinRows === undefined ? [] : ['rebuild_min_rows']),
+    ],
   },
 ];
 

@@ -15,10 +15,13 @@ const workKinds = {
   words: { microseconds: 100, text: 'adds all rows to the full-text index' },
 };
 
+/** The time per row of a rebuild. */
+const copyMicroseconds = 50;
+
 const stageTitles = {
   [releaseStages.atOnce]: 'At once',
   [releaseStages.nodesAgree]: 'When all nodes have the file',
-  [releaseStages.allAgree]: 'When all gateways have it, too',
+  [releaseStages.allAgree]: 'When all gateways have the file',
 };
 
 /** An estimate is for one node. Writes wait twice as long: first for the leader, and then for the followers. */
@@ -43,7 +46,8 @@ function describeEstimate(estimate: NonNullable<PlannedStep['estimate']>): strin
 }
 
 /** Describes the cost of a step, by the leader's estimate or else by the typical time per row. Empty if the step touches no rows. */
-function describeWork({ work, rows, estimate }: PlannedStep): string {
+function describeWork({ work, rows, estimate, copy_bytes }: PlannedStep): string {
+  if (copy_bytes !== undefined) return describeCopy(rows, copy_bytes);
   if (work === 'expire') return describeExpiry(rows);
   if (work === 'drop') return `ERASES ${formatQuantity(rows, 'row')}`;
   if (work === undefined || rows === 0) return '';
@@ -52,9 +56,28 @@ function describeWork({ work, rows, estimate }: PlannedStep): string {
   const rowCount = formatQuantity(rows, 'row');
   if (estimate !== undefined) return `${text}: ${rowCount}, ${describeEstimate(estimate)}`;
 
-  const seconds = Math.round((rows * microseconds) / 1e6);
-  const duration = seconds < 1 ? 'under 1 s' : `about ${seconds} s`;
-  return `${text}: ${rowCount}, ${duration}`;
+  return `${text}: ${rowCount}, ${describeDuration(rows * microseconds)}`;
+}
+
+function describeCopy(rows: number, bytes: number): string {
+  const duration = describeDuration(rows * copyMicroseconds);
+  const memory = `temporarily ${formatMegabytes(bytes)} of memtx.memory`;
+  return `writes go on: ${formatQuantity(rows, 'row')}, ${duration}, ${memory}`;
+}
+
+function describeDuration(microseconds: number): string {
+  const seconds = Math.round(microseconds / 1e6);
+  return seconds < 1 ? 'under 1 s' : `about ${seconds} s`;
+}
+
+/** A plan cannot see whether another program keeps the id of a space, so the operator must decide. */
+function describeRebuilds(steps: readonly PlannedStep[]): readonly string[] {
+  return steps
+    .filter((step) => step.copy_bytes !== undefined)
+    .map(
+      ({ subject }) =>
+        `${subject} gets another id in Tarantool. If another program uses the space, see docs/releases.md#large-spaces`,
+    );
 }
 
 /** Returns the title, the indented lines and a blank line; or nothing if there are no lines. */
@@ -99,6 +122,7 @@ export function renderPlan(
   return [
     ...renderSection(paint('red', 'In the way'), plan.obstacles),
     ...renderSteps(plan.steps, paint),
+    ...renderSection(paint('bold', 'Rebuilds'), describeRebuilds(plan.steps)),
     ...renderSection(paint('bold', 'Derived fields'), plan.derivedChanges),
     ...renderSection(paint('yellow', 'More users can read or write'), plan.widenings),
     ...renderSection(paint('yellow', 'Permissions'), plan.grantChanges),

@@ -7,6 +7,7 @@ import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { hashDeclaration } from '../../records/declaration/hash.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
+import { hasFeature } from '../../tarantool/node-features.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
 import { describeGrantChanges } from './access/grant-changes.js';
@@ -59,23 +60,27 @@ interface PlanOptions {
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function planRelease(
   nodes: NodeSteps,
-  { declaration, spaces, access, readOwnWrites }: ClusterDefinition,
+  { declaration, spaces, access, readOwnWrites, rebuildMinRows, memtxMemory }: ClusterDefinition,
   { testsAllConstraints = false, code, startsNodes = false, applied }: PlanOptions = {},
 ): Promise<ReleasePlan> {
   assertNodesSupportReleases(nodes);
-  const project = { ...code, declaration, spaces, readOwnWrites };
+  const project = { ...code, declaration, spaces, readOwnWrites, rebuildMinRows };
   const versionWarnings = checkVersionsKnowKeys(project, listObservedNodes(nodes));
 
   const replies = await Promise.all(
     nodes.shards.all.map((shard) => {
+      const knowsOptions = shard.replicaSet.view.nodes.every(
+        ({ status }) => status === null || hasFeature(status, 'detailedPlans'),
+      );
       // A leader of version 0.5.0 has only this step.
-      if (access === null && declaration.removedSpaces === undefined && !testsAllConstraints)
+      if (!knowsOptions && access === null && !testsAllConstraints)
         return nodes.runOnLeader(shard, 'release.plan', declaration.given);
       const request = {
         spaces: declaration.given,
         access: declaration.givenAccess,
         removed_spaces: declaration.removedSpaces,
         tests_all: testsAllConstraints,
+        settings: { rebuild_min_rows: rebuildMinRows, memtx_memory: memtxMemory },
       };
       return nodes.runOnLeader(shard, 'release.plan_with_options', request);
     }),

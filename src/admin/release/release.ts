@@ -4,6 +4,7 @@ import { formatQuantity } from '../../base/quantities.js';
 import type { ReportProgress } from '../../base/terminal.js';
 import type { DeclarationId } from '../../records/declaration/variant.js';
 import { getUsedMemory, listAllNodes } from '../../shards/observed-shards.js';
+import { describeRebuild } from '../../tarantool/rebuild-progress.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { NodeStepResult } from '../steps/step-table.js';
 import { type CommandWait, describeTimeout, WaitTracker } from '../waits.js';
@@ -24,7 +25,7 @@ type Progress = NodeStepResult<'release.progress'> & { readonly shard: Shard; re
 
 /** How long one call waits for a follower to catch up. Between the calls, the command checks whether the leader has changed. */
 const positionTimeoutMs = 3_000;
-/** How long a stage may process no row. The limit is long, because Tarantool does not show the progress of an index build. */
+/** How long a stage may process no row. The limit is long, because Tarantool does not show the progress of a direct build. */
 const stageTimeoutMs = 3_600_000;
 
 interface ReleaseTimeouts {
@@ -223,7 +224,7 @@ export class Release {
       this.#failIfLeaderDoesNotReload(unfinished, timedOut);
 
       const rowCount = processedRows.record(leaders);
-      if (rowCount > 0) this.#onProgress?.(`${formatQuantity(rowCount, 'row')} processed`);
+      this.#reportProgress(leaders, rowCount);
       const stageWait = { text: 'the stage', timeoutMs: stageTimeoutMs, progress: rowCount };
       const hasStalled = stageWaits.update([stageWait], performance.now()).length > 0;
       if (hasStalled)
@@ -233,6 +234,14 @@ export class Release {
         );
       await nodes.pause();
     }
+  }
+
+  #reportProgress(leaders: readonly Progress[], processedRows: number): void {
+    const rebuilds = leaders.flatMap(({ rebuild }) => rebuild ?? []);
+    // Shards work in parallel, so the slowest shard decides the time that is left.
+    const [slowest] = rebuilds.toSorted((a, b) => (b.seconds_left ?? 0) - (a.seconds_left ?? 0));
+    if (slowest !== undefined) this.#onProgress?.(describeRebuild(slowest));
+    else if (processedRows > 0) this.#onProgress?.(`${formatQuantity(processedRows, 'row')} processed`);
   }
 
   #failIfLeaderDoesNotReload(leaders: readonly Progress[], timedOut: readonly CommandWait[]): void {

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { rebuildProgressSchema } from '../../tarantool/rebuild-progress.js';
 
 /*
  * The schemas of the larger results of steps: the Lua functions that commands run on a node, listed in step-table.ts. The keys are
@@ -22,6 +23,8 @@ const plannedStepSchema = z.object({
   estimate: z
     .object({ seconds: z.number(), temporary_bytes: z.number(), index_bytes: z.number().optional() })
     .optional(),
+  /** Only in the step that rebuilds a space: the size of the copy. That step has no `work`, which older commands would not know. */
+  copy_bytes: z.number().optional(),
 });
 export type PlannedStep = z.output<typeof plannedStepSchema>;
 
@@ -82,6 +85,7 @@ export const releaseProgressSchema = z.object({
   position: walPositionSchema,
   /** The rows that long changes have processed since the start of the node. Nodes before version 0.8 do not count them. */
   processed_rows: z.number().default(0),
+  rebuild: rebuildProgressSchema.optional(),
 });
 
 /** A node that is registered in a replica set. Tarantool 2.6 knows no `name` for a node that config.yaml lacks. */

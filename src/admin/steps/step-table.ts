@@ -71,13 +71,14 @@ const success = z.literal(true);
 export const stepTable = {
   /** Takes the key `spaces` of a config.yaml, which the node validates. */
   'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
-  /** Like `release.plan`, with `access` and `removed_spaces` of the file, or with a test of all constraints. */
+  /** Like `release.plan`, with further keys of the file, or with a test of all constraints. */
   'release.plan_with_options': {
     arguments: takes<{
       spaces: unknown;
       access: unknown;
       removed_spaces?: readonly string[] | undefined;
       tests_all?: boolean;
+      settings?: { rebuild_min_rows?: number | undefined; memtx_memory?: number | undefined };
     }>(),
     result: shardPlanSchema,
   },

@@ -64,8 +64,10 @@ const compareWithTypes = `
   end
   return {differences = table.concat(differences, ', '), accepts_some = accepted > 0}`;
 
-describe('a large space', needs('Tarantool 3'), () => {
-  const { cluster, lua, plan, release, send } = useProject(books(''));
+describe('a large space that is not rebuilt', needs('Tarantool 3'), () => {
+  const { cluster, lua, plan, release, send } = useProject(books(''), {
+    settings: { rebuild_min_rows: 1e9 },
+  });
   beforeAll(async () => {
     for (let last = rowsPerCall; last <= rowCount; last += rowsPerCall) await lua(insertRows, last);
   });
@@ -149,7 +151,7 @@ describe('a large space', needs('Tarantool 3'), () => {
     await replace(`{2, 'Book', 1, 'B', 'Note', 5}`);
     const { output } = await plan(books(`${later} city:string?`, { note }));
     expect(output).toContain(
-      'writes wait for its new fields, because some rows have values behind the last field',
+      'its new fields need a check of all rows, because some rows have values behind the last field',
     );
     await replace(`{2, 'Book'}`);
   });

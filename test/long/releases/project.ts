@@ -8,9 +8,14 @@ import { GatewayProcess } from '../../support/processes/gateway-process.js';
 
 export const patience = { timeoutMs: 30_000 };
 
+interface ProjectOptions extends ClusterOptions {
+  /** Settings of the role that every file has. */
+  readonly settings?: object;
+}
+
 /** Real nodes and a gateway without tokens, whose declaration changes by the real commands. */
-export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
-  const cluster = useCluster({ ...options, adjust: withSettings({ spaces: firstSpaces }) });
+export function useProject(firstSpaces: object, { settings: lasting = {}, ...options }: ProjectOptions = {}) {
+  const cluster = useCluster({ ...options, adjust: withSettings({ ...lasting, spaces: firstSpaces }) });
   let released = firstSpaces;
   let gateway: GatewayProcess;
   const lua = (chunk: string, ...args: readonly unknown[]) => onLeader(cluster(), chunk, ...args);
@@ -24,7 +29,7 @@ export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
   const command = (line: string) => run(line.split(' '), { CLUSTER_CONFIG: cluster().definition.path });
   /** Puts a file on the hosts that has these spaces beside the released ones. A space that is undefined is left out. */
   const save = (changed: object, settings: object = {}) =>
-    cluster().reconfigure(withSettings({ ...settings, spaces: { ...released, ...changed } }));
+    cluster().reconfigure(withSettings({ ...lasting, ...settings, spaces: { ...released, ...changed } }));
   const post = (query: string) => callerOf(gateway.url).post(query);
   return {
     cluster,

@@ -14,6 +14,7 @@ const order = [
   'records/operator',
   'records',
   'records/schema',
+  'records/rebuild',
   'records/sharding',
   'records/expiry',
   'records/write',

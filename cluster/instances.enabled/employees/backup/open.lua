@@ -11,6 +11,7 @@ local id_gap = require('backup.id_gap')
 local json = require('json')
 local new_replica_set = require('backup.new_replica_set')
 local ownership = require('records.catalog.ownership')
+local rebuild_copy = require('records.rebuild.copy')
 local scratch = require('backup.scratch')
 local vshard = require('records.catalog.vshard')
 
@@ -78,6 +79,8 @@ local function restore(request, backup_declarations, complete_conversion)
     local differences, layouts = comparison.compare(backup_declarations, file)
 
     complete_conversion()
+    -- The new replica set has other election terms, so its leader could not tell whether the copy has all writes.
+    rebuild_copy.drop()
     -- Skips the ids that the original cluster may have generated after the backup.
     local next_ids = id_gap.leave(declarations.bind(target.spaces), target.idGap, request.time)
     box.snapshot()

@@ -6,6 +6,7 @@ local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local public_role = require('records.schema.public_role')
+local rebuild_progress = require('records.rebuild.progress')
 local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
 local spaces = require('records.catalog.spaces')
@@ -66,6 +67,7 @@ local function diagnosis()
         schema = {version = schema.version, stored = schema.stored_version(), problems = problems.texts(schema.problems())},
         sharding_conflict = shard.conflict(),
         expiry = expiry.report(),
+        rebuild = rebuild_progress.report(),
         fencing = leadership.fencing(),
         quorum = box.info.synchro and box.info.synchro.quorum,
         replication_timeout = box.cfg.replication_timeout,

@@ -186,6 +186,15 @@ function leadership.led_terms()
     return engine.led_terms()
 end
 
+-- For work that every leader must do, and for which it stores its term. True if no other node has led after `stored_term`.
+function leadership.is_latest_or_predecessor(stored_term)
+    -- A term whose election has failed has no writes.
+    local last_led_term, previous_led_term = leadership.led_terms()
+    -- A new leader that has not stored its term yet knows that it does the work. A follower cannot know that, because the leader may
+    -- run an older version.
+    return stored_term == last_led_term or (stored_term == previous_led_term and not box.info.ro)
+end
+
 -- Checked before each write.
 function leadership.may_write()
     return not is_suspended and engine.may_write()

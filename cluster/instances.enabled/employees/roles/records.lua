@@ -5,6 +5,7 @@ local batches = require('records.read.batches')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local change_log = require('records.changes.log')
 local clock_survey = require('replicaset.clock_survey')
+local copier = require('records.rebuild.copier')
 local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
@@ -22,6 +23,7 @@ local own_file = require('records.releases.own_file')
 local problems = require('records.declaration.problems')
 local process = require('replicaset.process')
 local read_changes = require('records.read.changes')
+local rebuild = require('records.rebuild.rebuild')
 local recorded_spaces = require('records.changes.recorded_spaces')
 local retention = require('records.changes.retention')
 local row_versions = require('records.storage.row_versions')
@@ -114,13 +116,13 @@ end
 
 local SETTINGS = {
     access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, read_own_writes = true,
-    removed_spaces = true, spaces = true,
+    rebuild_min_rows = true, removed_spaces = true, spaces = true,
 }
 local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {
     outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes, agreement = agreement,
-    word_backlog = word_backlog, row_versions = row_versions, task_cleanup = task_cleanup, expiry = expiry,
+    word_backlog = word_backlog, row_versions = row_versions, task_cleanup = task_cleanup, expiry = expiry, rebuild = copier,
     declarations = {idle_pause = 0.1, sweep = function()
         agreement.publish()
         spaces.follow_stored()
@@ -188,7 +190,7 @@ function role.validate(config)
     config = config or {}
     last_parsed = nil
     local found, changes = new_mistakes(config.spaces), config.changes
-    for _, name in ipairs({'idempotency_ttl', 'idempotency_max_records'}) do
+    for _, name in ipairs({'idempotency_ttl', 'idempotency_max_records', 'rebuild_min_rows'}) do
         found[#found + 1] = config[name] ~= nil and problem_with_count(name, config[name]) or nil
     end
     if type(changes) == 'table' and changes[1] == nil then
@@ -223,6 +225,11 @@ local function configure(config)
     retention.configure(config.changes)
     recorded_spaces.configure(config.changes ~= false)
     word_backlog.configure(function() running.ensure_again() end)
+    rebuild.configure({
+        min_rows = tonumber(config.rebuild_min_rows),
+        is_reload = running.stops ~= nil,
+        ensure_again = function() running.ensure_again() end,
+    })
     grants.configure(published, version_0_2.renamed)
 end
 

@@ -85,6 +85,8 @@ function extras.initialize(config)
     -- Tarantool stores the users, and vshard its schema, before the roles are loaded.
     require('replicaset.health.synchronous_schema').start()
     require('replicaset.joins.unfinished_join').accept_snapshot(config._instance_name)
+    -- A node can be elected, and take writes of other programs, before the roles are loaded.
+    require('records.rebuild.mirror').start()
     local cfg = box.cfg
     box.cfg = function(options)
         box.cfg = cfg

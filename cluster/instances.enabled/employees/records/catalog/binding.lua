@@ -18,6 +18,7 @@ local binding = {}
 ---@class FormatEntry
 ---@field names string[]? Further declared names of the field.
 ---@field space_names string[]? Further declared names of the space. Only the first entry has this key.
+---@field rebuilt_from table? See catalog/space_identity.lua. Only the first entry has this key.
 ---@field holds string? The declared type, if it differs from the stored `type`.
 ---@field first_type string? The first declared type, if the type has changed (values/conversions.lua).
 ---@field has_unconverted_rows boolean? True while older gateways can still have written values of the former type.

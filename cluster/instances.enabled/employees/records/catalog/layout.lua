@@ -83,6 +83,17 @@ function layout.indexes_of(space)
     return all
 end
 
+-- The indexes that a stored space lacks.
+function layout.list_missing_indexes(space)
+    local missing = {}
+    for _, wanted in ipairs(layout.indexes_of(space)) do
+        if layout.find_index(box.space[space.name], wanted) == nil then
+            table.insert(missing, wanted)
+        end
+    end
+    return missing
+end
+
 local function difference_in_index(existing, wanted)
     local index, numbers = layout.find_index(existing, wanted), {}
     if index == nil then

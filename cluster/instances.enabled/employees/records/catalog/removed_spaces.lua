@@ -2,6 +2,7 @@
 -- nothing. schema/space_drops.lua drops the spaces.
 local binding = require('records.catalog.binding')
 local entries = require('records.declaration.entries')
+local foreign_keys = require('records.catalog.foreign_keys')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
@@ -72,20 +73,6 @@ local function has_reference(fields, name)
     return false
 end
 
----@param row table A row of `_space`.
----@param target_id integer
-local function has_foreign_key(row, target_id)
-    for _, owner in ipairs({row.flags, unpack(row.format)}) do
-        for _, key in pairs(owner.foreign_key or {}) do
-            if key.space == target_id then
-                return true
-            end
-        end
-    end
-    -- Tarantool 2.6 stores its foreign keys here.
-    return box.space._fk_constraint:pairs():any(function(key) return key.child_id == row.id and key.parent_id == target_id end)
-end
-
 ---@class RemovingFile
 ---@field given table The key `spaces`, not parsed.
 ---@field declared_names table<string, string> By stored name.
@@ -106,7 +93,7 @@ local function describe_referrer(space, file)
 
         if not file.is_removed[row.name] and has_reference(fields, space.name) then
             return REFERENCED:format(declared_name or row.name, space.declared_name)
-        elseif target ~= nil and row.id ~= target.id and has_foreign_key(row, target.id) then
+        elseif target ~= nil and row.id ~= target.id and foreign_keys.find_targets(row)[target.id] then
             return FOREIGN_KEY:format(row.name, space.declared_name)
         end
     end

@@ -2,7 +2,8 @@
 --
 -- triggers.set(name, on_change) calls on_change(previous, row) for each changed row, except for replicated ones. No other
 -- transaction commits between the call and the commit. It replaces the last function of the space; nil removes it.
--- triggers.set_indexer() sets a second function, which also sees the transactions that are hidden from the first.
+-- triggers.set_indexer() sets a second function, which also sees the transactions that are hidden from the first. So does the
+-- function of triggers.set_mirror().
 local ffi = require('ffi')
 local foreign_triggers = require('records.catalog.foreign_triggers')
 local has_events, trigger = pcall(require, 'trigger')
@@ -33,11 +34,14 @@ local function is_replicated()
 end
 
 -- {name -> on_change}
-local observers, indexers = {}, {}
+local observers, indexers, mirrors = {}, {}, {}
 -- The ids of two transactions: one is hidden from the observers, the other from all.
 local hidden, skipped
 
 local function notify_all(name, previous, row)
+    if mirrors[name] ~= nil then
+        notify(mirrors[name], previous, row)
+    end
     if indexers[name] ~= nil then
         notify(indexers[name], previous, row)
     end
@@ -86,7 +90,7 @@ local statement_count = 0
 
 local function before_commit(statements)
     local id = transaction_id()
-    if id == skipped or id == observed_at_once or (id == hidden and next(indexers) == nil) then
+    if id == skipped or id == observed_at_once or (id == hidden and next(indexers) == nil and next(mirrors) == nil) then
         return
     elseif is_replicated() then
         return suspend_on_follower()
@@ -119,7 +123,7 @@ end
 local function set_before_commit(name, is_observed)
     -- Not the events of single spaces: with those, every follower of 3.3.5 crashes on a transaction over two such spaces
     -- that has a statement which a before_replace trigger has skipped.
-    set_event('box.before_commit', (next(observers) or next(indexers)) and before_commit)
+    set_event('box.before_commit', (next(observers) or next(indexers) or next(mirrors)) and before_commit)
     -- With such a trigger, `replace` counts as a read. Without, two overlapping ones would both commit with the same `previous`.
     set_event(('box.space.%s.on_replace'):format(name), is_observed and after_statement or nil)
     -- Runs before the node can become writable.
@@ -153,13 +157,14 @@ local function setter_of(functions)
     local attach = has_events and set_before_commit or set_on_replace
     return function(name, on_change)
         functions[name] = on_change
-        attach(name, observers[name] ~= nil or indexers[name] ~= nil)
+        attach(name, observers[name] ~= nil or indexers[name] ~= nil or mirrors[name] ~= nil)
     end
 end
 
 return {
     set = setter_of(observers),
     set_indexer = setter_of(indexers),
+    set_mirror = setter_of(mirrors),
     transaction_id = transaction_id,
     -- For a new leader, in case an on_election trigger of the application has failed before ours.
     resume = resume,
@@ -169,6 +174,6 @@ return {
     is_observed_at_once = function() return not has_events or observed_at_once == transaction_id() end,
     -- Hides the open transaction from the observers. Must precede its statements.
     skip_transaction = function() hidden = transaction_id() end,
-    -- From the indexers, too.
+    -- From the indexers and mirrors, too.
     skip_all = function() skipped = transaction_id() end,
 }

@@ -12,6 +12,7 @@ local indexes = require('records.catalog.indexes')
 local json = require('json')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
+local space_identity = require('records.catalog.space_identity')
 
 --- What a word index covers. It is stored in the format of the space that has the entries.
 ---@class WordIndexDefinition
@@ -49,11 +50,6 @@ local word_indexes = {
 -- The number of hexadecimal digits at the end of the name of an index.
 local HASH_LENGTH = 8
 
-local function count_truncations(space_id)
-    local row = box.space._truncate:get(space_id)
-    return row and row[2] or 0
-end
-
 -- Returns a name that changes with the definition, but not with the order of its fields.
 local function build_name(definition)
     local encoded_fields = {}
@@ -74,7 +70,8 @@ function word_indexes.define(space)
         return nil
     end
 
-    local definition = {space = space.name, space_id = stored_space.id, truncations = count_truncations(stored_space.id), fields = {}}
+    local identity = space_identity.read(stored_space)
+    local definition = {space = space.name, space_id = identity.id, truncations = identity.truncations, fields = {}}
     for i, field in ipairs(space.search) do
         definition.fields[i] = {number = field.number, default = field.default}
     end
@@ -96,7 +93,7 @@ end
 -- Returns the primary index of the indexed space. Returns nil if that space was dropped, even if another space has its name now.
 local function find_source_primary(definition)
     local source = box.space[definition.space]
-    if source == nil or source.id ~= definition.space_id then
+    if source == nil or space_identity.read(source).id ~= definition.space_id then
         return nil
     end
     return source.index[0]
@@ -200,16 +197,7 @@ end
 -- False if a leader may have written rows without keeping the indexes current.
 function word_indexes.are_valid()
     local stored_term = word_indexes.stored_term()
-    -- The last two election terms that have had a leader. A term whose election has failed has no writes.
-    local last_led_term, previous_led_term = leadership.led_terms()
-    if stored_term == nil then
-        return false
-    elseif stored_term == last_led_term then
-        return true
-    end
-    -- The indexes were current under the previous leader, but the new leader has not stored its term yet. If this node is the new
-    -- leader, it knows that it keeps them current. A follower cannot know that, because the leader may run an older version.
-    return stored_term == previous_led_term and not box.info.ro
+    return stored_term ~= nil and leadership.is_latest_or_predecessor(stored_term)
 end
 
 -- True if all rows that are older than the index have been indexed. `_schema` then has a row with the name of the index.
@@ -224,7 +212,7 @@ end
 
 -- True if the indexed space was truncated. That runs no trigger, so the index still has the entries of the removed rows.
 function word_indexes.is_truncated(index)
-    return count_truncations(index.definition.space_id) ~= index.definition.truncations
+    return space_identity.read(box.space[index.definition.space]).truncations ~= index.definition.truncations
 end
 
 local function covers_field(index, wanted)

@@ -5,6 +5,7 @@ local clock = require('clock')
 local fiber = require('fiber')
 local indexes = require('records.catalog.indexes')
 local key_def = require('key_def')
+local rebuild_memory = require('records.rebuild.memory')
 local row_samples = require('records.storage.row_samples')
 local slices = require('records.storage.slices')
 
@@ -37,8 +38,6 @@ local COMPARISON_COST = 0.4
 -- Replaces COMPARISON_COST if the indexed values are equal, so that only the primary key decides.
 local EQUAL_COMPARISON_COST = 0.1
 
--- The size of an index entry: a pointer and a hint, in blocks that are not full.
-local INDEX_BYTES_PER_ROW = 23
 -- What MVCC needs for a row beside its version: a read tracker, and an entry in the table of versions.
 local TRACKING_BYTES_PER_ROW = 72
 
@@ -174,7 +173,7 @@ function estimates.measure(space, numbers)
     return {
         seconds = row_count * (insertion_seconds + comparison_seconds),
         temporary_bytes = temporary_bytes,
-        index_bytes = row_count * INDEX_BYTES_PER_ROW,
+        index_bytes = row_count * rebuild_memory.INDEX_BYTES_PER_ROW,
     }
 end
 

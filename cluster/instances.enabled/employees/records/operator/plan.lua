@@ -4,6 +4,7 @@
 local agreement = require('records.schema.agreement')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
+local build_plan = require('records.operator.build_plan')
 local catalog = require('records.catalog.catalog')
 local constraint_plan = require('records.operator.constraint_plan')
 local declaration = require('records.declaration.declaration')
@@ -107,7 +108,7 @@ end
 -- Returns the plan for the declaration `given`. `options.is_backup` says that this process has only opened a backup. The time and
 -- memory of the steps are then not estimated, because the process has no peers, and its host can differ from the hosts of the nodes.
 -- `options.access` and `options.removed_spaces` are these keys of the same file, which are part of its hash.
----@param options {is_backup: boolean?, access: table?, removed_spaces: string[]?}?
+---@param options {is_backup: boolean?, access: table?, removed_spaces: string[]?, settings: BuildSettings?}?
 local function make_plan(given, options)
     options = options or {}
     local parsed, mistakes = declaration.parse(given, layout.has_text_times())
@@ -129,7 +130,11 @@ local function make_plan(given, options)
     -- During a release, gateways can use other declarations than that of this node.
     local catalogs_in_use = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
     for _, space in pairs(new_spaces) do
+        local first_step = #plan.steps + 1
         add_space(plan, space, catalogs_in_use)
+        if plan.is_measured then
+            build_plan.complete(plan, space, {first_step = first_step, settings = options.settings or {}})
+        end
         constraint_plan.add(plan, space, new_spaces, options and options.tests_all)
         expiry_plan.add(plan, space, new_spaces)
     end

@@ -8,7 +8,7 @@ local plan_warnings = {}
 
 local MAX_FILE_BYTES = 4096
 local TOO_LONG = '%s: "%s" takes about %.1f s on the leader, and writes wait for at most %d s. '
-    .. 'It will be complete only when no client writes to the space for that long'
+    .. 'It fails unless no client writes to the space for that long'
 local NO_HOST_MEMORY = '%s: "%s" needs about %d MB outside of memtx.memory, and the host of the leader has %d MB available'
 local NO_MEMTX_MEMORY = 'the new indexes need about %d MB of memtx.memory, and the leader has %d MB free: raise it first'
 

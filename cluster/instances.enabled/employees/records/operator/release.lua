@@ -12,6 +12,7 @@ local make_plan = require('records.operator.plan')
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
+local rebuild_progress = require('records.rebuild.progress')
 local row_progress = require('records.storage.row_progress')
 local schema = require('records.schema.schema')
 local space_drops = require('records.schema.space_drops')
@@ -29,9 +30,10 @@ release.plan = steps.on_leader(make_plan)
 release.read_values = steps.on_leader(value_pages.read)
 
 -- Takes {spaces, access, removed_spaces} of a config.yaml, and `tests_all`: true to test the stored rows against old constraints too.
+-- `settings` are those of operator/build_plan.lua.
 -- The argument of `release.plan` is fixed by the commands of version 0.5.0.
 release.plan_with_options = steps.on_leader(function(request)
-    return make_plan(request.spaces, {access = request.access, removed_spaces = request.removed_spaces, tests_all = request.tests_all})
+    return make_plan(request.spaces, request)
 end)
 
 -- Reads config.yaml again. Returns the hash of its declaration, or {hash, variant} with `options.with_variant`.
@@ -122,6 +124,7 @@ release.progress = steps.on_leader(function()
         obstacles = list_obstacles(),
         position = get_wal_position(),
         processed_rows = row_progress.get(),
+        rebuild = rebuild_progress.report(),
     }
 end)
 

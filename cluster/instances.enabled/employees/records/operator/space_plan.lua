@@ -8,7 +8,6 @@ local agreement = require('records.schema.agreement')
 local alterations = require('records.schema.alterations')
 local catalog = require('records.catalog.catalog')
 local contradictions = require('records.schema.contradictions')
-local estimates = require('records.operator.estimates')
 local format_changes = require('records.schema.format_changes')
 local fun = require('fun')
 local layout = require('records.catalog.layout')
@@ -29,7 +28,7 @@ local IGNORE_RESOLVABLE = true
 ---@field text string What the change does.
 ---@field number integer? The position of the changed field. Nil for a change of the whole space.
 ---@field stage integer? How far the new file must have spread before the change runs (schema/agreement.lua). By default, it runs at once.
----@field work string? What the change does with each row. With 'pause', writes wait until it is done.
+---@field work string? What the change does with each row. With 'pause', writes wait, unless operator/build_plan.lua plans a rebuild.
 ---@field index_numbers integer[]? The positions of the fields of a new index.
 ---@field refuses_older_gateways boolean? True if nodes then refuse some writes that the former file allowed.
 ---@field find_obstacle function? Returns a message about the rows that prevent the change, or nil.
@@ -68,11 +67,9 @@ local function add_step(plan, space, change)
         stage = change.stage or agreement.AT_ONCE,
         work = change.work,
         rows = 0,
+        index_numbers = change.index_numbers,
         refuses_older_gateways = change.refuses_older_gateways,
     }
-    if change.work == 'pause' and plan.is_measured then
-        step.estimate = estimates.measure(space, change.index_numbers)
-    end
     if is_created(space) then
         step.rows = box.space[space.name]:len()
     end
@@ -93,7 +90,7 @@ local function plan_new_fields(plan, space)
         if can_avoid_pause then
             format_work = 'scan'
         elseif reason ~= nil then
-            table.insert(plan.warnings, ('%s: writes wait for its new fields, because %s'):format(space.declared_name, reason))
+            table.insert(plan.warnings, ('%s: its new fields need a check of all rows, because %s'):format(space.declared_name, reason))
         end
     end
 
@@ -108,17 +105,7 @@ end
 
 -- Plans the indexes that schema/space_schema.lua would build.
 local function plan_new_indexes(plan, space)
-    local box_space = box.space[space.name]
-    local function is_missing(index)
-        return layout.find_index(box_space, index) == nil
-    end
-
-    local missing = fun.filter(is_missing, layout.indexes_of(space)):totable()
-    -- Fields that were added without a pause are stored as `any`, with a constraint that would slow down the build of an index.
-    if #missing > 0 and format_changes.delays_indexes(box_space) then
-        add_step(plan, space, {text = 'store the types of added fields', work = 'pause'})
-    end
-    for _, index in ipairs(missing) do
+    for _, index in ipairs(layout.list_missing_indexes(space)) do
         add_step(plan, space, {text = 'build the index ' .. index.name, work = 'pause', index_numbers = index.numbers})
     end
 end

@@ -29,6 +29,7 @@ local write_pause = require('records.storage.write_pause')
 ---@field find_obstacle (fun(): string?)? Returns a message that names the rows which prevent the step, or nil.
 ---@field run function Makes the change. Idempotent.
 ---@field refuses_older_gateways boolean? True if requests of gateways with an older declaration can fail afterwards.
+---@field checks_format boolean? True if Tarantool checks all rows against the new entry of the field, which can need a rebuild.
 ---@field next_text string? The `text` of a second pass that will follow.
 ---@field is_name boolean? True if the step only records a name.
 ---@field is_drop boolean? True if the step drops the space, which is then created again.

@@ -1,6 +1,8 @@
 -- Retries schema changes that can fail because of the stored rows, and keeps the last error message of each.
+local failures = require('records.rebuild.failures')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
+local orders = require('records.rebuild.orders')
 local problems = require('records.declaration.problems')
 
 local attempts = {}
@@ -12,13 +14,7 @@ local BACKOFF_FACTOR = 20
 -- {name -> {message, due_at}} of steps that have failed.
 local failed = {}
 
--- Tarantool's message for a duplicate key contains both rows, which can have private fields.
-local function message_of(err)
-    local is_duplicate = type(err) == 'cdata' and err.code == box.error.TUPLE_FOUND
-    return is_duplicate and 'two rows have the same value in a unique index' or tostring(err)
-end
-
--- Returns the message of a failure, or nil. Until the retry is due, returns the last one without running `step`.
+-- Returns the message of a failure, orders.DEFERRED, or nil. Until the retry is due, returns the last one without running `step`.
 local function attempt(name, step)
     local last, started_at = failed[name], fiber.clock()
     if last ~= nil and started_at < last.due_at then
@@ -27,13 +23,15 @@ local function attempt(name, step)
     local term = leadership.term()
     local done, result = pcall(step)
     fiber.testcancel()
-    if not done then
+    if rawequal(result, orders.DEFERRED) then
+        return result
+    elseif not done then
         box.rollback()
         -- A failover is no failure of the step, also if this node has been elected again.
         if not leadership.may_write() or leadership.term() ~= term then
             error(result, 0)
         end
-        result = message_of(result)
+        result = failures.describe(result)
     end
     local now = fiber.clock()
     failed[name] = result and {message = result, due_at = now + math.max(INTERVAL, BACKOFF_FACTOR * (now - started_at))}
@@ -42,8 +40,12 @@ end
 
 -- Runs `step`, which fails by returning a message or raising an error, and adds that problem of the space or its field
 -- `number` to `found`. Returns true if there is none. Raises an error if this node no longer leads.
+-- Returns false and true if the step is left to a rebuild.
 function attempts.run(found, space, number, name, step)
     local message = attempt(('%s %s %s'):format(name, space.name, number or ''), step)
+    if message == orders.DEFERRED then
+        return false, true
+    end
     found[#found + 1] = message and problems.new(space, number, message)
     return message == nil
 end

@@ -87,6 +87,7 @@ function field_alterations.plan_nullability(space, field, add_step)
             number = field.number,
             work = 'pause',
             text = 'require a value',
+            checks_format = true,
             refuses_older_gateways = true,
             find_obstacle = function() return find_missing_values(space, field) end,
             run = function() set_nullable(space, field.number, false) end,
@@ -117,8 +118,9 @@ function field_alterations.plan_incompatible_type(space, field, add_step)
     add_step({
         stage = agreement.NODES_AGREE,
         number = field.number,
-        work = 'scan',
+        work = 'pause',
         text = 'store it as ' .. field.type_name,
+        checks_format = true,
         refuses_older_gateways = true,
         find_obstacle = function() return find_remaining_values(space, field) end,
         run = function() replace_type(space, field) end,

@@ -8,6 +8,7 @@ local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
+local orders = require('records.rebuild.orders')
 local row_samples = require('records.storage.row_samples')
 local survey = require('records.sharding.survey')
 local type_constraint = require('records.values.type_constraint')
@@ -45,7 +46,8 @@ end
 ---@return string? obstacle The reason for false. Nil for a small space and on Tarantool 2.6, which never get checked fields.
 function format_changes.can_add_checked(space)
     local is_tarantool_3 = leadership.has_synchronous_spaces()
-    if not is_tarantool_3 or not write_pause.has_many_rows(space) then
+    local is_large = write_pause.has_many_rows(space) or orders.is_large_here(space)
+    if not is_tarantool_3 or not is_large then
         return false, nil
     elseif not all_nodes_know_checked_types() then
         return false, 'a node is unreachable, or older than version 0.6'
@@ -151,18 +153,42 @@ local function read_definition(space)
     return msgpack.encode(box.space._space:get(space.id))
 end
 
---- Gives a declared space a format. Raises the errors of storage/write_pause.lua.
+-- Returns the entries of a format that need a check of all rows, by their positions.
+local function find_entries_to_check(space, format, can_add_checked)
+    local stored_format = space:format()
+    local found = {}
+    for number, entry in ipairs(format) do
+        if needs_row_check(entry, stored_format[number], can_add_checked) then
+            found[number] = entry
+        end
+    end
+    return found
+end
+
+--- Gives a declared space a format. Raises the errors of storage/write_pause.lua and rebuild/orders.lua.
 ---@param space table A space of Tarantool.
 ---@param format table[] An edited result of formats.read(), which has the real types.
 function format_changes.apply(space, format)
     local definition = read_definition(space)
-    local has_new_fields = #format > #space:format()
-    local can_add_checked = has_new_fields and format_changes.can_add_checked(space)
-    -- can_add_checked() yields, so `format` can be outdated by now.
-    if read_definition(space) ~= definition then
-        error('another leader has changed its format meanwhile', 0)
+    local first_new = #space:format() + 1
+    local has_new_fields = format[first_new] ~= nil
+    local can_add_checked = has_new_fields and not orders.has_entry(space.name, first_new) and format_changes.can_add_checked(space)
+    local function store()
+        -- The choice of the way yields, so `format` can be outdated by now.
+        if read_definition(space) ~= definition then
+            error('another leader has changed its format meanwhile', 0)
+        end
+        pause_and_store_format(space, format, choose_checked(space, format, can_add_checked))
     end
-    pause_and_store_format(space, format, choose_checked(space, format, can_add_checked))
+
+    local entries = find_entries_to_check(space, format, can_add_checked)
+    if next(entries) == nil then
+        store()
+    else
+        -- A format has no gaps, so the new fields are added together.
+        table.move(format, first_new, #format, first_new, entries)
+        orders.build(space, {entries = entries}, store)
+    end
 end
 
 --- True if the checked fields of a space have so many values that their constraints would slow down the build of an index too much.
@@ -190,11 +216,8 @@ function format_changes.delays_indexes(space)
     return values_per_row * space:len() > MAX_CHECKED_VALUES
 end
 
---- Builds an index, and gives checked fields their real types where that is free or pays off.
----@param space table A space of Tarantool.
----@param name string
----@param options table The options of Tarantool's create_index().
-function format_changes.create_index(space, name, options)
+-- Also gives checked fields their real types, where that is free or pays off.
+local function build_index_directly(space, name, options)
     if format_changes.delays_indexes(space) then
         local no_checked_fields = {}
         pause_and_store_format(space, formats.read(space.name), no_checked_fields)
@@ -210,6 +233,13 @@ function format_changes.create_index(space, name, options)
             return
         end
     end
+end
+
+--- Builds an index. Raises the errors of storage/write_pause.lua and rebuild/orders.lua.
+---@param space table A space of Tarantool.
+---@param index IndexChange
+function format_changes.create_index(space, index)
+    orders.build(space, {index = index}, function() build_index_directly(space, index.name, index.options) end)
 end
 
 return format_changes

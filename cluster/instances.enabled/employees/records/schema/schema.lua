@@ -16,11 +16,13 @@ local leadership = require('replicaset.leadership')
 local log = require('log')
 local members = require('replicaset.members')
 local migrations = require('records.schema.migrations')
+local orders = require('records.rebuild.orders')
 local outcomes = require('records.storage.outcomes')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local public_role = require('records.schema.public_role')
 local readiness = require('replicaset.readiness')
+local rebuild = require('records.rebuild.rebuild')
 local recorder = require('records.changes.recorder')
 local shard = require('records.sharding.shard')
 local space_drops = require('records.schema.space_drops')
@@ -235,7 +237,11 @@ local function restrict(own, found)
         -- A step can resolve a conflict of a type or of the key. If it cannot, that conflict is reported already.
         local is_fit = is_served or #catalog.conflicts(space, true) == 0 or catalog.has_other_key(space)
         for _, step in ipairs(is_fit and alter(declared, stage, is_served and found or {}) or {}) do
-            table.insert(left, {stage = step.stage, text = ('%s: %s'):format(declared.name, step.text), has_failed = step.has_failed})
+            local text = ('%s: %s'):format(declared.name, step.text)
+            table.insert(left, {stage = step.stage, text = text, has_failed = step.has_failed})
+            if step.checks_format and step.stage > stage and not step.is_deferred then
+                orders.expect_more(space.name)
+            end
         end
     end
     return left, stage, binding.schema_version() ~= version
@@ -255,6 +261,7 @@ local function ensure_spaces(on_served, found, ensure_again)
     local parsed, term = spaces.parsed, leadership.term()
     local own, is_complete = own_spaces(), true
     vinyl_writes.ensure(spaces.declared())
+    orders.begin_pass()
     for declared in each_with_pause(own) do
         is_complete = add_to(declared, found) and is_complete
     end
@@ -272,6 +279,10 @@ local function ensure_spaces(on_served, found, ensure_again)
     end
     if parsed ~= spaces.parsed then
         return false, false
+    end
+    for _, name in ipairs(rebuild.settle(ensure_again)) do
+        table.insert(left, {stage = agreement.AT_ONCE, text = name .. ': rebuild the space'})
+        is_complete = false
     end
     local is_released = is_complete and stage == agreement.ALL_AGREE and not has_changed
     local removals = space_drops.find_pending()

@@ -17,6 +17,7 @@ local internal_spaces = require('records.storage.internal_spaces')
 local layout = require('records.catalog.layout')
 local leadership = require('replicaset.leadership')
 local lowercase_alterations = require('records.schema.lowercase_alterations')
+local orders = require('records.rebuild.orders')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
@@ -39,7 +40,11 @@ local function ensure_index(space, wanted)
         return
     end
     local parts, format = {}, formats.read(space.name)
+    local defaults = {}
     for i, number in ipairs(wanted.numbers) do
+        if space.fields[number].has_default and not space.fields[number].is_key then
+            defaults[number] = stamps.choose_default(space.fields[number])
+        end
         parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable, collation = space.fields[number].collation}
     end
     local options = {parts = parts}
@@ -47,7 +52,7 @@ local function ensure_index(space, wanted)
         -- See catalog/time_hints.lua.
         options.hint = false
     end
-    format_changes.create_index(existing, wanted.name, options)
+    format_changes.create_index(existing, {name = wanted.name, options = options, defaults = defaults, is_optional = wanted.is_optional})
 end
 
 local function fill_default(space, field)
@@ -81,8 +86,11 @@ local function ensure_composite_index(space, fields)
     if #fields == 1 or layout.find_index(existing, wanted) ~= nil then
         return
     end
-    for _, field in ipairs(fields) do
-        backfill.default(space, field)
+    -- A rebuild stores the defaults by itself.
+    if not orders.chooses_rebuild(existing) then
+        for _, field in ipairs(fields) do
+            backfill.default(space, field)
+        end
     end
     ensure_index(space, wanted)
 end
@@ -209,11 +217,24 @@ local function ensure_unique(space, fields)
     if sorted == nil or layout.find_index(existing, wanted) ~= nil then
         return nil
     end
-    local message = contradictions.in_unique(space, fields, sorted)
+    local message
+    if not orders.has_index(space.name, wanted.name) then
+        message = contradictions.in_unique(space, fields, sorted)
+    end
     if message == nil then
         ensure_index(space, wanted)
     end
     return message
+end
+
+-- The search for duplicates needs the sort index. If a rebuild makes that index, it tries the unique index in the same pass.
+local function order_unique_with_sort_index(space, fields)
+    local sorted = layout.sort_index(space, fields)
+    if layout.find_index(box.space[space.name], sorted) == nil and orders.has_index(space.name, sorted.name) then
+        local wanted = layout.unique_index(fields)
+        wanted.is_optional = true
+        ensure_index(space, wanted)
+    end
 end
 
 -- A unique index would go on rejecting texts that differ only in case. Other indexes stay: older versions and running reads use them.
@@ -273,9 +294,11 @@ local function make_movable(declared)
     end
     if existing.index[vshard.index_name()] == nil then
         local space = rebound(declared)
-        backfill.buckets(space)
+        if not orders.has_index(space.name, vshard.index_name()) then
+            backfill.buckets(space)
+        end
         local parts = {{field = space.bucket_number, type = 'unsigned', is_nullable = false}}
-        format_changes.create_index(existing, vshard.index_name(), {unique = false, parts = parts})
+        format_changes.create_index(existing, {name = vshard.index_name(), options = {unique = false, parts = parts}})
     end
 end
 
@@ -295,6 +318,9 @@ function space_schema.ensure(declared, found)
     if is_created and complete_fields(space, found) then
         for i, fields in ipairs(space.sorted_by) do
             attempts.run(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
+        end
+        for i, fields in ipairs(space.unique) do
+            attempts.run(found, space, fields[1].number, 'order ' .. i, function() order_unique_with_sort_index(space, fields) end)
         end
         attempts.run(found, space, nil, 'collation', function() switch_collations(space) end)
         if not is_sharded(space) or attempts.run(found, space, nil, 'buckets', function() make_movable(declared) end) then

@@ -18,9 +18,9 @@ local POLL_INTERVAL = 0.02
 local SHORT_PAUSE = 0.001
 -- Followers change a space with fewer rows in less than 0.1 s, so their acknowledgements are not delayed for long.
 local MANY_ROWS = 20000
-local TOO_LONG = 'its index or format takes longer than writes can wait (%d s); it will be complete when no client writes for long enough'
+local TOO_LONG = 'its index or format takes longer than writes can wait (%d s), and can be completed only while no client writes'
 
-local write_pause = {LIMIT = LIMIT}
+local write_pause = {LIMIT = LIMIT, MANY_ROWS = MANY_ROWS}
 
 --- True if a space of Tarantool exists, and has at least MANY_ROWS rows.
 function write_pause.has_many_rows(space)

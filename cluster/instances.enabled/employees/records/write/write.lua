@@ -3,6 +3,7 @@
 -- finished request therefore changes nothing.
 local attempts = require('records.write.attempts')
 local authors = require('records.values.authors')
+local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local dry_runs = require('records.write.dry_runs')
@@ -111,6 +112,7 @@ local function serve(request, options, hash, author, extras)
     if extras.closes_run ~= nil then
         open_runs.close(extras.closes_run)
     end
+    local schema_version = binding.schema_version()
     local step, refusal = validation.parse(parse, request, options, hash)
     if refusal ~= nil then
         return refusal
@@ -157,6 +159,10 @@ local function serve(request, options, hash, author, extras)
         return mode.apply(write)
     end
     local reply = write.targets and placement.run(request, write, mode.run, attempts.find_stored_reply) or mode.run(write)
+    if reply.status == 'not_applied' and reply.code == 'NODE_FAILURE' and binding.schema_version() ~= schema_version then
+        -- The write has waited since it was parsed, and a rebuild can have replaced its indexes.
+        return not_applied('TRY_AGAIN', 'The schema has changed during the write')
+    end
     reply.sender = nil
     if reply.status == 'ok' then
         reply.columns = step.columns

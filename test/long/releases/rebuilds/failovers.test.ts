@@ -1,0 +1,58 @@
+import { describe, expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { needs } from '../../../support/needs.js';
+import { waitForLinks } from '../../../support/replication.js';
+import { patience } from '../project.js';
+import { books, useRebuiltProject } from './rebuilt-project.js';
+
+/** Adds a value to the first row of the copy alone, which a new copy would lack. */
+const markCopy = `box.space['records.rebuild']:update(1, {{'=', 'code', 'marked'}})`;
+const isMarked = `return box.space.books:get(1).code == 'marked'`;
+
+describe('a rebuild on one node', needs('Tarantool 3'), () => {
+  const { beginRelease, cluster, lua } = useRebuiltProject({ names: ['a1'] });
+
+  test('starts over after a leader that has not mirrored its writes', async () => {
+    const { complete } = await beginRelease(books({ pages: { index: true } }));
+    await lua(markCopy);
+    await lua(`box.space._schema:update('records_rebuild', {{'-', '[2].term', 2}})`);
+    await complete();
+    expect(await lua(isMarked)).toBe(false);
+  });
+
+  test('continues after a restart', async () => {
+    const { complete } = await beginRelease(books({ title: { index: true } }));
+    await lua(markCopy);
+    await cluster().kill('a1');
+    await cluster().restart('a1');
+    await cluster().waitForLeader();
+    await complete();
+    expect(await lua(isMarked)).toBe(true);
+  });
+});
+
+describe('a rebuild on three nodes', needs('Tarantool 3'), () => {
+  const { beginRelease, cluster, lua, plan, send } = useRebuiltProject({});
+
+  test('has the first write of the next leader, also on the killed leader', async () => {
+    const { complete } = await beginRelease(books({ title: { index: true } }));
+    const killed = await cluster().waitForLeader();
+    await cluster().kill(killed);
+    await send('mutation { updateBook(input: { id: 1, title: "After the kill" }) { bookmark } }');
+    await cluster().restart(killed);
+    await waitForLinks(cluster());
+    await complete();
+
+    const findTitle = `local index = box.space.books.index.title return index and index:count('After the kill') == 1`;
+    expect(await lua(findTitle)).toBe(true);
+    await waitFor('the killed leader has the index', () => cluster().evaluate(killed, findTitle), patience);
+  });
+
+  test('is not planned beside an older node', async () => {
+    for (const name of cluster().names)
+      await cluster().evaluate(name, `box.broadcast('records.rebuild_memory', nil)`);
+    const { output } = await plan(books({ code: { index: true } }));
+    expect(output).toContain('a node is older than version 0.8; upgrade it first');
+    expect(output).toMatch(/build the index code +writes wait/);
+  });
+});

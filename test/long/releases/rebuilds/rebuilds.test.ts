@@ -1,0 +1,166 @@
+import { describe, expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { needs } from '../../../support/needs.js';
+import { patience } from '../project.js';
+import { books, holdCopiers, rowCount, useRebuiltProject } from './rebuilt-project.js';
+
+/* Each test continues the one before. */
+
+const copyName = 'records.rebuild';
+
+describe('a rebuild', needs('Tarantool 3'), () => {
+  const project = useRebuiltProject({ names: ['a1'] });
+  const { beginRelease, cluster, command, listIndexes, lua, plan, readId, readRows, release, save, send } =
+    project;
+  const update = (input: string) => send(`mutation { updateBook(input: { ${input} }) { bookmark } }`);
+  const add = `mutation { addBook(input: { title: "Atlas", code: "CODE", pages: 1 }) { book { id } } }`;
+
+  test('makes several changes in one pass, with the writes meanwhile, and changes nothing else', async () => {
+    await lua(
+      `box.schema.user.create('other') box.schema.user.grant('other', 'read,write', 'space', 'books')`,
+    );
+    const { complete } = await beginRelease(
+      books({
+        title: { index: true, collation: 'unicode_ci' },
+        code: { unique: true },
+        pages: { is_nullable: false },
+      }),
+    );
+    const copyId = await readId(copyName);
+    await update('id: 1, title: "Copied before"');
+    await update(`id: ${rowCount}, title: "Copied later"`);
+    await send(add.replace('CODE', 'N1'));
+    await lua(
+      `box.session.su('other', box.atomic, function() box.space.books:delete(2) box.space.books:delete(2400) end)`,
+    );
+    await lua('box.begin() box.space.books:delete(3) box.rollback()');
+    expect((await command('check')).output).toMatch(/a1 is rebuilding books: [\d,]+ of 2,499 rows/);
+    const readBookkeeping = () =>
+      lua(`local words = require('records.catalog.word_indexes').all().books[1]
+        return {words.space.id, words.name, require('records.changes.recorder').last_number('books')}`);
+    const before = [await readRows(), await readBookkeeping()];
+
+    expect(await complete()).toMatch(/rebuild the space +writes go on: 2,500 rows/);
+
+    expect(await readId()).toBe(copyId);
+    expect([await readRows(), await readBookkeeping()]).toEqual(before);
+    expect(await listIndexes()).toEqual(['id', 'title:ci', 'code', 'code_unique']);
+    expect(await lua(`return (pcall(box.space.books.replace, box.space.books, {1, 'A', 'B'}))`)).toBe(false);
+    expect(await lua(`return box.session.su('other', box.space.books.get, box.space.books, 3) ~= nil`)).toBe(
+      true,
+    );
+    expect(await send(add.replace('CODE', 'N2'))).toEqual({
+      addBook: { book: { id: String(rowCount + 2) } },
+    });
+    expect(await readBookkeeping()).not.toEqual(before[1]);
+    expect(await send('{ books(filter: { search: "atlas" }) { totalCount } }')).toEqual({
+      books: { totalCount: 2 },
+    });
+  });
+
+  test('lets clients write duplicates of a new unique key, and reports them', async () => {
+    const { resume } = await beginRelease(books({ pages: { unique: true } }));
+    await lua(
+      `box.atomic(function() for id = 5, 150 do box.space.books:update(id, {{'=', 'pages', 1}}) end end)`,
+    );
+    const rows = await readRows();
+
+    expect((await resume()).output).toContain('pages is unique, but');
+
+    expect(await readRows()).toBe(rows);
+    expect(await lua(`return box.space._schema:count('records_failed_builds')`)).toBe(0);
+    expect(await listIndexes()).toEqual(['id', 'pages']);
+  });
+
+  test('stores the default of a new indexed field, also in rows that are written meanwhile', async () => {
+    const { complete } = await beginRelease(
+      books({ weight: { default: 1, index: true } }, 'note:string? weight:double'),
+    );
+    await lua(`box.space.books:replace({1, 'Short', 'C1'})`);
+    expect(await lua('return box.space[...].index.weight:min().weight', copyName)).toBe(1);
+    await complete();
+    expect(await lua('return box.space.books.index.weight:count(1)')).toBe(rowCount);
+  });
+
+  test('gives an empty field another type', async () => {
+    const formerId = await readId();
+    await release(books({}, 'note:boolean?'));
+    await update('id: 1, note: true, pages: 1');
+    expect(await readId()).not.toBe(formerId);
+  });
+
+  test('is canceled by the former file', async () => {
+    const formerId = await readId();
+    await holdCopiers(cluster());
+    await save(books({ code: { index: true } }));
+    await lua(`require('config'):reload()`);
+    await waitFor('the copy exists', () => readId(copyName), patience);
+
+    await release(books());
+
+    expect([await readId(), await readId(copyName)]).toEqual([formerId, false]);
+  });
+
+  test('gives way when the memory fills, and only a release repeats it', async () => {
+    const { resume } = await beginRelease(books({ code: { index: true } }));
+    await lua(`local ballast = box.schema.space.create('ballast', {type = 'temporary'})
+      ballast:create_index('id')
+      local filling = ('x'):rep(500000)
+      while not require('records.rebuild.memory').is_short() do
+        ballast:insert({ballast:len(), filling})
+        require('fiber').yield()
+      end`);
+    const { code, output } = await resume();
+    expect([code, await readId(copyName)]).toEqual([1, false]);
+    expect(output).toContain('its rebuild has stopped: memtx.memory is nearly full');
+    await update('id: 1, title: "Still writable"');
+    expect((await command('plan')).output).toMatch(/a copy of 1 MB does not fit; raise memtx.memory to \d+/);
+
+    // The ballast is temporary.
+    await cluster().kill('a1');
+    await cluster().restart('a1');
+    await waitFor(
+      'the schema is checked',
+      () => lua(`return require('records.schema.schema').is_ensured()`),
+      patience,
+    );
+    expect(await listIndexes()).toEqual(['id']);
+    await release(books({ code: { index: true } }));
+    expect(await listIndexes()).toEqual(['id', 'code']);
+  });
+
+  test('stops at a row without a newly required value, whose write succeeds', async () => {
+    const { resume } = await beginRelease(books({ pages: { is_nullable: false } }));
+    await update('id: 1, pages: null');
+    const { code, output } = await resume();
+    expect(code).toBe(1);
+    expect(output).toContain('pages');
+    expect(await send('{ book(id: 1) { pages } }')).toEqual({ book: { pages: null } });
+    await release(books());
+  });
+
+  test('is left out, with the reason, if it would lose a foreign key or a trigger', async () => {
+    const indexed = books({ title: { index: true } });
+    await lua(
+      `box.schema.space.create('loans', {format = {{'book', 'unsigned', foreign_key = {space = 'books', field = 'id'}}}})`,
+    );
+    expect((await plan(indexed)).output).toContain('a copy would lose a foreign key of loans');
+    await lua(`box.space.loans:drop() box.space.books:on_replace(function() end, nil, 'other')`);
+    const formerId = await readId();
+
+    expect(await release(indexed)).toContain('a copy would lose a trigger of another program');
+
+    expect([await readId(), await listIndexes()]).toEqual([formerId, ['id', 'title']]);
+    await lua(`box.space.books:on_replace(nil, nil, 'other')`);
+  });
+
+  test('brings no row back after a truncation', async () => {
+    const { complete } = await beginRelease(books({ code: { index: true } }));
+    await lua(`box.atomic(function()
+      box.space.books:truncate()
+      for id = 2001, 3000 do box.space.books:insert({id, '', 'C'}) end
+    end)`);
+    await complete();
+    expect(await lua('return box.space.books.index.code:len()')).toBe(1_000);
+  });
+});
