@@ -15,7 +15,7 @@ describe('a rebuild on one node', needs('Tarantool 3'), () => {
   test('starts over after a leader that has not mirrored its writes', async () => {
     const { complete } = await beginRelease(books({ pages: { index: true } }));
     await lua(markCopy);
-    await lua(`box.space._schema:update('records_rebuild', {{'-', '[2].term', 2}})`);
+    await lua(`box.space['records.rebuild_state']:update(1, {{'-', '[2].term', 2}})`);
     await complete();
     expect(await lua(isMarked)).toBe(false);
   });

@@ -21,8 +21,9 @@ local copy = {NAME = 'records.rebuild'}
 ---@field is_at_end boolean? True once no row was left behind that key.
 ---@field missed_keys table[] The primary keys of written rows that the copy has refused.
 
--- Of a row in _schema: {STATE_KEY, CopyState}.
-local STATE_KEY = 'records_rebuild'
+-- Exists as long as the copy, and has one row: {STATE_KEY, CopyState}. The trigger of mirror.lua could not write to _schema.
+local STATE_SPACE = 'records.rebuild_state'
+local STATE_KEY = 1
 
 --- Returns nil if there is no copy.
 ---@return CopyDefinition?
@@ -51,18 +52,29 @@ end
 
 ---@return CopyState?
 function copy.read_state()
-    local row = box.space._schema:get(STATE_KEY)
+    local space = box.space[STATE_SPACE]
+    local row = space and space:get(STATE_KEY)
     return row and row[2]
 end
 
 ---@param state CopyState
 function copy.write_state(state)
-    box.space._schema:replace({STATE_KEY, state})
+    box.space[STATE_SPACE]:replace({STATE_KEY, state})
 end
 
---- Needs no free memory.
-function copy.delete_state()
-    box.space._schema:delete(STATE_KEY)
+--- Records that the copy has missed a write. Needs no free memory.
+function copy.clear_state()
+    box.space[STATE_SPACE]:delete(STATE_KEY)
+end
+
+---@param term integer
+function copy.create_state(term)
+    box.schema.space.create(STATE_SPACE, {is_sync = true}):create_index('id')
+    copy.write_state({term = term, row_count = 0, missed_keys = {}})
+end
+
+function copy.drop_state()
+    box.space[STATE_SPACE]:drop()
 end
 
 local function fill_in(row, number, value)
@@ -94,7 +106,7 @@ end
 function copy.drop()
     if box.space[copy.NAME] ~= nil then
         box.space[copy.NAME]:drop()
-        copy.delete_state()
+        copy.drop_state()
     end
 end
 

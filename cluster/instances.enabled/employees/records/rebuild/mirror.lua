@@ -42,7 +42,7 @@ local function create_observer(definition)
         -- The copy is gone while its swap or drop waits for the quorum. A rollback of that also rolls back this write.
         if box.space[copy.NAME] ~= nil and not pcall(repeat_change, previous, row) then
             -- The memory is full.
-            copy.delete_state()
+            copy.clear_state()
         end
     end
 end

@@ -38,7 +38,7 @@ local function swap(order)
     if bucket_index ~= nil then
         bucket_index:rename(vshard.index_name())
     end
-    copy.delete_state()
+    copy.drop_state()
 end
 
 return swap

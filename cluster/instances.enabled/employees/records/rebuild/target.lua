@@ -91,7 +91,7 @@ function target.create_copy(order)
     for _, index in ipairs(order.indexes) do
         space:create_index(name_in_copy(index.name), index.options)
     end
-    copy.write_state({term = leadership.led_terms(), row_count = 0, missed_keys = {}})
+    copy.create_state((leadership.led_terms()))
 end
 
 return target
