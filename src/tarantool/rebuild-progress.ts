@@ -15,6 +15,6 @@ export type RebuildProgress = z.output<typeof rebuildProgressSchema>;
 /** Returns a text such as `rebuilding orders: 1,000 of 90,000 rows, about 4 s left`. */
 export function describeRebuild({ space, copied_rows, rows, seconds_left }: RebuildProgress): string {
   const text = `rebuilding ${space}: ${formatCount(copied_rows)} of ${formatQuantity(rows, 'row')}`;
-  if (seconds_left === undefined) return text;
+  if (seconds_left === undefined || seconds_left === 0) return text;
   return `${text}, about ${formatDuration(Math.ceil(seconds_left))} left`;
 }

@@ -73,7 +73,7 @@ function describeMemory(
     parts.push({ sizeMiB: overheadMiB.gatewayWithProxy, purpose: 'the gateway and the proxy' });
   parts.push({
     sizeMiB: limitMiB + overheadMiB.backup,
-    purpose: 'a backup, a restore or a new index, while it runs',
+    purpose: 'a backup or a restore, while it runs',
   });
 
   const totalMiB = parts.reduce((sum, { sizeMiB }) => sum + sizeMiB, 0);

@@ -147,6 +147,15 @@ describe('a large space that is not rebuilt', needs('Tarantool 3'), () => {
     expect(await lua(listTypes)).toEqual(['number', 'string', 'string']);
   });
 
+  test('a failed direct build is not repeated before the next release', async () => {
+    const buildTwice = `local count = 0
+      local function build() count = count + 1 error('too slow', 0) end
+      local orders = require('records.rebuild.orders')
+      pcall(orders.build, box.space.books, {}, build)
+      return {select(2, pcall(orders.build, box.space.books, {}, build)), count}`;
+    expect(await lua(buildTwice)).toEqual(['too slow. The next release tries again', 1]);
+  });
+
   test('values behind the last field are checked against a new one', async () => {
     await replace(`{2, 'Book', 1, 'B', 'Note', 5}`);
     const { output } = await plan(books(`${later} city:string?`, { note }));

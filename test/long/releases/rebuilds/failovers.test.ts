@@ -1,3 +1,4 @@
+// @module-tag before-release: in the gate, the generated lives and chaos kill the leader in each phase of a rebuild.
 import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { needs } from '../../../support/needs.js';
@@ -8,6 +9,17 @@ import { books, useRebuiltProject } from './rebuilt-project.js';
 /** Adds a value to the first row of the copy alone, which a new copy would lack. */
 const markCopy = `box.space['records.rebuild']:update(1, {{'=', 'code', 'marked'}})`;
 const isMarked = `return box.space.books:get(1).code == 'marked'`;
+
+/** Rolls the first swap back, and then changes a row. */
+const failFirstSwap = `
+  local leadership = require('replicaset.leadership')
+  local commit = leadership.commit
+  function leadership.commit(...)
+    if box.space.books.index.pages == nil or box.space.books:get(1).pages == 77777 then return commit(...) end
+    box.rollback()
+    box.space.books:update(1, {{'=', 'pages', 77777}})
+    box.error(box.error.SYNC_QUORUM_TIMEOUT)
+  end`;
 
 describe('a rebuild on one node', needs('Tarantool 3'), () => {
   const { beginRelease, cluster, lua } = useRebuiltProject({ names: ['a1'] });
@@ -46,6 +58,16 @@ describe('a rebuild on three nodes', needs('Tarantool 3'), () => {
     const findTitle = `local index = box.space.books.index.title return index and index:count('After the kill') == 1`;
     expect(await lua(findTitle)).toBe(true);
     await waitFor('the killed leader has the index', () => cluster().evaluate(killed, findTitle), patience);
+  });
+
+  test('is repeated if its swap is rolled back', async () => {
+    const { complete } = await beginRelease(books({ pages: { index: true } }));
+    for (const name of cluster().names) await cluster().evaluate(name, failFirstSwap);
+    await complete();
+    for (const name of cluster().names) {
+      const hasIndex = () => cluster().evaluate(name, 'return box.space.books.index.pages:count(77777) == 1');
+      await waitFor(`${name} has the write that followed the rollback`, hasIndex, patience);
+    }
   });
 
   test('is not planned beside an older node', async () => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { follow } from '../../../support/changes.js';
 import { needs } from '../../../support/needs.js';
 import { patience } from '../project.js';
 import { books, holdCopiers, rowCount, useRebuiltProject } from './rebuilt-project.js';
@@ -7,6 +8,7 @@ import { books, holdCopiers, rowCount, useRebuiltProject } from './rebuilt-proje
 /* Each test continues the one before. */
 
 const copyName = 'records.rebuild';
+const isMemoryShort = `require('records.rebuild.memory').is_short()`;
 
 describe('a rebuild', needs('Tarantool 3'), () => {
   const project = useRebuiltProject({ names: ['a1'] });
@@ -16,6 +18,7 @@ describe('a rebuild', needs('Tarantool 3'), () => {
   const add = `mutation { addBook(input: { title: "Atlas", code: "CODE", pages: 1 }) { book { id } } }`;
 
   test('makes several changes in one pass, with the writes meanwhile, and changes nothing else', async () => {
+    const changes = await follow([project.gateway()], { one: 'book', fields: 'id title' });
     await lua(
       `box.schema.user.create('other') box.schema.user.grant('other', 'read,write', 'space', 'books')`,
     );
@@ -52,7 +55,7 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     expect(await send(add.replace('CODE', 'N2'))).toEqual({
       addBook: { book: { id: String(rowCount + 2) } },
     });
-    expect(await readBookkeeping()).not.toEqual(before[1]);
+    expect(await changes.expectComplete()).toHaveLength(6);
     expect(await send('{ books(filter: { search: "atlas" }) { totalCount } }')).toEqual({
       books: { totalCount: 2 },
     });
@@ -84,15 +87,30 @@ describe('a rebuild', needs('Tarantool 3'), () => {
 
   test('gives an empty field another type', async () => {
     const formerId = await readId();
-    await release(books({}, 'note:boolean?'));
+    await release(books({ code: { unique: true } }, 'note:boolean?'));
     await update('id: 1, note: true, pages: 1');
     expect(await readId()).not.toBe(formerId);
+  });
+
+  test('does not fail a write that has waited since before the swap', async () => {
+    const { complete } = await beginRelease(books({ code: { unique: true }, title: { index: true } }));
+    await lua(`local attempts, id = require('records.write.attempts'), box.space.books.id
+      local wait = attempts.wait_for_turn
+      function attempts.wait_for_turn()
+        attempts.wait_for_turn = wait
+        rawset(_G, 'is_write_waiting', true)
+        while box.space.books.id == id do require('fiber').sleep(0.01) end
+      end`);
+    const updated = update('id: 1, code: "Late"');
+    await waitFor('the write waits', () => lua(`return rawget(_G, 'is_write_waiting')`));
+    await Promise.all([updated, complete()]);
+    expect(await lua(`return box.space.books.index.code_unique:get('Late').id`)).toBe(1);
   });
 
   test('is canceled by the former file', async () => {
     const formerId = await readId();
     await holdCopiers(cluster());
-    await save(books({ code: { index: true } }));
+    await save(books({ pages: { index: true } }));
     await lua(`require('config'):reload()`);
     await waitFor('the copy exists', () => readId(copyName), patience);
 
@@ -106,10 +124,15 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     await lua(`local ballast = box.schema.space.create('ballast', {type = 'temporary'})
       ballast:create_index('id')
       local filling = ('x'):rep(500000)
-      while not require('records.rebuild.memory').is_short() do
-        ballast:insert({ballast:len(), filling})
-        require('fiber').yield()
-      end`);
+      require('fiber').new(function()
+        while not ${isMemoryShort} do
+          ballast:insert({ballast:len(), filling})
+          require('fiber').yield()
+        end
+        -- The leader can free a little meanwhile.
+        for _ = 1, 10 do ballast:insert({ballast:len(), filling}) end
+      end)`);
+    await waitFor('the memory is nearly full', () => lua(`return ${isMemoryShort}`), patience);
     const { code, output } = await resume();
     expect([code, await readId(copyName)]).toEqual([1, false]);
     expect(output).toContain('its rebuild has stopped: memtx.memory is nearly full');

@@ -191,4 +191,10 @@ function buckets.moving()
     return marked.id ~= nil and marked.id == triggers.transaction_id() and marked.kind or nil
 end
 
+-- True while a bucket leaves or arrives.
+function buckets.are_moving()
+    local counts = buckets.is_on() and buckets.readable().counts or {}
+    return counts.readonly ~= nil or counts.sending ~= nil or counts.receiving ~= nil
+end
+
 return buckets

@@ -25,16 +25,6 @@ local log = require('log')
 
 local rebuild = {}
 
--- vshard would take the end of the dropped space for the end of the bucket that it sends or deletes.
-local function are_buckets_at_rest()
-    for state in pairs(buckets.is_on() and buckets.readable().counts or {}) do
-        if state ~= 'active' and state ~= 'pinned' then
-            return false
-        end
-    end
-    return true
-end
-
 ---@param order RebuildOrder
 local function start(order)
     log.info('Rebuilding %s', order.space_name)
@@ -81,7 +71,8 @@ local function advance(order, ensure_again)
         if not should_postpone_start(order) then
             copier.attempt(order.space_name, function() start(order) end)
         end
-    elseif copier.is_complete() and are_buckets_at_rest() then
+    -- vshard would take the end of the dropped space for the end of the bucket that it sends. No further move begins meanwhile.
+    elseif copier.is_complete() and not buckets.are_moving() then
         copier.attempt(order.space_name, function() finish(order) end)
         ensure_again()
     end

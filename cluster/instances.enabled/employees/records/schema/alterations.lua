@@ -9,6 +9,7 @@ local backfill = require('records.storage.backfill')
 local binding = require('records.catalog.binding')
 local collated_fields = require('records.catalog.collated_fields')
 local contradictions = require('records.schema.contradictions')
+local fibers = require('replicaset.fibers')
 local field_alterations = require('records.schema.field_alterations')
 local field_copies = require('records.schema.field_copies')
 local field_edits = require('records.schema.field_edits')
@@ -144,29 +145,27 @@ local function plan_erasure(space, field, add_step)
     end
 end
 
--- Returns a message that names the rows in which the namesake of a field has a value other than its default, or nil.
-local function find_namesake_values(space, field)
+-- Returns a function that is true for a row in which the namesake of a field has a value other than its default.
+local function create_namesake_test(space, field)
     local namesake = space.fields[field.namesake]
     local function encode_value(row)
         return values.key_of({namesake}, row)
     end
     local encoded_default = namesake.implied ~= nil and encode_value({[namesake.number] = namesake.implied})
-
-    local row_names = contradictions.find_rows(space, function(row)
+    return function(row)
         return row[namesake.number] ~= nil and encode_value(row) ~= encoded_default
-    end)
+    end
+end
+
+-- Returns a message that names those rows, or nil.
+local function find_namesake_values(space, field)
+    local row_names = contradictions.find_rows(space, create_namesake_test(space, field))
     local text = '%s has values of its own in %s. Clear them; or erase them by a release without %s and with "removed: [%s]", then rename'
     return row_names and text:format(field.name, row_names, field.name, field.name)
 end
 
 -- Removes the namesake of a field, and gives its name to the field. Writes must be paused.
 local function take_name_from_namesake(space, field)
-    -- A write can have added a value between the first check and the pause.
-    local obstacle = find_namesake_values(space, field)
-    if obstacle ~= nil then
-        error(obstacle, 0)
-    end
-
     local format = formats.read(space.name)
     local namesake_entry = format[field.namesake]
     mark_removed(namesake_entry, field.namesake)
@@ -178,16 +177,40 @@ local function take_name_from_namesake(space, field)
     format_changes.apply_in_pause(box.space[space.name], format)
 end
 
+-- A write can add a value behind any scan. A trigger notices that, because a large space cannot be read while writes are paused.
+local function drop_namesake_if_empty(space, field)
+    local stored_space = box.space[space.name]
+    local has_value = create_namesake_test(space, field)
+    local has_new_value = false
+    local function watch(_, row)
+        has_new_value = has_new_value or (row ~= nil and has_value(row))
+    end
+
+    local function scan_and_drop()
+        -- Storing the same format ends the transactions that the trigger has not seen.
+        format_changes.apply(stored_space, formats.read(space.name))
+        local obstacle = find_namesake_values(space, field)
+        write_pause.alter(space.name, function()
+            if obstacle ~= nil or has_new_value then
+                error(obstacle or ('%s has values of its own'):format(field.name), 0)
+            end
+            take_name_from_namesake(space, field)
+        end)
+    end
+    stored_space:on_replace(watch)
+    fibers.finally(function() stored_space:on_replace(nil, watch) end, scan_and_drop)
+end
+
 local function plan_namesake_field_drop(space, field, add_step)
     add_step({
         stage = agreement.NODES_AGREE,
         number = field.number,
-        work = 'pause',
+        work = 'scan',
         text = 'drop the empty field ' .. field.name,
         find_obstacle = function() return find_namesake_values(space, field) end,
         run = function()
             field_edits.drop_indexes(space, field.namesake)
-            write_pause.alter(space.name, function() take_name_from_namesake(space, field) end)
+            drop_namesake_if_empty(space, field)
         end,
     })
 end

@@ -29,15 +29,6 @@ function space_drops.find_pending()
     return removed_spaces.match(own_file.removed_spaces, own_file.given)
 end
 
--- No move begins while a step remains. But an earlier move could bring outcomes and tasks that the erasure misses.
-local function are_buckets_moving()
-    if not buckets.is_on() then
-        return false
-    end
-    local counts = buckets.readable().counts
-    return counts.sending ~= nil or counts.receiving ~= nil
-end
-
 -- Tarantool also revokes the privileges on the space, and frees its rows in the background.
 ---@param space RemovedSpace
 local function drop_with_marks(space)
@@ -56,7 +47,8 @@ end
 ---@param is_agreed fun(): boolean
 ---@return string?
 local function drop(space, is_agreed)
-    if are_buckets_moving() then
+    -- No move begins while a step remains. But an earlier move could bring outcomes and tasks that the erasure misses.
+    if buckets.are_moving() then
         return 'buckets are moving; the leader drops the space when they have arrived'
     end
     log.info('Dropping %s', space.declared_name)
