@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckVerdict } from '../admin/checks/findings.js';
 import { checkOptions } from '../admin/checks/option-checks.js';
 import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
@@ -8,7 +9,7 @@ import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
 import { OperatorError } from '../base/errors.js';
-import { showReportedProgress } from '../base/terminal.js';
+import { showReportedProgress, type Terminal } from '../base/terminal.js';
 import { closedToVisitorsWarning } from '../config/access-mode.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
@@ -36,6 +37,9 @@ interface ProjectReport extends ReleasedCode {
   readonly hasOperations: boolean;
   readonly tasks: readonly TaskKind[];
 }
+
+/** Without large spaces, a plan takes less than this time, also on a busy host. */
+const silentPlanningMs = 5_000;
 
 type ReleaseOutcome = Awaited<ReturnType<Release['finish']>>;
 
@@ -125,10 +129,11 @@ function runWithPrintedPlan(
     const project = await readOrReport(() => inspectProject(connection.configuration));
     if (project === null) return exitCodes.invalidUsage;
 
-    const planOfLeaders = await planRelease(nodes, cluster, {
+    const planning = planRelease(nodes, cluster, {
       testsAllConstraints: args.has('--all-constraints'),
       code: project,
     });
+    const planOfLeaders = await showProgressIfSlow(terminal, planning);
     if (args.has('--positions')) {
       terminal.say(renderLayouts(planOfLeaders));
       return exitCodes.success;
@@ -145,6 +150,12 @@ function runWithPrintedPlan(
     terminal.say(renderPlan(plan, { breaks, paint: terminal.paint }));
     return command(plan, { ...session, nodes });
   });
+}
+
+/** The leaders can need minutes to compare millions of rows with the file. */
+async function showProgressIfSlow(terminal: Terminal, planning: Promise<ReleasePlan>): Promise<ReleasePlan> {
+  const quickPlan = await Promise.race([planning, delay(silentPlanningMs, null, { ref: false })]);
+  return quickPlan ?? terminal.showProgress('Checking the stored rows', planning);
 }
 
 /** Loads the project as a gateway would. Rejects with OperatorError for a mistake that would keep the gateways from switching. */

@@ -1,6 +1,5 @@
 import { z } from 'zod';
 import { formatDuration } from '../base/format-duration.js';
-import { formatCount, formatQuantity } from '../base/quantities.js';
 
 /** How far a leader has rebuilt a space: records/rebuild/progress.lua. */
 export const rebuildProgressSchema = z.object({
@@ -12,9 +11,10 @@ export const rebuildProgressSchema = z.object({
 });
 export type RebuildProgress = z.output<typeof rebuildProgressSchema>;
 
-/** Returns a text such as `rebuilding orders: 1,000 of 90,000 rows, about 4 s left`. */
+/** Returns a text such as `rebuilding orders: 34 %, about 4 s left`. */
 export function describeRebuild({ space, copied_rows, rows, seconds_left }: RebuildProgress): string {
-  const text = `rebuilding ${space}: ${formatCount(copied_rows)} of ${formatQuantity(rows, 'row')}`;
+  const percent = Math.floor((100 * copied_rows) / Math.max(1, rows));
+  const text = `rebuilding ${space}: ${percent} %`;
   if (seconds_left === undefined || seconds_left === 0) return text;
   return `${text}, about ${formatDuration(Math.ceil(seconds_left))} left`;
 }

@@ -37,7 +37,7 @@ describe('a rebuild', needs('Tarantool 3'), () => {
       `box.session.su('other', box.atomic, function() box.space.books:delete(2) box.space.books:delete(2400) end)`,
     );
     await lua('box.begin() box.space.books:delete(3) box.rollback()');
-    expect((await command('check')).output).toMatch(/a1 is rebuilding books: [\d,]+ of 2,499 rows/);
+    expect((await command('check')).output).toMatch(/a1 is rebuilding books: \d\d? %/);
     const readBookkeeping = () =>
       lua(`local words = require('records.catalog.word_indexes').all().books[1]
         return {words.space.id, words.name, require('records.changes.recorder').last_number('books')}`);

@@ -12,6 +12,7 @@ local make_plan = require('records.operator.plan')
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
+local rebuild = require('records.rebuild.rebuild')
 local rebuild_progress = require('records.rebuild.progress')
 local row_progress = require('records.storage.row_progress')
 local schema = require('records.schema.schema')
@@ -26,14 +27,14 @@ local TIMEOUT_SECONDS = 20
 
 local release = {}
 
-release.plan = steps.on_leader(make_plan)
-release.read_values = steps.on_leader(value_pages.read)
+release.plan = steps.on_leader(function(...) return rebuild.scan_between_swaps(make_plan, ...) end)
+release.read_values = steps.on_leader(function(...) return rebuild.scan_between_swaps(value_pages.read, ...) end)
 
 -- Takes {spaces, access, removed_spaces} of a config.yaml, and `tests_all`: true to test the stored rows against old constraints too.
 -- `settings` are those of operator/build_plan.lua.
 -- The argument of `release.plan` is fixed by the commands of version 0.5.0.
 release.plan_with_options = steps.on_leader(function(request)
-    return make_plan(request.spaces, request)
+    return rebuild.scan_between_swaps(make_plan, request.spaces, request)
 end)
 
 -- Reads config.yaml again. Returns the hash of its declaration, or {hash, variant} with `options.with_variant`.
@@ -110,8 +111,11 @@ end
 
 -- Returns how far this leader has applied its file. src/admin/steps/step-results.ts describes the keys.
 release.progress = steps.on_leader(function()
-    -- Wakes the fiber that checks whether all nodes have the file.
-    agreement.condition:signal()
+    local running_rebuild = rebuild_progress.report()
+    if running_rebuild == nil then
+        -- Wakes the fiber that checks whether all nodes have the file.
+        agreement.condition:signal()
+    end
     -- A command ignores the steps until `is_ensured`, and each change of the schema would make this list rebuild all catalogs.
     local waiting_expiries = is_ensured() and expiry_plan.list_waiting() or {}
     return {
@@ -124,7 +128,7 @@ release.progress = steps.on_leader(function()
         obstacles = list_obstacles(),
         position = get_wal_position(),
         processed_rows = row_progress.get(),
-        rebuild = rebuild_progress.report(),
+        rebuild = running_rebuild,
     }
 end)
 

@@ -76,6 +76,7 @@ end
 ---@param space_name string
 ---@param transaction fun()
 function copier.attempt(space_name, transaction)
+    ---@type boolean, any
     local succeeded, err = pcall(transaction)
     fiber.testcancel()
     if succeeded then

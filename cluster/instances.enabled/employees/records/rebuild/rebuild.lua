@@ -25,6 +25,8 @@ local log = require('log')
 
 local rebuild = {}
 
+local swap_count = 0
+
 ---@param order RebuildOrder
 local function start(order)
     log.info('Rebuilding %s', order.space_name)
@@ -47,6 +49,7 @@ local function finish(order)
         box.rollback()
         return
     end
+    swap_count = swap_count + 1
     swap(order)
     leadership.commit()
     mirror.detach()
@@ -96,6 +99,20 @@ function rebuild.settle(ensure_again)
         advance(order, ensure_again)
     end
     return names
+end
+
+--- Returns the result of a function that scans spaces and yields. Repeats it after a swap, at which a scan ends early or fails.
+---@param scan fun(...): any
+function rebuild.scan_between_swaps(scan, ...)
+    local succeeded, result
+    repeat
+        local count_before = swap_count
+        succeeded, result = pcall(scan, ...)
+    until swap_count == count_before
+    if not succeeded then
+        error(result, 0)
+    end
+    return result
 end
 
 --- Called with each configuration, on every node.

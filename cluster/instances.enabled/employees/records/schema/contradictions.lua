@@ -6,6 +6,7 @@ local digest_set = require('records.values.digest_set')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
+local row_progress = require('records.storage.row_progress')
 local spaces = require('records.catalog.spaces')
 local utf8 = require('utf8')
 local values = require('records.values.values')
@@ -50,6 +51,7 @@ local function find_by_scan(primary, is_wrong)
             count = count + 1
             wrong[math.min(count, problems.MAX_IDS + 1)] = row
         end
+        row_progress.add(1)
         pace()
     end
     return wrong, count
@@ -153,6 +155,7 @@ function contradictions.in_unique(space, fields, index)
         end
         key, previous, count = own, row, count + 1
         group[math.min(count, problems.MAX_IDS + 1)] = row
+        row_progress.add(1)
         pace()
     end
     end_group()

@@ -5,6 +5,12 @@ local ffi = require('ffi')
 
 local digest_set = {}
 
+-- ffi.new() would touch every page at once, which blocks the node if there are millions of slots.
+ffi.cdef([[
+    uint32_t *digest_set_calloc(size_t count, size_t size) asm("calloc");
+    void digest_set_free(void *pointer) asm("free");
+]])
+
 local UINT32_POINTER = ffi.typeof('const uint32_t *')
 
 -- Returns a function that adds a string, and returns true if the set already had it. Once the set has `capacity` strings, further
@@ -15,7 +21,10 @@ function digest_set.new(capacity)
     -- More than half of the slots stay empty, so a probe soon ends.
     local slot_count = 2 * capacity + 1
     -- Each slot has two 32-bit words of a digest. The first word is 0 only in an empty slot.
-    local slots = ffi.new('uint32_t[?]', 2 * slot_count)
+    local slots = ffi.gc(ffi.C.digest_set_calloc(2 * slot_count, ffi.sizeof('uint32_t')), ffi.C.digest_set_free)
+    if slots == nil then
+        error(('the host has no memory to compare %d rows'):format(capacity), 0)
+    end
     local size = 0
 
     return function(text)
