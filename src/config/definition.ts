@@ -160,6 +160,8 @@ function interpretRoleSettings(
   | 'isolation'
   | 'readOwnWrites'
   | 'isChangeLogOff'
+  | 'rebuildMinRows'
+  | 'memtxMemory'
 > {
   // The declaration of the first instance is used for all instances. An instance with another declaration is reported below.
   const [declaration] = instances.map((instance) => getSetting(instance, 'spaces'));

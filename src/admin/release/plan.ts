@@ -162,13 +162,13 @@ function mergeLayouts(layouts: readonly StoredSpaceLayout[]): readonly StoredSpa
  * rows that expire or are dropped are added up instead.
  */
 function mergeSteps(steps: readonly PlannedStep[]): readonly PlannedStep[] {
-  const smallestFirst = steps.toSorted((a, b) => a.rows - b.rows);
   const stepsByText = new Map<string, PlannedStep>();
-  for (const step of smallestFirst) {
+  for (const step of steps) {
     const text = `${step.subject} ${step.text}`;
     const removesRows = step.work === 'expire' || step.work === 'drop';
-    const rowsOfOtherShards = removesRows ? (stepsByText.get(text)?.rows ?? 0) : 0;
-    stepsByText.set(text, { ...step, rows: step.rows + rowsOfOtherShards });
+    const rowsOfOtherShards = stepsByText.get(text)?.rows ?? 0;
+    if (removesRows) stepsByText.set(text, { ...step, rows: step.rows + rowsOfOtherShards });
+    else if (step.rows >= rowsOfOtherShards) stepsByText.set(text, step);
   }
   return [...stepsByText.values()].toSorted(
     (a, b) => a.stage - b.stage || getSpaceName(a).localeCompare(getSpaceName(b)),

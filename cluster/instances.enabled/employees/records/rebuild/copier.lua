@@ -17,8 +17,6 @@ local copier = {idle_pause = 0.05}
 -- The limits of one transaction, besides a slice of CPU time. The slice does not cover the commit, whose time grows with the bytes.
 local MAX_ROWS = 1000
 local MAX_BYTES = 2 ^ 20
--- Rows that are read but not copied are wasted.
-local ROWS_PER_READ = 100
 -- A commit waits only for a majority. If another follower lacks more rows than this, the copier slows down: a failover can need it.
 local MAX_FOLLOWER_LAG = 5 * MAX_ROWS
 
@@ -103,26 +101,20 @@ end
 
 ---@param state CopyState
 local function copy_next_rows(source, state, write_row)
-    local primary_key = indexes.definition_of(source.index[0])
+    local primary = {handle = source.index[0], is_borrowing = indexes.CAN_BORROW}
     local slice = slices.start()
+    local max_count = state.row_count + MAX_ROWS
     local bytes = 0
-    for _ = 1, MAX_ROWS / ROWS_PER_READ do
-        local rows = source:select(state.last_key, {iterator = 'GT', limit = ROWS_PER_READ})
-        for _, row in ipairs(rows) do
-            write_row(row)
-            state.row_count = state.row_count + 1
-            bytes = bytes + row:bsize()
-            if bytes >= MAX_BYTES or slice:is_over() then
-                state.last_key = primary_key:extract_key(row)
-                return
-            end
-        end
-        if #rows < ROWS_PER_READ then
-            state.is_at_end = true
+    for row in indexes.open(primary, state.last_key or {}, {iterator = 'GT'}) do
+        write_row(row)
+        state.row_count = state.row_count + 1
+        bytes = bytes + row:bsize()
+        if state.row_count == max_count or bytes >= MAX_BYTES or slice:is_over() then
+            state.last_key = indexes.definition_of(primary.handle):extract_key(row)
             return
         end
-        state.last_key = primary_key:extract_key(rows[#rows])
     end
+    state.is_at_end = true
 end
 
 ---@param definition CopyDefinition
@@ -146,8 +138,7 @@ local function copy_batch(definition)
     local copied_count = state.row_count - former_count
     row_progress.add(copied_count)
     progress.note(state)
-    -- Each row has left two objects: that of the source, and that of the copy.
-    garbage.collect_after(2 * copied_count)
+    garbage.collect_after(copied_count)
     if state.is_at_end then
         request_pass()
     end

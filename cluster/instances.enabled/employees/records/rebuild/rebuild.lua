@@ -14,14 +14,12 @@ local copy = require('records.rebuild.copy')
 local entries = require('records.declaration.entries')
 local failures = require('records.rebuild.failures')
 local leadership = require('replicaset.leadership')
+local log = require('log')
 local mirror = require('records.rebuild.mirror')
 local obstacles = require('records.rebuild.obstacles')
 local orders = require('records.rebuild.orders')
 local swap = require('records.rebuild.swap')
 local target = require('records.rebuild.target')
--- The type checker takes Tarantool's module for changes/log.lua.
----@diagnostic disable-next-line: different-requires
-local log = require('log')
 
 local rebuild = {}
 

@@ -2,6 +2,7 @@
 -- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
 local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
+local cursors = require('records.read.cursors')
 local digest_set = require('records.values.digest_set')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
@@ -23,14 +24,14 @@ local function name_rows(space, rows, count)
     return problems.rows(ids, count)
 end
 
--- Returns the first rows for which is_wrong(value, key) holds, and the number of all. `index` begins with the field.
+-- Returns the first rows for which is_wrong(value) holds, and the number of all. `index` begins with the field.
 local function find_by_index(index, field, is_wrong)
     local wrong, count, pace = {}, 0, garbage.pacer()
     local row = index:min()
     while row ~= nil do
         local value = row[field.number]
         local key = binary.pack({value == nil and box.NULL or values.for_index(field, value)})
-        if value ~= nil and is_wrong(value, key) then
+        if value ~= nil and is_wrong(value) then
             for _, found in ipairs(index:select(key, {limit = problems.MAX_IDS - #wrong})) do
                 table.insert(wrong, found)
             end
@@ -44,12 +45,13 @@ local function find_by_index(index, field, is_wrong)
 end
 
 -- The same for is_wrong(row), without an index.
-local function find_by_scan(primary, is_wrong)
+local function find_by_scan(primary, is_wrong, options)
     local wrong, count, pace = {}, 0, garbage.pacer()
-    for _, row in primary:pairs() do
+    local is_borrowing = options ~= nil and options.can_borrow and indexes.CAN_BORROW
+    for row in indexes.open({handle = primary, is_borrowing = is_borrowing}, {}, {iterator = 'ALL'}) do
         if is_wrong(row) then
             count = count + 1
-            wrong[math.min(count, problems.MAX_IDS + 1)] = row
+            wrong[math.min(count, problems.MAX_IDS + 1)] = cursors.retain(row)
         end
         row_progress.add(1)
         pace()
@@ -58,8 +60,9 @@ local function find_by_scan(primary, is_wrong)
 end
 
 -- Reads all rows of a space. Returns a text that names those for which is_wrong(row) holds, or nil.
-function contradictions.find_rows(space, is_wrong)
-    local wrong, count = find_by_scan(box.space[space.name].index[0], is_wrong)
+-- `options.can_borrow` makes a scan of memtx faster. is_wrong() must then neither yield nor keep its row: see read/cursors.lua.
+function contradictions.find_rows(space, is_wrong, options)
+    local wrong, count = find_by_scan(box.space[space.name].index[0], is_wrong, options)
     return count > 0 and name_rows(space, wrong, count) or nil
 end
 
@@ -101,10 +104,12 @@ local function find_values(space, field, is_wrong)
     elseif existing.engine == 'vinyl' then
         return {}, 0
     end
+    local target = field.references and box.space[field.references]
+    local refers_to_vinyl = target ~= nil and target.engine == 'vinyl'
     return find_by_scan(existing.index[0], function(row)
         local value = row[field.number]
-        return value ~= nil and is_wrong(value, binary.pack({values.for_index(field, value)}))
-    end)
+        return value ~= nil and is_wrong(value)
+    end, {can_borrow = not refers_to_vinyl})
 end
 
 -- True if the row with this id would be on this shard.
@@ -122,8 +127,8 @@ function contradictions.in_reference(space, field)
     if target == nil then
         return buckets.is_home() and ('%s refers to %s, which does not exist yet'):format(field.name, field.references) or nil
     end
-    local dangling, count = find_values(space, field, function(id, key)
-        return indexes.get(target.name, key) == nil and belongs_here(target.name, id)
+    local dangling, count = find_values(space, field, function(id)
+        return not indexes.has_id(target.name, values.for_index(field, id)) and belongs_here(target.name, id)
     end)
     return count > 0
         and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
@@ -171,7 +176,7 @@ function contradictions.in_unique_by_scan(space, fields)
         local key = values.key_of(fields, row)
         key = key and fields[1].collation and utf8.lower(key) or key or ''
         return key ~= '' and add(tostring(key))
-    end)
+    end, {can_borrow = true})
     return rows and ('%s is unique, but earlier rows have the values of %s'):format(indexes.names_of(fields, ' with '), rows)
 end
 

@@ -64,7 +64,7 @@ local function find_missing_values(space, field)
     if field.implied ~= nil then
         return nil
     end
-    local row_names = contradictions.find_rows(space, function(row) return row[field.number] == nil end)
+    local row_names = contradictions.find_rows(space, function(row) return row[field.number] == nil end, {can_borrow = true})
     return row_names and ('%s is required, but missing in %s; set it there, or give it a default'):format(field.name, row_names)
 end
 

@@ -8,8 +8,6 @@ local attempts = require('records.schema.attempts')
 local buckets = require('records.catalog.buckets')
 local ids = require('records.write.ids')
 local leadership = require('replicaset.leadership')
--- The type checker takes Tarantool's module for changes/log.lua.
----@diagnostic disable-next-line: different-requires
 local log = require('log')
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')

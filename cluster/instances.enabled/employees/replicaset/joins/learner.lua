@@ -15,7 +15,6 @@ local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local load_progress = require('replicaset.load_progress')
----@diagnostic disable-next-line: different-requires
 local log = require('log')
 local memory_limit = require('replicaset.memory_limit')
 local net_box = require('net.box')

@@ -6,7 +6,6 @@ local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local fio = require('fio')
----@diagnostic disable-next-line: different-requires
 local log = require('log')
 
 local log_rotation = {}

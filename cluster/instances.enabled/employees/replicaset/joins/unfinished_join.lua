@@ -5,7 +5,6 @@
 local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local fio = require('fio')
----@diagnostic disable-next-line: different-requires
 local log = require('log')
 local xlog = require('xlog')
 
