@@ -26,6 +26,8 @@ export class Row {
   readonly #values: readonly unknown[];
   /** Null unless the row is a copy that `Row.observed` has made. In a WeakMap, each observer would live until a full garbage collection. */
   #observer: RowObserver | null = null;
+  /** The hash by which a node can tell that the row has changed. Empty unless the read has asked for it. */
+  #digest = '';
   /** The fields whose values were removed. Null unless the row is a copy that `Row.without` has made. */
   #hiddenFields: readonly SpaceField[] | null = null;
   /** False if values behind the stored fields mean nothing: a newer node can send fields that this gateway does not know. */
@@ -51,8 +53,17 @@ export class Row {
     const SpaceRow = getRowClass(space);
     const copy = new SpaceRow(row.#values);
     copy.#hasDerivedValues = row.#hasDerivedValues;
+    copy.#digest = row.#digest;
     copy.#observer = observer;
     return copy;
+  }
+
+  static digestOf(row: Row): string {
+    return row.#digest;
+  }
+
+  static setDigest(row: Row, digest: string): void {
+    row.#digest = digest;
   }
 
   static observerOf(row: Row): RowObserver | null {

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { parseRows, Row, type StoredColumnNumbers, createPartialRowParser } from '../model/row.js';
 import { findField, type Space } from '../model/space.js';
-import { FieldUse } from '../query/field-use.js';
 import { everyRow } from '../query/filter.js';
 import { toPageRead, type ReadResults, type PlacedRead, type Read, type SeenRead } from '../query/read.js';
 import { buildCountRequest, buildDerivedKeys, buildPageRequest, buildRequestTarget } from './reads.js';
@@ -17,8 +16,6 @@ interface RowsWithDigests {
   readonly digests?: readonly string[] | undefined;
 }
 
-const digestsByRow = new WeakMap<Row, string>();
-
 /** Parses the rows of a reply, and records their digests for `digestReadResult`. `select` is that key of the request. */
 export function parseRowsAndRecordDigests(
   space: Space,
@@ -30,16 +27,8 @@ export function parseRowsAndRecordDigests(
     fields !== undefined && Array.isArray(reply.rows)
       ? reply.rows.map(createPartialRowParser(space, fields))
       : parseRows(space, reply.rows, reply.columns);
-  reply.digests?.forEach((digest, index) => rows[index] && digestsByRow.set(rows[index], digest));
+  reply.digests?.forEach((digest, index) => rows[index] && Row.setDigest(rows[index], digest));
   return rows;
-}
-
-/** Begins to record the use of rows. The observed copies keep their digests. */
-export function observeRows(space: Space, rows: readonly Row[]): FieldUse {
-  const use = new FieldUse(space, rows);
-  for (const [index, copy] of use.observedRows.entries())
-    digestsByRow.set(copy, String(digestReadResult(rows[index] ?? null)));
-  return use;
 }
 
 /**
@@ -49,8 +38,8 @@ export function observeRows(space: Space, rows: readonly Row[]): FieldUse {
 export function digestReadResult(result: ReadResults['row' | 'page' | 'count']): SeenRead['result'] {
   if (typeof result === 'number') return result;
   if (result === null) return '';
-  if (result instanceof Row) return digestsByRow.get(result) ?? '';
-  return result.rows.map((row) => digestsByRow.get(row)).join('');
+  if (result instanceof Row) return Row.digestOf(result);
+  return result.rows.map((row) => Row.digestOf(row)).join('');
 }
 
 type EncodedRead = ReturnType<typeof encodeKindAndRequest> & {

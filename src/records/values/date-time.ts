@@ -40,8 +40,11 @@ class ExactDate extends Date {
   }
 }
 
+const dayOfEveryMonth = /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])$/;
+
 /** True if a day such as `2026-01-31` exists. Parsing alone does not tell: JavaScript reads February 30 as March 2. */
 function isExistingDay(date: string): boolean {
+  if (dayOfEveryMonth.test(date)) return true;
   const midnight = new Date(`${date}T00:00:00Z`);
   return !Number.isNaN(midnight.getTime()) && midnight.toISOString().startsWith(date);
 }

@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { createRowConverter } from '../../extensions/database/plain-rows.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
-import { digestReadResult, observeRows } from '../../records/protocol/repeated-reads.js';
+import { digestReadResult } from '../../records/protocol/repeated-reads.js';
+import { FieldUse } from '../../records/query/field-use.js';
 import type { RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type Read, type ReadLog } from '../../records/query/read.js';
@@ -47,7 +48,7 @@ export async function callForRow(
   let givenRow = row;
   if (context.kind.isolation === 'serializable') {
     const read = source.completeRead(createReadOfRow(space, row));
-    const use = observeRows(space, [row]);
+    const use = new FieldUse(space, [row]);
     for (const { index } of source.testedFields) use.add(index);
     log.reads.push({ read, stepCount: 0, result: digestReadResult(row), use });
     givenRow = use.observedRows[0] ?? row;

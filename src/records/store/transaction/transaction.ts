@@ -4,8 +4,8 @@ import { listPermissionsToReveal, toReadPermission, type Permissions } from '../
 import { readRowId, Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import { buildDerivedKeys } from '../../protocol/reads.js';
-import { digestReadResult, observeRows, parseRowsAndRecordDigests } from '../../protocol/repeated-reads.js';
-import type { FieldSet } from '../../query/field-use.js';
+import { digestReadResult, parseRowsAndRecordDigests } from '../../protocol/repeated-reads.js';
+import { FieldUse, type FieldSet } from '../../query/field-use.js';
 import { everyRow } from '../../query/filter.js';
 import { leaderMode, repeatableMode } from '../../query/read-mode.js';
 import {
@@ -328,7 +328,7 @@ export class StoreTransaction {
       reads.push(seen);
       return result;
     }
-    const use = observeRows(seen.read.space, result instanceof Row ? [result] : result.rows);
+    const use = new FieldUse(seen.read.space, result instanceof Row ? [result] : result.rows);
     reads.push({ use, ...seen });
     return result instanceof Row ? (use.observedRows[0] ?? null) : { ...result, rows: use.observedRows };
   }

@@ -39,6 +39,20 @@ local function digest_tuple(space, tuple)
     return digested
 end
 
+---@return DigestedRow?
+local function find(space, id)
+    local key = wire.parse_id(space, id)
+    local tuple = key and indexes.get(space.name, key)
+    return tuple and digest_tuple(space, tuple)
+end
+
+--- True if a row of a space in memtx exists, and has this digest.
+---@param digest string
+function digested_rows.has_digest(space, id, digest)
+    local digested = find(space, id)
+    return digested ~= nil and digested.digest == digest
+end
+
 --- Returns nil for a query that needs read/answers.lua: with buckets, with a rule, in vinyl, or with many or large rows.
 ---@param query Query
 ---@param max_bytes integer
@@ -52,10 +66,8 @@ function digested_rows.read(query, max_bytes)
 
     local reply = {rows = {}, digests = {}, columns = space.columns, bytes = 0}
     for i = 1, #ids do
-        local key = wire.parse_id(space, ids[i])
-        local tuple = key and indexes.get(space.name, key)
-        if tuple then
-            local digested = digest_tuple(space, tuple)
+        local digested = find(space, ids[i])
+        if digested ~= nil then
             table.insert(reply.rows, digested.row)
             table.insert(reply.digests, digested.digest)
             reply.bytes = reply.bytes + digested.bytes

@@ -3,6 +3,8 @@
 --
 -- A read is {kind, request, result, bucket, step_count}: `request` is for read/single_reads.lua, and `result` is the count, or the digest
 -- of the rows or groups, that the gateway has got. The read is repeated after `step_count` steps; by default before the first.
+local buckets = require('records.catalog.buckets')
+local digested_rows = require('records.read.digested_rows')
 local single_reads = require('records.read.single_reads')
 local used_fields = require('records.write.used_fields')
 local validation = require('records.values.validation')
@@ -11,6 +13,7 @@ local yield_points = require('records.values.yield_points')
 local repeated_reads = {}
 
 local READ_KEYS = validation.set({'kind', 'request', 'result', 'bucket', 'step_count'})
+local PLAIN_ROW_KEYS = validation.set({'space', 'ids'})
 local KINDS = validation.set({'row', 'page', 'count', 'groups'})
 -- The number of rows that all reads of a write may examine: about 10 ms, in which no other write runs.
 local MAX_ROWS = 10000
@@ -19,7 +22,9 @@ local MAX_ROWS = 10000
 function repeated_reads.check_keys(reads)
     for _, read in ipairs(reads) do
         validation.check_keys(read, READ_KEYS, 'a repeated read')
-        validation.check_keys({[read.kind] = true}, KINDS, 'the kinds of reads')
+        if not KINDS[read.kind] then
+            validation.refuse('%s in the kinds of reads', tostring(read.kind))
+        end
     end
 end
 
@@ -63,6 +68,29 @@ local function has_same_result(read, answer, used)
     return used_fields.are_unchanged(used, answer.rows, answer.columns)
 end
 
+-- True if a read asks for one row by its id, and for nothing else.
+local function is_plain_row_read(read)
+    for key in pairs(read.request) do
+        if not PLAIN_ROW_KEYS[key] then
+            return false
+        end
+    end
+    return read.kind == 'row' and type(read.request.ids) == 'table' and #read.request.ids == 1
+end
+
+-- Verifies the most common read without building a query. False means that only the query can tell.
+---@param scope ReadScope
+local function is_unchanged_row(read, scope)
+    if scope.engine ~= 'memtx' or not buckets.is_home() or not is_plain_row_read(read) then
+        return false
+    end
+    local space = validation.parse(scope.catalog.find, scope.catalog, read.request.space)
+    if space == nil or space.is_vinyl or space.has_rules or space.sharding_key ~= nil then
+        return false
+    end
+    return digested_rows.has_digest(space, read.request.ids[1], read.result)
+end
+
 --- Repeats the reads that follow a number of steps. Returns nil if all results are the same, or the rejection of an impossible read.
 --- If a result differs, READS_CHANGED is raised, not returned. A returned rejection would be stored as the reply to all retries, but
 --- the gateway will compute the write again, and send it with the same request id.
@@ -76,11 +104,16 @@ function repeated_reads.new_verifier(reads, scope, uses)
     local position = 1
     return function(step_count)
         while position <= #reads and (reads[position].step_count or 0) <= step_count do
-            local answer, rejection = repeated_reads.answer(reads[position], scope)
-            if rejection ~= nil then
-                return rejection
-            elseif not has_same_result(reads[position], answer, uses[position]) then
-                error({status = 'rejected', code = 'READS_CHANGED', place = position - 1}, 0)
+            local read = reads[position]
+            if is_unchanged_row(read, scope) then
+                scope.rows_left = scope.rows_left - 1
+            else
+                local answer, rejection = repeated_reads.answer(read, scope)
+                if rejection ~= nil then
+                    return rejection
+                elseif not has_same_result(read, answer, uses[position]) then
+                    error({status = 'rejected', code = 'READS_CHANGED', place = position - 1}, 0)
+                end
             end
             position = position + 1
             yield_points.pass()
