@@ -23,7 +23,7 @@ local DEFAULT_SHARE = 1 / 16
 local MIN_BATCH, MAX_BATCH = sweeper.BATCH, 10000
 
 -- Seconds between two sweeps while the log has room. Its growth wakes the sweeper far more often.
-local CALM_INTERVAL = 0.5
+local CALM_INTERVAL = 0.1
 
 local settings = {}
 local next_calm_sweep_at = 0
