@@ -6,6 +6,7 @@ import type { ComparePlan } from './harness/compare.js';
 import type { FanOutPlan } from './changes/fan-out.js';
 import { type PagesPlan, pagesUsage, parsePagesArguments } from './pages/arguments.js';
 import { type ScansPlan, parseScansArguments, scansUsage } from './scans/arguments.js';
+import { type SizePlan, parseSizeArguments, sizeUsage } from './size/arguments.js';
 import type { TasksPlan } from './tasks/measure-tasks.js';
 
 export type BenchArguments =
@@ -21,6 +22,7 @@ export type BenchArguments =
   | ({ readonly kind: 'pages' } & PagesPlan)
   | ({ readonly kind: 'scans' } & ScansPlan)
   | ({ readonly kind: 'shards' } & ComparePlan)
+  | ({ readonly kind: 'size' } & SizePlan)
   | ({ readonly kind: 'tasks' } & TasksPlan)
   | ({ readonly kind: 'writes' } & ComparePlan)
   | { readonly kind: 'soak'; readonly minutes: number }
@@ -44,6 +46,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --pages [--quick] [--parts A,B] [--only A,B] [--rounds N] [--seconds S]
        npm run bench -- --scans [--parts A,B] [--rows N] [--rounds N]
        npm run bench -- --shards [--rounds N] [--seconds S]
+       npm run bench -- --size [--rows N] [--kill-in-release]
        npm run bench -- --tasks [--rounds N] [--seconds S] [--rows N]
        npm run bench -- --writes [--rounds N] [--seconds S]
        npm run bench -- --soak [--minutes N]
@@ -77,6 +80,8 @@ ${pagesUsage}
 
 ${scansUsage}
 
+${sizeUsage}
+
 TARANTOOL names the binary for the nodes. Exit code: 0 if all responses are correct, 1 if not,
 2 for invalid arguments, 130 after Ctrl-C. For a CPU profile: node --cpu-prof dist/bundled/employee-gateway.js serve`;
 
@@ -102,6 +107,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (args.includes('--help')) return { kind: 'help' };
   if (args.includes('--pages')) return { kind: 'pages', ...parsePagesArguments(args) };
   if (args.includes('--scans')) return { kind: 'scans', ...parseScansArguments(args) };
+  if (args.includes('--size')) return { kind: 'size', ...parseSizeArguments(args) };
   const problems: string[] = [];
   const mode =
     (

@@ -35,6 +35,7 @@ import {
 import { summarize } from './harness/results.js';
 import { measureScans } from './scans/measure-scans.js';
 import { measureShards } from './shards.js';
+import { measureSize } from './size/measure-size.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { measureTasks } from './tasks/measure-tasks.js';
 import { workloads } from './harness/workloads.js';
@@ -100,6 +101,7 @@ function measure(
   if (plan.kind === 'orders') return measureOrders(plan, options, output);
   if (plan.kind === 'scans') return measureScans(plan, options, output);
   if (plan.kind === 'archive') return measureArchive(plan, options, output);
+  if (plan.kind === 'size') return measureSize(plan, options, output);
   if (plan.kind === 'tasks') return measureTasks(plan, options, output);
   if (plan.kind === 'memory') return measureMemory(options, output);
   return measureOnCluster(plan, options, output);
@@ -109,7 +111,7 @@ function measure(
 async function measureOnCluster(
   plan: Exclude<
     BenchArguments,
-    { kind: 'help' | 'orders' | 'pages' | 'scans' | 'archive' | 'memory' | 'tasks' }
+    { kind: 'help' | 'orders' | 'pages' | 'scans' | 'archive' | 'memory' | 'size' | 'tasks' }
   >,
   { tarantool, directory, releases }: ClusterOptions,
   output: Output,

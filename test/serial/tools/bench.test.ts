@@ -114,3 +114,13 @@ test(
     expect(run.output).toMatch(/^100 +[\d.]+ +[\d.]+ +[\d,]+ +[\d,]+ +[\d.]+ \(/m);
   },
 );
+
+test(
+  'npm run bench -- --size completes each step, and finds all rows',
+  needs('BEFORE_RELEASE=1', 'Tarantool 3'),
+  async () => {
+    const run = bench('--size', '--rows', '25000');
+    expect(await run.exit(), run.output).toBe(0);
+    expect(run.output).toMatch(/25,000 orders and [\d,]+ writes: all rows are correct\n$/);
+  },
+);

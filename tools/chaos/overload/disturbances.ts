@@ -4,7 +4,7 @@ import { GraphQLClient } from '../../testkit/graphql-client.js';
 import { Subscriber } from '../../testkit/subscriber.js';
 import { waitFor } from '../../testkit/wait-for.js';
 import type { Site } from './site.js';
-import type { Traffic } from './traffic.js';
+import type { Traffic } from '../../testkit/traffic.js';
 
 /** The surge is last, because its retries and tasks would disturb the next case. */
 export const disturbanceNames = ['conflict', 'freeze', 'reconnect', 'surge'] as const;

@@ -11,7 +11,7 @@ import {
   type Scene,
 } from './disturbances.js';
 import { readLastSaleId, readSaleNumbers, type Site, startSite, waitForTasks } from './site.js';
-import { Traffic } from './traffic.js';
+import { Traffic } from '../../testkit/traffic.js';
 import { calmSeconds, findRecovery, findWrongWrites, listLatencies } from './verdicts.js';
 import { type WorkloadName, workloads } from './workloads.js';
 

@@ -1,5 +1,5 @@
 import { percentile } from '../../testkit/percentile.js';
-import type { Arrival } from './traffic.js';
+import type { Arrival } from '../../testkit/traffic.js';
 
 /** A recovery counts once the latency has been usual for this many seconds. */
 export const calmSeconds = 3;

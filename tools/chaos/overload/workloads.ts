@@ -1,3 +1,5 @@
+import type { LoadRequest, Workload } from '../../testkit/traffic.js';
+
 /* The project of `npm run chaos -- --overload`. Each request has a number, and each write stores that number in one sale. */
 
 const unsigned = (name: string) => ({ name, type: 'unsigned' });
@@ -40,20 +42,6 @@ export const sellLater = mutation(options, ({ number }, db) => {
   bookSale.enqueue(db, { number });
   return true;
 });`;
-
-export interface LoadRequest {
-  readonly path: string;
-  readonly body: string;
-  readonly isWrite: boolean;
-}
-
-export interface Workload {
-  /** The number of clients without pauses that use the whole capacity. */
-  readonly saturatingClients: number;
-  /** By default, all gateways get requests. */
-  readonly gatewayCount?: number;
-  readonly createRequest: (number: number) => LoadRequest;
-}
 
 const readShop: LoadRequest = {
   path: '/graphql',

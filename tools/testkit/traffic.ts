@@ -1,13 +1,26 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Client } from 'undici';
-import { isResult, isRetryable } from '../../../src/client/results.js';
-import { chooseBackoffMs, defaultRetryForMs, defaultTimeoutMs } from '../../../src/client/time.js';
-import type { LoadRequest, Workload } from './workloads.js';
+import { isResult, isRetryable } from '../../src/client/results.js';
+import { chooseBackoffMs, defaultRetryForMs, defaultTimeoutMs } from '../../src/client/time.js';
 
 /** Each open request needs a socket. Further arrivals are dropped, as by a full load balancer, and count as failed. */
 const maxOpenRequests = 8_000;
 const maxBackoffMs = 2_000;
 const arrivalTickMs = 5;
+
+export interface LoadRequest {
+  readonly path: string;
+  readonly body: string;
+  readonly isWrite: boolean;
+}
+
+export interface Workload {
+  /** The number of clients without pauses that use the whole capacity. */
+  readonly saturatingClients: number;
+  /** By default, all gateways get requests. */
+  readonly gatewayCount?: number;
+  readonly createRequest: (number: number) => LoadRequest;
+}
 
 /** One request, with all its attempts. */
 export interface Arrival {
@@ -69,11 +82,16 @@ export class Traffic {
     }, arrivalTickMs);
   }
 
+  /** Resolves when the requests that are open now have been acknowledged or given up. */
+  async waitForOpenRequests(): Promise<void> {
+    await Promise.all(this.#open.values());
+  }
+
   /** Ends arrivals and retries, and waits for the attempts in flight. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     clearInterval(this.#timer);
-    await Promise.all(this.#open.values());
+    await this.waitForOpenRequests();
     await Promise.all(this.#gateways.flatMap(({ idle }) => idle.splice(0)).map((client) => client.destroy()));
   }
 
