@@ -29,7 +29,7 @@ fails, 2 for invalid arguments. Ctrl-C ends the faults early; recovery and check
 
 export const usage = {
   chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--archive]
-                        [--tasks] [--clocks] [--json FILE] [--keep DIR]
+                        [--tasks] [--clocks] [--rebuild] [--json FILE] [--keep DIR]
        npm run chaos -- --scans [--minutes M] [--seed N] [--rows N] [--json FILE] [--keep DIR]
        npm run chaos -- --overload [--workloads LIST] [--disturbances LIST] [--json FILE]
                         [--keep DIR]
@@ -51,6 +51,8 @@ ${Object.entries(faultDescriptions)
                  which are killed and frozen now and then
   --clocks       also steps the clocks of nodes and gateways, while rows expire. Includes
                  --archive and --tasks, and needs libfaketime
+  --rebuild      after the faults, rebuilds a space under the same load, and kills the leader in
+                 each phase of that. Needs Tarantool 3
   --scans        injects no faults, but checks long reads on two shards under writes, removals,
                  releases and moving buckets
   --rows N       the rows of each scanned space, from 1,000 to 1,000,000 (default 100,000)
@@ -77,7 +79,10 @@ ${commonUsage}`,
 } as const;
 
 const optionsByMode = {
-  chaos: { withValue: ['minutes', 'seed', 'faults', 'starve'], flags: ['archive', 'tasks', 'clocks'] },
+  chaos: {
+    withValue: ['minutes', 'seed', 'faults', 'starve'],
+    flags: ['archive', 'tasks', 'clocks', 'rebuild'],
+  },
   scans: { withValue: ['minutes', 'seed', 'rows'], flags: ['scans'] },
   overload: { withValue: ['workloads', 'disturbances'], flags: ['overload'] },
   drill: { withValue: ['kills', 'signal', 'seconds'], flags: [] },
@@ -132,6 +137,7 @@ function readPlan(
     kinds: readKinds(given.get('faults'), problems),
     busyProcesses: readInteger(given, 'starve', { usual: 0, from: 0, to: 64 }, problems),
     hasArchive: given.has('archive') || given.has('clocks'),
+    hasRebuild: given.has('rebuild'),
     hasTasks: given.has('tasks') || given.has('clocks'),
     stepsClocks: given.has('clocks'),
   };

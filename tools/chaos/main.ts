@@ -98,10 +98,12 @@ async function runTrial(
   return passed ? 0 : 1;
 }
 
-/** Leaves out the faults that the engine is not meant to handle. Rejects with OperatorError if none remains, or if the engine cannot have the archive. */
+/** Leaves out the faults that the engine is not meant to handle. Rejects with OperatorError if none remains, or if the engine cannot have the archive or the rebuild. */
 async function fitToEngine(plan: RunPlan, terminal: Terminal, signal: AbortSignal): Promise<RunPlan> {
   if (plan.mode === 'drill') return plan;
   if (plan.hasArchive) assertCanArchive(await findBinary(terminal, signal));
+  if (plan.hasRebuild && (await findBinary(terminal, signal)).engine !== 'tarantool3')
+    throw new OperatorError('--rebuild needs Tarantool 3', ['name its binary in TARANTOOL']);
   const omitted = plan.kinds.filter((kind) => tarantool3Kinds.includes(kind));
   if (omitted.length === 0) return plan;
   const { engine } = await findBinary(terminal, signal);
@@ -133,6 +135,7 @@ async function openTarget(plan: RunPlan, { terminal, shutdown, directory }: Open
     tarantool,
     directory,
     links: mode === 'drill' ? 'direct' : 'proxied',
+    hasRebuild: plan.mode === 'chaos' && plan.hasRebuild,
     hasOwnClocks: plan.mode === 'chaos' && plan.stepsClocks,
   });
   return terminal.showProgress(`Starting three nodes of Tarantool ${tarantool.version}`, starting);

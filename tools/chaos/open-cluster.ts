@@ -4,6 +4,7 @@ import { installTarantoolPackage } from '../../src/node-setup/debian-package.js'
 import { type TarantoolBinary, findTarantool } from '../../src/node-setup/tarantool-binary.js';
 import { OperatorError } from '../../src/base/errors.js';
 import type { Terminal } from '../../src/base/terminal.js';
+import { withHeldRebuilds } from '../testkit/held-rebuild.js';
 import { PrivateCluster, type PrivateClusterOptions, accepts } from '../testkit/private-cluster.js';
 import { sectionOf, type Adjust, writeOperations } from '../testkit/private-config.js';
 import { waitFor } from '../testkit/wait-for.js';
@@ -19,11 +20,21 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
   readonly configuration: Configuration;
 }
 
+/** An indexed field of `employees` that no client uses. */
+export const spareField = 'badge';
+
 /** Declares `departments`, to which employees refer, the spaces and operations of the shop, and the spaces of the other trials. */
 export async function startPrivateCluster(
-  options: Omit<PrivateClusterOptions, 'adjust'>,
+  options: Omit<PrivateClusterOptions, 'adjust'> & {
+    readonly directory: string;
+    readonly hasRebuild?: boolean;
+  },
 ): Promise<Target<PrivateCluster>> {
-  const cluster = await PrivateCluster.start({ ...options, adjust: declareSpaces });
+  const adjust: Adjust = (config) => {
+    declareSpaces(config);
+    if (options.hasRebuild === true) withHeldRebuilds(options.directory)(config);
+  };
+  const cluster = await PrivateCluster.start({ ...options, adjust });
   await writeOperations(cluster.gatewayDefinition.path, shopOperations);
   // Default settings, whatever the environment of this command says.
   const configuration = await readConfiguration({
@@ -44,7 +55,8 @@ function declareSpaces(config: Parameters<Adjust>[0]): void {
   };
   const employees = sectionOf(spaces, 'employees');
   const reference = { name: 'department_id', type: 'unsigned', is_nullable: true, references: 'departments' };
-  employees['fields'] = [employees['fields'], reference].flat();
+  const spare = { name: spareField, type: 'string', is_nullable: true, index: true };
+  employees['fields'] = [employees['fields'], reference, spare].flat();
 }
 
 export function findBinary(terminal: Terminal, signal: AbortSignal): Promise<TarantoolBinary> {

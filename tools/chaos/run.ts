@@ -18,6 +18,7 @@ import { WallClocks } from '../testkit/wall-clocks.js';
 import { ArchiveTrial } from './archive/archive-trial.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './checks/action.js';
+import type { Check } from './checks/check.js';
 import { LiveLists } from './clients/live-lists.js';
 import { startLiveQueries } from './clients/live-queries.js';
 import { ClockTrial, gatewayHost } from './clocks/clock-trial.js';
@@ -26,6 +27,7 @@ import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
 import { type InjectedFault, Injector } from './faults/injector.js';
 import type { Target } from './open-cluster.js';
 import { type SchedulePlan, planFaults, tarantool3Kinds } from './faults/schedule.js';
+import { killInRebuild } from './rebuild.js';
 import { starve } from './starvation.js';
 import { TaskTrial } from './tasks/task-trial.js';
 
@@ -35,6 +37,7 @@ export type RunPlan =
       readonly mode: 'chaos';
       readonly busyProcesses: number;
       readonly hasArchive: boolean;
+      readonly hasRebuild: boolean;
       readonly hasTasks: boolean;
       readonly stepsClocks: boolean;
     } & SchedulePlan)
@@ -197,9 +200,12 @@ async function injectFaults({ plan, target: { cluster }, signal, progress }: Run
     return `${typeof phase === 'string' ? phase : phase()}; ${counts}, ${leader ?? 'no leader'} in term ${term}`;
   };
   if (progress !== undefined) progress.describe = describe;
+  const rebuildChecks: Check[] = [];
   const endStarvation = starve(plan.mode === 'chaos' ? plan.busyProcesses : 0);
   try {
     await (plan.mode === 'drill' ? runDrill(plan, context) : runSchedule(plan, context));
+    if (plan.mode === 'chaos' && plan.hasRebuild && cluster instanceof PrivateCluster)
+      rebuildChecks.push(await killInRebuild(cluster, context));
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
@@ -208,7 +214,7 @@ async function injectFaults({ plan, target: { cluster }, signal, progress }: Run
 
   context.setPhase('recovering and checking');
   const { problems, degradedView } = context;
-  return { faults: injector.injected, events, problems, degradedView };
+  return { faults: injector.injected, events, problems, degradedView, rebuildChecks };
 }
 
 /** Restarts the nodes, stops the clients, and reads the final state. */

@@ -20,11 +20,12 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true, force: true }));
 
 test(
-  '30 s of kills, freezes, partitions and lost replies: every check passes',
+  '30 s of kills, freezes, partitions and lost replies, and kills in a rebuild: every check passes',
   alsoOnTarantool2,
   async () => {
     const kinds = ['kill', 'freeze', 'partition', 'reset'] as const;
     const tarantool = await findTestTarantool();
+    const hasRebuild = tarantool.engine === 'tarantool3';
     const run = await runFaults({
       plan: {
         mode: 'chaos',
@@ -33,10 +34,11 @@ test(
         kinds,
         busyProcesses: 0,
         hasArchive: false,
+        hasRebuild,
         hasTasks: false,
         stepsClocks: false,
       },
-      target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
+      target: await startPrivateCluster({ tarantool, directory, links: 'proxied', hasRebuild }),
       directory,
       signal: new AbortController().signal,
     });
@@ -48,6 +50,7 @@ test(
     ).toEqual([]);
     // The checks would also pass if nothing had happened.
     expect(new Set(run.faults.map(({ planned }) => planned.kind))).toEqual(new Set(kinds));
+    expect(report.includes('killed in the phases created, copying, complete, swapping')).toBe(hasRebuild);
     expect(run.elections).toBeGreaterThan(1);
     expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
     expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);
@@ -75,6 +78,7 @@ test('tasks write once and call at least once while leaders and gateways are kil
       kinds: ['kill'],
       busyProcesses: 0,
       hasArchive: false,
+      hasRebuild: false,
       hasTasks: true,
       stepsClocks: false,
     },

@@ -25,6 +25,7 @@ test(
         kinds: ['kill', 'freeze'],
         busyProcesses: 0,
         hasArchive: true,
+        hasRebuild: false,
         hasTasks: false,
         stepsClocks: false,
       },

@@ -128,10 +128,13 @@ async function compareHistories(life: Life, user: User): Promise<void> {
   noteTransactions(data.tasks.log, tasks);
 }
 
-/** A step changes each row once, so its change is the newest of that row. */
+/** Pairs the changes of each row with its entries, from the newest on. */
 function noteTransactions(log: readonly Change<unknown>[], entries: readonly HistoryEntry[]): void {
-  for (const change of log)
-    change.transaction ??= entries.find(({ id }) => id === String(change.id))?.transaction ?? null;
+  for (const [index, change] of log.entries()) {
+    const laterCount = log.slice(index + 1).filter(({ id }) => id === change.id).length;
+    const entriesOfRow = entries.filter(({ id }) => id === String(change.id));
+    change.transaction ??= entriesOfRow[laterCount]?.transaction ?? null;
+  }
 }
 
 async function compareExport(life: Life, user: User): Promise<void> {

@@ -21,6 +21,7 @@ export interface Design {
   /** The lines of the fields, after that of the id. */
   order: TaskField[];
   hasInverses: boolean;
+  indexed: 'title' | 'credit';
   creditType: 'number' | 'unsigned';
   note: 'declared' | 'hidden' | 'erased';
   projectRule: (typeof projectRules)[number];
@@ -44,12 +45,18 @@ export const firstDesign = (): Design => ({
   },
   order: [...taskFields],
   hasInverses: false,
+  indexed: 'credit',
   creditType: 'number',
   note: 'declared',
   projectRule: 'tenant',
   taskRule: 'tenant',
   noteRule: 'all',
 });
+
+/** Gives a release an index to build. */
+export function moveIndex(design: Design): void {
+  design.indexed = design.indexed === 'title' ? 'credit' : 'title';
+}
 
 export const camelCase = (name: string): string =>
   name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
@@ -102,7 +109,8 @@ export function declareSpaces(design: Design): object {
   };
   const declareField = (field: TaskField) => {
     const naming = design.fields[field];
-    return { name: naming.name, ...keys[field], ...renaming(naming) };
+    const index = field === design.indexed && { index: true };
+    return { name: naming.name, ...keys[field], ...index, ...renaming(naming) };
   };
   const byOwnTask = design.projectRule === 'tenant' ? [] : [{ [nameTaskList(design)]: byOwner }];
   return {

@@ -1,10 +1,12 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { withHeldRebuilds, type RebuildPhase } from '../../../../tools/testkit/held-rebuild.js';
 import { SeededRandom } from '../../../../tools/testkit/random.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { commandFor } from '../../../support/backups.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { TestCluster, withSettings } from '../../../support/cluster.js';
+import { reloadNodes } from '../../../support/joins.js';
 import { declareCardSpaces, nameBoards, type CardDesign } from './cards/card-design.js';
 import { CardLife } from './cards/card-life.js';
 import type { CardData } from './cards/card-model.js';
@@ -64,6 +66,8 @@ export class Life {
   readonly backups: Backup[] = [];
   /** The ids that the nodes have generated, such as `projects 7`. A restore does not forget them. */
   readonly generatedIds = new Set<string>();
+  /** The phases of a rebuild in which the leader was killed. */
+  readonly killedPhases: RebuildPhase[] = [];
   #gateway: GatewayWithTokens | null = null;
   /** The space for which the roles of the gateway have permissions. */
   #permittedSpace = '';
@@ -81,6 +85,9 @@ export class Life {
     const cards = new CardLife(seed);
     const adjust = withDesigns(firstDesign(), cards.design, 0);
     const life = new Life(seed, await TestCluster.start({ names: nodes, adjust }), cards);
+    // The setting for held rebuilds needs the directory of the cluster.
+    await life.saveDesign(life.design);
+    if (life.isTarantool3) await reloadNodes(life.cluster, nodes);
     const folder = join(life.cluster.directory, 'operations');
     await mkdir(folder);
     await writeFile(join(folder, 'cards.js'), operations);
@@ -130,7 +137,24 @@ export class Life {
     cardDesign = this.cards.design,
     rankCount = this.reports.rankCount,
   ): Promise<void> {
-    return this.cluster.reconfigure(withDesigns(design, cardDesign, rankCount));
+    return this.cluster.reconfigure((config) => {
+      withDesigns(design, cardDesign, rankCount)(config);
+      if (this.isTarantool3) withHeldRebuilds(this.cluster.directory)(config);
+    });
+  }
+
+  get isTarantool3(): boolean {
+    return this.cluster.tarantool.engine === 'tarantool3';
+  }
+
+  /** True if a new index of the tasks causes a rebuild. */
+  get canRebuild(): boolean {
+    return this.isTarantool3 && this.data.tasks.rows.size > 0;
+  }
+
+  /** A rebuild changes this id. */
+  async readTaskSpaceId(): Promise<unknown> {
+    return this.cluster.evaluate(await this.cluster.waitForLeader(), 'return box.space.tasks.id');
   }
 
   async run(args: readonly string[], environment: object = {}): Promise<Exit> {

@@ -1,4 +1,5 @@
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { rebuildPhases } from '../../../../tools/testkit/held-rebuild.js';
 import { isBeforeRelease, scaleCases } from '../../../support/needs.js';
 import { backUp, restore } from './backup-steps.js';
 import { runCardRound } from './cards/card-round.js';
@@ -13,6 +14,7 @@ import {
 } from './client-steps.js';
 import { Comparison } from './comparison.js';
 import { Life } from './life.js';
+import { releaseWithKills } from './rebuild-step.js';
 import { release } from './release-step.js';
 import { runReportRound } from './reports/report-round.js';
 import { undo } from './undo-step.js';
@@ -21,12 +23,13 @@ import { undo } from './undo-step.js';
  * Runs the random life of a project on real nodes, and compares all that each user can read with a model after every step.
  * After each step, cards/ also writes to two spaces with random constraints, which share the releases and restores.
  * So does reports/, to a space with `expires` and a task with `on`.
+ * On Tarantool 3, each release rebuilds the tasks, and one release loses its leader in each phase of that.
  * LIVES=100-160 runs other seeds.
  */
 
 /** A life takes minutes. An even seed has three nodes, and an odd seed has one. */
 const fixedSeeds = isBeforeRelease ? [1, 2] : [2];
-const stepsPerLife = scaleCases(80);
+const stepsPerLife = scaleCases(72);
 
 /** Each with its weight. */
 const steps: readonly (readonly [Step, number])[] = [
@@ -45,6 +48,11 @@ const weightedSteps = steps.flatMap(([step, weight]) => Array.from({ length: wei
 /** So that the later steps have rows. */
 const opening = [addProject, addProject, addProject, addTask, addTask, addTask, addTask, backUp];
 
+function chooseStep(life: Life): Step {
+  if (life.canRebuild && life.killedPhases.length === 0) return releaseWithKills;
+  return life.pick(weightedSteps) ?? addProject;
+}
+
 function listSeeds(range: string | undefined): readonly number[] {
   if (range === undefined) return fixedSeeds;
   const [first = 0, last = first] = range.split('-').map(Number);
@@ -61,7 +69,7 @@ test.each(listSeeds(process.env['LIVES']))(
     const comparison = new Comparison(life);
 
     for (let number = 0; number < stepsPerLife; number += 1) {
-      const step = opening[number] ?? life.pick(weightedSteps) ?? addProject;
+      const step = opening[number] ?? chooseStep(life);
       story.push(await step(life));
       await Promise.all([comparison.run(), runCardRound(life, story), runReportRound(life, story)]);
       await life.updatePermissions();
@@ -75,5 +83,6 @@ test.each(listSeeds(process.env['LIVES']))(
     // A product that refuses everything would equal the model too.
     const refused = story.filter((line) => line.startsWith('refused'));
     expect(refused.length).toBeLessThan(0.7 * stepsPerLife);
+    expect(life.killedPhases).toEqual(life.isTarantool3 ? rebuildPhases : []);
   },
 );

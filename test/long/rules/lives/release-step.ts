@@ -1,7 +1,14 @@
 import { expect } from 'vitest';
 import { chooseNextCardDesign, releaseCardDesign } from './cards/card-release.js';
 import type { Step } from './client-steps.js';
-import { listDeclaredFields, projectRules, taskRules, type Design, type Naming } from './design.js';
+import {
+  listDeclaredFields,
+  moveIndex,
+  projectRules,
+  taskRules,
+  type Design,
+  type Naming,
+} from './design.js';
 import type { Life } from './life.js';
 import { listFractions, overwriteEverywhere } from './model.js';
 
@@ -73,9 +80,11 @@ export const release: Step = async (life) => {
   for (const naming of [next.tasks, ...Object.values(next.fields)]) naming.former = null;
   for (const [edit, probability] of edits) if (life.chance(probability)) edit(next, life);
   if (hasOnlyPastFractions(life)) next.creditType = 'unsigned';
+  moveIndex(next);
   const nextCards = chooseNextCardDesign(life.cards);
   const rankCount = life.reports.nextRankCount;
 
+  const formerId = await life.readTaskSpaceId();
   await life.saveDesign(next, nextCards, rankCount);
   const { isOk, output } = await life.run(['release']);
   const what = `release ${JSON.stringify(next)}\n${JSON.stringify(nextCards)}\n${output}`;
@@ -86,6 +95,7 @@ export const release: Step = async (life) => {
     await life.saveDesign(life.design);
     return `refused: ${what}`;
   }
+  if (life.canRebuild) expect(await life.readTaskSpaceId(), `No rebuild in the ${what}`).not.toBe(formerId);
   life.design = next;
   life.reports.rankCount = rankCount;
   releaseCardDesign(life.cards, nextCards, output);

@@ -24,6 +24,7 @@ describe('The arguments of npm run chaos', () => {
       kinds: faultKinds,
       busyProcesses: 0,
       hasArchive: false,
+      hasRebuild: false,
       hasTasks: false,
       stepsClocks: false,
     };
@@ -58,6 +59,7 @@ describe('The arguments of npm run chaos', () => {
       kinds: ['kill', 'partition'],
       busyProcesses: 8,
       hasArchive: true,
+      hasRebuild: false,
       hasTasks: false,
       stepsClocks: false,
     };

@@ -129,6 +129,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
       buffer: none,
     },
     feed: null,
+    rebuildChecks: [],
     taskChecks: [],
     archive: null,
     liveQueries: [],
