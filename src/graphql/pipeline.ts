@@ -40,7 +40,7 @@ import {
   type PrepareOptions,
 } from './prepare-operation.js';
 import { resolvers as defaultResolvers } from './resolvers.js';
-import { resumeAcrossReleases, type ResumeOperation, type Resumption } from './resuming.js';
+import { blameRelease, resumeAcrossReleases, type ResumeOperation, type Resumption } from './resuming.js';
 import { createSubscriptionOpener, type OpenSubscription } from './subscriptions.js';
 
 export interface PipelineOptions extends ContextOptions, PrepareOptions, Pick<SchemaOptions, 'federation'> {
@@ -181,7 +181,7 @@ export class Pipeline {
     const prepared = this.prepare(request, { ...context, resumeAfter: after, progress });
     const results = isPrepared(prepared)
       ? await this.#openSubscription(prepared, events)
-      : { errors: prepared };
+      : { errors: prepared.map(blameRelease) };
     const isStream = Symbol.asyncIterator in results;
     if (isStream) return results;
 

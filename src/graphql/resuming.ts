@@ -1,3 +1,4 @@
+import { GraphQLError } from 'graphql';
 import { createGenerator, iteratorDone, type ClosableGenerator } from '../base/closable-generator.js';
 import type { RecordContext } from '../records/context.js';
 import { DeclarationReplacedError } from '../records/query/position.js';
@@ -75,6 +76,14 @@ function findResumption(error: unknown): Resumption {
   // The reader of the change log has its own error for a release, with the position that it has reached.
   if (error instanceof DeclarationReplacedError) return { after: error.after };
   throw error;
+}
+
+/** Rewords a validation error of an operation that was valid before a release, so that the error does not suggest a typo. */
+export function blameRelease(error: GraphQLError): GraphQLError {
+  if (error.extensions['code'] !== 'GRAPHQL_VALIDATION_FAILED') return error;
+  const problem = error.message.replace(/ Did you mean .*$/, '');
+  const message = `A release has removed or changed a part of the schema that this operation uses, so the operation has ended: ${problem}`;
+  return new GraphQLError(message, { nodes: error.nodes ?? null, extensions: error.extensions });
 }
 
 /** Puts an event that was read already in front of its source. */

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../base/json.js';
 import { type ClusterDefinition, parseConfig, readConfigText } from '../config/cluster-config.js';
 import { OperatorError } from '../base/errors.js';
+import { formatQuantity } from '../base/quantities.js';
 import { NodeSteps } from '../admin/node-steps.js';
 import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { describeExpiry } from '../admin/release/plan-text.js';
@@ -145,11 +146,22 @@ export class NodeReloader {
 function listWarnings(plan: ReleasePlan): string[] {
   const accessWarnings = plan.widenings.map((line) => `More access: ${line}`);
   const grantLines = plan.grantChanges.map((line) => `Permissions: ${line}`);
-  const erasingSteps = plan.steps.filter((step) => step.work === 'erase' || step.work === 'drop');
+  const erasingSteps = plan.steps.filter((step) => step.work === 'erase');
   const erasureWarnings = erasingSteps.map((step) => `ERASES values: ${step.subject}: ${step.text}`);
+  const droppingSteps = plan.steps.filter((step) => step.work === 'drop');
+  const dropWarnings = droppingSteps.map(
+    (step) => `ERASES ${formatQuantity(step.rows, 'row')}: ${step.subject}: ${step.text}`,
+  );
   const expiringSteps = plan.steps.filter((step) => step.work === 'expire' && step.rows > 0);
   const expiryWarnings = expiringSteps.map((step) => `expires: ${step.subject} ${describeExpiry(step.rows)}`);
-  return [...plan.warnings, ...accessWarnings, ...grantLines, ...erasureWarnings, ...expiryWarnings];
+  return [
+    ...plan.warnings,
+    ...accessWarnings,
+    ...grantLines,
+    ...erasureWarnings,
+    ...dropWarnings,
+    ...expiryWarnings,
+  ];
 }
 
 /** @throws OperatorError if a shard has no leader */

@@ -88,3 +88,13 @@ test('start prints what it erases by a file that was changed while it did not ru
   await launched.waitForOutput(/ERASES values/);
   expect(launched.output).toContain('ERASES values: novels.fax is listed as removed');
 });
+
+test('a save that drops a space prints the number of its rows', async () => {
+  const output = await outputAfter(launched, () =>
+    editConfig(place, (config) => {
+      config.setIn(spacesPath, { shelves: space });
+      config.setIn([...spacesPath.slice(0, -1), 'removed_spaces'], ['novels']);
+    }),
+  );
+  expect(output).toContain('ERASES 2 rows: novels: drop the space');
+});

@@ -1,7 +1,11 @@
-import { beforeAll, expect, test } from 'vitest';
+import { join } from 'node:path';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { commandFor, expectExit } from '../../support/backups.js';
 import { callerOf } from '../../support/callers.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { needs } from '../../support/needs.js';
 import { patience, useProject } from './project.js';
 
 /* `removed_spaces` leaves no copy of a row. The values to erase contain SECRET. Each test continues the one before. */
@@ -13,7 +17,10 @@ const faxes = {
 };
 const noteFields = 'id:unsigned title:string fax_id:unsigned?';
 const notes = { fields: fieldsOf(noteFields, { fax_id: { references: 'faxes' } }) };
-const { gateway, lua, plan, post, release, send } = useProject({ faxes, notes }, { names: ['n1'] });
+const { cluster, gateway, lua, plan, post, release, save, send } = useProject(
+  { faxes, notes },
+  { names: ['n1'] },
+);
 
 const withoutFaxes = { faxes: undefined, notes: { fields: fieldsOf(noteFields) } };
 const removing = (...names: string[]) => ({ removed_spaces: names });
@@ -116,4 +123,34 @@ test('a later space with the name is new, and continues no earlier write or curs
   );
   await waitFor('the cursor expires', () => subscription.events.includes('CURSOR_EXPIRED'), patience);
   await subscription.stop();
+});
+
+test('backup and restore call a renamed space by its declared name', needs('BEFORE_RELEASE=1'), async () => {
+  await release({ faxes: undefined, letters: { ...faxes, renamed_from: 'faxes' } });
+  const folder = join(cluster().directory, 'backup');
+  expect(await expectExit(commandFor(cluster(), ['backup', folder]), 0)).toMatch(
+    /Rows\n +letters +2\n +notes +2\n/,
+  );
+
+  await save({ letters: undefined }, removing('letters'));
+  const restore = commandFor(cluster(), ['restore', folder, '--erase', 'letters'], {
+    DATA_DIR: `${folder}-restored`,
+  });
+  expect(await expectExit(restore, 0)).not.toContain('faxes');
+});
+
+test('a subscription to a dropped space ends with the release as its reason', async () => {
+  const { changesCursor } = (await send('{ notes { changesCursor } }')).notes;
+  const client = new GraphQLClient(gateway().url);
+  onTestFinished(() => client.stop());
+  const events: unknown[] = [];
+  const ended = new Promise((onEnd) => {
+    const query = `subscription { noteChanged(after: "${changesCursor}") { kind } }`;
+    client.subscribe(query, { onEvent: (event) => events.push(event), onEnd });
+  });
+  await send('mutation { addNote(input: { title: "Last" }) { __typename } }');
+  await waitFor('the subscription is open', () => events.length > 0, patience);
+
+  await release({ notes: undefined }, removing('notes'));
+  expect(await ended).toMatch(/^A release has removed .* "noteChanged" on type "Subscription"\.$/);
 });

@@ -1,8 +1,10 @@
 -- Reads the declarations in an opened backup, and finds the spaces and fields that they showed to clients. The nodes store each
 -- declaration under its hash (records/releases/stored.lua). The stored name of a space is its name in Tarantool, which differs from the
 -- declared name after a rename.
+local binding = require('records.catalog.binding')
 local catalog = require('records.catalog.catalog')
 local declaration = require('records.declaration.declaration')
+local entries = require('records.declaration.entries')
 local layout = require('records.catalog.layout')
 local names = require('records.declaration.names')
 local ownership = require('records.catalog.ownership')
@@ -45,6 +47,20 @@ function declarations.find_in_use(likely_hashes)
         table.insert(all, read_file(entry.hash))
     end
     return all
+end
+
+-- Returns the name by which users knew a space when the backup was made.
+---@param in_use DeclaredFile[] the result of find_in_use()
+---@param stored_name string
+---@return string
+function declarations.find_name(in_use, stored_name)
+    local newest = in_use[#in_use]
+    for name, space in pairs(entries.table_of(newest and newest.spaces)) do
+        if binding.stored_name({name = name, renamed_from = entries.table_of(space).renamed_from}) == stored_name then
+            return name
+        end
+    end
+    return binding.newest_name(stored_name)
 end
 
 -- Matches a declaration with the stored data. Returns {stored name -> space}, where each field has its stored position as `number`.

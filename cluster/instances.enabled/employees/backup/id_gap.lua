@@ -2,6 +2,7 @@
 -- The gap is the number of ids to skip. There are three kinds of generators: the sequences of this project, the sequences that are
 -- attached to "existing" spaces (those of other programs), and the last id of each bucket for sharded spaces.
 -- Each host runs this by itself, so the writes and their order depend only on the backup, the declaration and the gap.
+local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local entries = require('records.declaration.entries')
@@ -148,7 +149,7 @@ local function advance_own_sequences(next_ids, bound, gap)
         local stored_name = entry[ENTRY_KEY]:match('^(.+)' .. ENTRY_SUFFIX .. '$')
         local is_sequence = stored_name ~= nil and box.sequence[entry[ENTRY_SEQUENCE_NAME]] ~= nil
         if is_sequence and not is_stored_in_buckets(stored_name) then
-            local name = bound[stored_name] and bound[stored_name].declared_name or stored_name
+            local name = bound[stored_name] and bound[stored_name].declared_name or binding.newest_name(stored_name)
             table.insert(next_ids, {space = name, id = advance_own_sequence(stored_name, entry, gap)})
         end
     end

@@ -53,8 +53,8 @@ local function count_moved_rows(bucket_index)
     return count
 end
 
--- Returns {space name -> number of rows}. `shard_index` is the name or id of the index by bucket.
-local function count_rows(shard_index)
+-- Returns {declared name -> number of rows}. `shard_index` is the name or id of the index by bucket.
+local function count_rows(backup_declarations, shard_index)
     local rows = setmetatable({}, {__serialize = 'map'})
     for _, index in box.space._index:pairs(box.schema.SYSTEM_ID_MAX, {iterator = 'GT'}) do
         local space = box.space[index.id]
@@ -62,7 +62,9 @@ local function count_rows(shard_index)
         local count = space.index[index.iid]:count()
         local is_primary = index.iid == 0
         if is_primary and not is_internal(space.name) then
-            rows[space.name] = count - count_moved_rows(space.index[shard_index])
+            local name = declarations.find_name(backup_declarations, space.name)
+            -- During a rename, an empty space can have the same name.
+            rows[name] = (rows[name] or 0) + count - count_moved_rows(space.index[shard_index])
         end
     end
     return rows
@@ -100,7 +102,7 @@ local function open_backup(request)
         result = restore(request, backup_declarations, complete_conversion)
     end
 
-    result.rows = count_rows(request.shardIndex)
+    result.rows = count_rows(backup_declarations, request.shardIndex)
     result.buckets = list_buckets({'active', 'pinned'})
     result.files = box.backup.start()
     local newest_declaration = backup_declarations[#backup_declarations]

@@ -135,6 +135,15 @@ local function is_unused(name)
     return stored:len() == 0 and not was_renamed and bucket_field.find(name) == nil
 end
 
+--- Returns the name that a space has got by its latest rename, or else its stored name. A reverted rename leaves no record.
+---@param stored_name string
+---@return string
+function binding.newest_name(stored_name)
+    local space = box.space[stored_name]
+    local later_names = space and get_later_space_names(space:format()) or {}
+    return later_names[1] or stored_name
+end
+
 --- Returns the name under which a declared space is stored, or will be created.
 ---@param space {name: string, renamed_from: string?}
 function binding.stored_name(space)
