@@ -58,6 +58,11 @@ local function drop(space, is_agreed)
     end
     drop_with_marks(space)
     space_drops.dropped[space.declared_name] = true
+
+    -- A late `renamed_from` has replaced an empty space with this name, and left its marks. The entry now matches those marks.
+    if box.space[space.declared_name] == nil and ownership.is_claimed(space.declared_name) then
+        return drop({name = space.declared_name, declared_name = space.declared_name}, is_agreed)
+    end
     return nil
 end
 
