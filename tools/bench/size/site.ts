@@ -60,10 +60,8 @@ async function fillSpace(
 ): Promise<void> {
   const replaceRows = `local space, first, last = box.space.${space}, ...
     box.atomic(function()
-      space:run_triggers(false)
-      require('replicaset.fibers').finally(function() space:run_triggers(true) end, function()
-        for id = first, last do space:replace(${rowExpressions[space]}) end
-      end)
+      require('records.catalog.triggers').skip_transaction()
+      for id = first, last do space:replace(${rowExpressions[space]}) end
     end)
     return true`;
   for (let first = 1; first <= count; first += rowsPerTransaction) {
