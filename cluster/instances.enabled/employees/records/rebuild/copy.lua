@@ -1,5 +1,5 @@
 -- Reads and writes what a rebuild stores: the copy of a space, and how far that is filled. See rebuild.lua.
-local digest = require('digest')
+local digests = require('records.values.digests')
 local msgpack = require('msgpack')
 local triggers = require('records.catalog.triggers')
 
@@ -41,7 +41,7 @@ function copy.digest_source(space_name)
         return nil
     end
     local rows = {box.space._space:get(space.id), box.space._index:select(space.id), box.space._truncate:select(space.id)}
-    return digest.sha1_hex(msgpack.encode(rows))
+    return string.hex(digests.sha1(msgpack.encode(rows)))
 end
 
 --- Begins a transaction that causes no event, task or history, and sees the writes that wait for their quorum.

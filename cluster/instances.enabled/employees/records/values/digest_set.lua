@@ -1,6 +1,6 @@
 -- A set of strings that keeps only 64 bits of the digest of each, in a hash table of fixed size with linear probing.
 -- A Lua table with a million strings would block the node whenever it grows.
-local digest = require('digest')
+local digests = require('records.values.digests')
 local ffi = require('ffi')
 
 local digest_set = {}
@@ -28,7 +28,7 @@ function digest_set.new(capacity)
     local size = 0
 
     return function(text)
-        local bytes = digest.md5(text)
+        local bytes = digests.sha1(text)
         local words = ffi.cast(UINT32_POINTER, bytes)
         local first_word = math.max(1, words[0])
         local second_word = words[1]

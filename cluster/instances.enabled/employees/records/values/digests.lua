@@ -11,12 +11,16 @@ local DIGEST_BYTES = 12
 -- digest.sha1() creates a context and a buffer for each call, both with a finalizer.
 local sha1 = crypto.digest.sha1.new()
 
+-- Like digest.sha1(), for frequent calls.
+function digests.sha1(text)
+    sha1:init()
+    sha1:update(text)
+    return (sha1:result())
+end
+
 -- Returns the digest of a row, in Base64. It is too short for a line break.
 function digests.of_row(row)
-    local encoded = msgpack.encode(row)
-    sha1:init()
-    sha1:update(encoded)
-    local hash = sha1:result()
+    local hash = digests.sha1(msgpack.encode(row))
     return (digest.base64_encode(hash:sub(1, DIGEST_BYTES)))
 end
 

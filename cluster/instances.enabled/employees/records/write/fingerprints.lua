@@ -2,6 +2,7 @@
 -- idempotency key. It is stored, and the next leader can run another version, so a request that version 0.4 supports must keep the
 -- fingerprint that it had there. Any other request is hashed with all of its arguments.
 local digest = require('digest')
+local digests = require('records.values.digests')
 local json = require('json')
 local msgpack = require('msgpack')
 local spaces = require('records.catalog.spaces')
@@ -105,7 +106,7 @@ local function list_parts(request, catalog)
     elseif is_legacy_request(request) then
         return list_legacy_parts(request, catalog)
     end
-    return {request.operation, digest.sha1_hex(encode_canonically(request.arguments))}
+    return {request.operation, string.hex(digests.sha1(encode_canonically(request.arguments)))}
 end
 
 function hash_request(request, catalog)
@@ -118,7 +119,7 @@ function hash_request(request, catalog)
     if request.repeatable_by ~= nil then
         table.insert(parts, request.repeatable_by)
     end
-    return digest.base64_encode(digest.sha1(json.encode(parts)), {nowrap = true})
+    return digest.base64_encode(digests.sha1(json.encode(parts)), {nowrap = true})
 end
 
 -- Returns the fingerprint of a request of records.write. `catalog` has the spaces as the calling gateway declares them.

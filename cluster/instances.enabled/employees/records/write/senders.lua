@@ -1,6 +1,7 @@
 -- A fingerprint has the subject of its sender only if something is hidden from that sender. A release or a new token can change that
 -- between two attempts. The sender must still get the first outcome, and no restricted user may get the outcome of another user.
 local digest = require('digest')
+local digests = require('records.values.digests')
 local fingerprint_of = require('records.write.fingerprints')
 
 local senders = {}
@@ -28,7 +29,7 @@ end
 ---@param subject string
 ---@return string
 local function hash_subject(write, subject)
-    return digest.base64_encode(digest.sha1(write.id .. ' ' .. subject)):sub(1, MARK_LENGTH)
+    return digest.base64_encode(digests.sha1(write.id .. ' ' .. subject)):sub(1, MARK_LENGTH)
 end
 
 ---@param write SentWrite

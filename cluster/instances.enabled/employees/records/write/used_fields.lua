@@ -1,5 +1,6 @@
 -- Tells whether changed rows still have the values that custom code has used: src/records/query/field-use.ts.
 local digest = require('digest')
+local digests = require('records.values.digests')
 local msgpack = require('msgpack')
 
 local used_fields = {}
@@ -10,7 +11,7 @@ local used_fields = {}
 
 local function is_same(used, present)
     if type(used) == 'table' and used.sha1 ~= nil then
-        return type(present) == 'string' and digest.base64_encode(digest.sha1(present)) == used.sha1
+        return type(present) == 'string' and digest.base64_encode(digests.sha1(present)) == used.sha1
     end
     -- Unlike ==, this neither rounds a number that meets a 64-bit integer, nor tells NaN from itself.
     return msgpack.encode(used) == msgpack.encode(present)
