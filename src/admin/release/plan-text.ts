@@ -15,8 +15,8 @@ const workKinds = {
   words: { microseconds: 100, text: 'adds all rows to the full-text index' },
 };
 
-/** The time per row of a rebuild. */
-const copyMicroseconds = 50;
+/** The time per row of a rebuild with seven indexes: docs/performance.md#large-spaces. */
+const copyMicroseconds = 70;
 
 const stageTitles = {
   [releaseStages.atOnce]: 'At once',

@@ -8,7 +8,10 @@ local fibers = require('replicaset.fibers')
 local fio = require('fio')
 local log = require('log')
 
-local memory_limit = {}
+local memory_limit = {
+    -- The key by which a node broadcasts its memtx.memory, from version 0.8 on.
+    KEY = 'replicaset.memory_limit',
+}
 
 local FILE_NAME = 'reserved-memory'
 local NOTE_INTERVAL_SECONDS = 0.5

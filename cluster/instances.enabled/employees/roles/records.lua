@@ -225,11 +225,7 @@ local function configure(config)
     retention.configure(config.changes)
     recorded_spaces.configure(config.changes ~= false)
     word_backlog.configure(function() running.ensure_again() end)
-    rebuild.configure({
-        min_rows = tonumber(config.rebuild_min_rows),
-        is_reload = running.stops ~= nil,
-        ensure_again = function() running.ensure_again() end,
-    })
+    rebuild.configure({min_rows = tonumber(config.rebuild_min_rows), ensure_again = function() running.ensure_again() end})
     grants.configure(published, version_0_2.renamed)
 end
 

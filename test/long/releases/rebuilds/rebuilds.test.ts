@@ -107,12 +107,17 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     expect(await lua(`return box.space.books.index.code_unique:get('Late').id`)).toBe(1);
   });
 
-  test('is canceled by the former file', async () => {
+  test('keeps the former indexes meanwhile, and is canceled by a file without its index', async () => {
     const formerId = await readId();
     await holdCopiers(cluster());
     await save(books({ pages: { index: true } }));
     await lua(`require('config'):reload()`);
     await waitFor('the copy exists', () => readId(copyName), patience);
+    project.gateway().signal('SIGHUP');
+    const isLastStage = `return require('records.schema.agreement').stage() == 3`;
+    await waitFor('the gateway has the file', () => lua(isLastStage), patience);
+    await command('check');
+    expect(await listIndexes()).toContain('code_unique');
 
     await release(books());
 

@@ -62,6 +62,8 @@ end
 local function start(options)
     local founding_permit = require('replicaset.founding_permit')
     local memory_limit = require('replicaset.memory_limit')
+    -- Otherwise the leader would take a starting node for one of an older version.
+    box.broadcast(memory_limit.KEY, options.memtx_memory)
     local directory = resolve_directory(options, options.memtx_dir)
     local node_start = {
         options = options,

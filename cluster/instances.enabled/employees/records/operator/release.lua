@@ -6,6 +6,7 @@ local alterations = require('records.schema.alterations')
 local binding = require('records.catalog.binding')
 local entries = require('records.declaration.entries')
 local expiry_plan = require('records.operator.expiry_plan')
+local failures = require('records.rebuild.failures')
 local fun = require('fun')
 local layout = require('records.catalog.layout')
 local make_plan = require('records.operator.plan')
@@ -45,6 +46,10 @@ function release.reload(options)
         steps.refuse(steps.CODES.RELOADING, 'It is still applying a configuration')
     end
 
+    -- Only a release passes options.
+    if options ~= nil then
+        failures.announce_release()
+    end
     config:reload()
     -- Lets the leaders see the new hash of this node.
     agreement.publish()

@@ -1,6 +1,7 @@
 -- The step of `employee-gateway undo`, which src/admin/history/undo-plan.ts has planned: gives rows the values that they had
 -- before an entry of the change log. A removed row is restored byte for byte, also with fields that are not declared.
 local authors = require('records.values.authors')
+local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local change_tasks = require('records.tasks.change_tasks')
 local constraints = require('records.write.constraints')
@@ -265,6 +266,7 @@ local function readmit_without_authors(items)
 end
 
 local function restore_rows(request, hold_bucket)
+    local schema_version = binding.schema_version()
     local items = {}
     local items_with_authors = {}
     for i, requested in ipairs(request.rows) do
@@ -283,6 +285,10 @@ local function restore_rows(request, hold_bucket)
     while not try_transaction(items, author) do
         readmit_without_authors(items_with_authors)
         fiber.yield()
+        if binding.schema_version() ~= schema_version then
+            -- A rebuild can have replaced the indexes that the items refer to.
+            return restore_rows(request, hold_bucket)
+        end
     end
 
     local results = {}

@@ -1,19 +1,25 @@
 -- Remembers that a change of all rows of a large space has failed, so that no leader repeats it before the next release.
 local leadership = require('replicaset.leadership')
+local memory_limit = require('replicaset.memory_limit')
 local own_file = require('records.releases.own_file')
 
 local failures = {}
 
--- Of a row in _schema: {KEY, hash of the declaration, {stored name of a space -> message}}.
+-- Of a row in _schema: {KEY, describe_settings(), {stored name of a space -> message}}.
 local KEY = 'records_failed_builds'
 
--- True from a release until the next pass of the schema.
-local is_retry_requested = false
+---@type 'announced'|'due'|nil A retry must wait until the reload has applied its settings.
+local retry
+
+-- Another declaration or more memory ends a failure also if a restart has brought it.
+local function describe_settings()
+    return ('%s %.0f'):format(own_file.hash, memory_limit.get())
+end
 
 ---@return table<string, string>
 local function read_messages()
     local row = box.space._schema:get(KEY)
-    if row == nil or row[2] ~= own_file.hash then
+    if row == nil or row[2] ~= describe_settings() then
         return {}
     end
     return row[3]
@@ -25,7 +31,7 @@ local function store_messages(messages)
     if next(messages) == nil then
         box.space._schema:delete(KEY)
     else
-        box.space._schema:replace({KEY, own_file.hash, messages})
+        box.space._schema:replace({KEY, describe_settings(), messages})
     end
     leadership.commit()
 end
@@ -35,6 +41,11 @@ end
 function failures.describe(err)
     local is_duplicate = type(err) == 'cdata' and err.code == box.error.TUPLE_FOUND
     return is_duplicate and 'two rows have the same value in a unique index' or tostring(err)
+end
+
+---@param space_name string
+function failures.has(space_name)
+    return read_messages()[space_name] ~= nil
 end
 
 --- Raises the recorded failure of a space, if it has one.
@@ -54,15 +65,21 @@ function failures.record(space_name, message)
     store_messages(messages)
 end
 
---- Called at a reload of config.yaml. That of a follower does not count, or each follower would try once when it is elected.
-function failures.request_retry()
-    is_retry_requested = leadership.may_write()
+--- Called before a release reloads config.yaml. A follower does not count, or each follower would try once when it is elected.
+function failures.announce_release()
+    retry = leadership.may_write() and 'announced' or nil
 end
 
-function failures.forget_if_requested()
-    local is_due = is_retry_requested
-    is_retry_requested = false
-    if is_due and box.space._schema:get(KEY) ~= nil then
+function failures.note_reload()
+    retry = retry and 'due'
+end
+
+function failures.forget_after_release()
+    if retry ~= 'due' then
+        return
+    end
+    retry = nil
+    if box.space._schema:get(KEY) ~= nil then
         store_messages({})
     end
 end

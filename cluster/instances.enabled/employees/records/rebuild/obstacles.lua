@@ -8,16 +8,13 @@ local survey = require('records.sharding.survey')
 
 local obstacles = {}
 
--- The key by which a node tells its peers that it can rebuild, and its memtx.memory.
-local MEMORY_KEY = 'records.rebuild_memory'
-
 local WOULD_LOSE = 'a copy would lose %s; remove that for the release'
 local HAS_TRIGGER = 'a copy would lose a trigger of another program; set that by the name of the space, with trigger.set()'
 local OLD_NODE = 'a node is older than version 0.8; upgrade it first'
 local NO_MEMORY = 'a copy of %d MB does not fit; raise memtx.memory to %.0f on all nodes'
 
 function obstacles.announce()
-    box.broadcast(MEMORY_KEY, memory_limit.get())
+    box.broadcast(memory_limit.KEY, memory_limit.get())
 end
 
 -- The triggers of events with the name of the space stay. Those with its id do not, which includes space:on_replace().
@@ -64,7 +61,7 @@ end
 -- with an older version and leads, the rebuild only starts over.
 local function ask_peers()
     local function read_limit(connection)
-        return {limit = connection:watch_once(MEMORY_KEY)}
+        return {limit = connection:watch_once(memory_limit.KEY)}
     end
     local own_shard = survey.ask(read_limit, nil, members.peers())['']
     return own_shard and own_shard.results or {}
@@ -74,7 +71,7 @@ end
 ---@param space table A space of Tarantool.
 ---@param options {copy_bytes: number, planned_limit: number?} `planned_limit` is the memtx.memory that a release will give the nodes.
 ---@return string? obstacle
----@return boolean? is_memory_of_peer True if the memory of this node would be enough.
+---@return 'leader'|'peer'|nil short_of_memory Which node lacks memory, if that is the obstacle.
 function obstacles.find(space, options)
     local loss = obstacles.find_loss(space)
     if loss ~= nil then
@@ -92,7 +89,8 @@ function obstacles.find(space, options)
     if needed > math.max(limit, options.planned_limit or 0) then
         -- With room for the rows that arrive until the next release.
         local advised_megabytes = math.ceil(1.05 * needed / 2 ^ 20)
-        return NO_MEMORY:format(math.ceil(options.copy_bytes / 1e6), advised_megabytes * 2 ^ 20), needed <= memory_limit.get()
+        local message = NO_MEMORY:format(math.ceil(options.copy_bytes / 1e6), advised_megabytes * 2 ^ 20)
+        return message, needed > memory_limit.get() and 'leader' or 'peer'
     end
     return nil
 end

@@ -35,10 +35,14 @@ local orders = {
 -- Seconds after a reload, in which a release brings the file to all nodes that are up.
 local ROLLOUT_TIME = 10
 local POLL_INTERVAL = 0.2
+-- The leader asks for a little less memory than a plan does, so that the rows of the seconds in between cause no direct build.
+local TOLERANCE = 0.97
 local INTERRUPTED = 'a change of the leader has interrupted the direct build of its index or format'
 
 local configured_min_rows
 local configured_at = 0
+-- True after the first swap since the last reload.
+local has_rebuilt = false
 local pass_term
 ---@type table<string, RebuildOrder>, table<string, RebuildOrder> The orders of this pass and of the last pass, by stored name.
 local current, previous = {}, {}
@@ -51,6 +55,7 @@ local is_expecting = {}
 function orders.configure(min_rows)
     configured_min_rows = min_rows
     configured_at = fiber.clock()
+    has_rebuilt = false
 end
 
 -- True while other nodes can still be about to read the config.yaml of this node.
@@ -65,7 +70,7 @@ function orders.begin_pass()
     current = {}
     choices = {}
     is_expecting = {}
-    failures.forget_if_requested()
+    failures.forget_after_release()
 end
 
 --- True if a space has enough rows to be rebuilt.
@@ -98,12 +103,17 @@ local function can_rebuild(space)
         return true
     end
     local new_indexes = layout.list_missing_indexes(spaces.declared()[space.name])
-    local options = {copy_bytes = memory.estimate_copy(space, #new_indexes)}
-    local obstacle, is_memory_of_peer = obstacles.find(space, options)
+    local options = {copy_bytes = TOLERANCE * memory.estimate_copy(space, #new_indexes)}
+    local obstacle, short_of_memory = obstacles.find(space, options)
     -- The same release can raise memtx.memory.
-    while is_memory_of_peer and is_file_recent() do
+    while short_of_memory == 'peer' and is_file_recent() do
         fiber.sleep(POLL_INTERVAL)
-        obstacle, is_memory_of_peer = obstacles.find(space, options)
+        obstacle, short_of_memory = obstacles.find(space, options)
+    end
+    if short_of_memory ~= nil and has_rebuilt then
+        -- The indexes of that rebuild have taken the room, so the plan has not warned of a direct build.
+        failures.record(space.name, obstacle)
+        failures.raise_if_recorded(space.name)
     end
     return obstacle == nil
 end
@@ -121,10 +131,10 @@ end
 local function is_ordered(space_name, change_name)
     local changes = current[space_name] and current[space_name].changes or {}
     local earlier_changes = find_earlier_changes(space_name) or {}
-    return changes[change_name] == true or earlier_changes[change_name] == true
+    return changes[change_name] == true or earlier_changes[change_name] == true or failures.has(space_name)
 end
 
---- True if an index is ordered already, so that the scans before its build need not be repeated.
+--- True if an index is ordered already, or would be refused, so that the scans before its build need not be repeated.
 ---@param space_name string
 ---@param index_name string
 function orders.has_index(space_name, index_name)
@@ -200,6 +210,7 @@ end
 ---@param space_name string
 function orders.mark_done(space_name)
     current[space_name] = nil
+    has_rebuilt = true
 end
 
 return orders

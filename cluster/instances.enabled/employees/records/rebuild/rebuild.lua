@@ -80,13 +80,15 @@ local function advance(order, ensure_again)
 end
 
 --- Starts, cancels or completes a rebuild, according to the orders of this pass. Returns the stored names of the spaces with orders.
----@param ensure_again fun() Requests another pass.
+---@param pass {is_complete: boolean, ensure_again: fun()} An incomplete pass has skipped a space that waits for the home shard.
 ---@return string[]
-function rebuild.settle(ensure_again)
+function rebuild.settle(pass)
     local ordered = orders.list()
     local running = copy.find()
     local order = running and ordered[running.space_name]
-    if running ~= nil and not (order and target.describe(order) == running.target and copier.is_valid()) then
+    if running ~= nil and order == nil and not pass.is_complete then
+        return {running.space_name}
+    elseif running ~= nil and not (order and target.describe(order) == running.target and copier.is_valid()) then
         log.info('The rebuild of %s is canceled', running.space_name)
         copier.drop_copy()
     end
@@ -94,7 +96,7 @@ function rebuild.settle(ensure_again)
     local names = entries.sorted_keys(ordered)
     order = order or ordered[names[1]]
     if order ~= nil then
-        advance(order, ensure_again)
+        advance(order, pass.ensure_again)
     end
     return names
 end
@@ -114,7 +116,7 @@ function rebuild.scan_between_swaps(scan, ...)
 end
 
 --- Called with each configuration, on every node.
----@param options {min_rows: integer?, is_reload: boolean, ensure_again: fun()}
+---@param options {min_rows: integer?, ensure_again: fun()}
 function rebuild.configure(options)
     local is_tarantool_3 = leadership.has_synchronous_spaces()
     if not is_tarantool_3 then
@@ -124,9 +126,7 @@ function rebuild.configure(options)
     copier.configure(options.ensure_again)
     mirror.start()
     obstacles.announce()
-    if options.is_reload then
-        failures.request_retry()
-    end
+    failures.note_reload()
 end
 
 return rebuild

@@ -236,7 +236,9 @@ local function restrict(own, found)
         local is_served = #catalog.conflicts(space) == 0
         -- A step can resolve a conflict of a type or of the key. If it cannot, that conflict is reported already.
         local is_fit = is_served or #catalog.conflicts(space, true) == 0 or catalog.has_other_key(space)
-        for _, step in ipairs(is_fit and alter(declared, stage, is_served and found or {}) or {}) do
+        -- A former index must serve until a rebuild has made its successor.
+        local last_stage = orders.list()[space.name] and math.min(stage, agreement.NODES_AGREE) or stage
+        for _, step in ipairs(is_fit and alter(declared, last_stage, is_served and found or {}) or {}) do
             local text = ('%s: %s'):format(declared.name, step.text)
             table.insert(left, {stage = step.stage, text = text, has_failed = step.has_failed})
             if step.checks_format and step.stage > stage and not step.is_deferred then
@@ -280,7 +282,7 @@ local function ensure_spaces(on_served, found, ensure_again)
     if parsed ~= spaces.parsed then
         return false, false
     end
-    for _, name in ipairs(rebuild.settle(ensure_again)) do
+    for _, name in ipairs(rebuild.settle({is_complete = is_complete, ensure_again = ensure_again})) do
         table.insert(left, {stage = agreement.AT_ONCE, text = name .. ': rebuild the space'})
         is_complete = false
     end

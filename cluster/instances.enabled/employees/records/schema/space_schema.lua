@@ -52,7 +52,7 @@ local function ensure_index(space, wanted)
         -- See catalog/time_hints.lua.
         options.hint = false
     end
-    format_changes.create_index(existing, {name = wanted.name, options = options, defaults = defaults, is_optional = wanted.is_optional})
+    format_changes.create_index(existing, {name = wanted.name, options = options, defaults = defaults, is_optional = wanted.is_unique})
 end
 
 local function fill_default(space, field)
@@ -231,9 +231,7 @@ end
 local function order_unique_with_sort_index(space, fields)
     local sorted = layout.sort_index(space, fields)
     if layout.find_index(box.space[space.name], sorted) == nil and orders.has_index(space.name, sorted.name) then
-        local wanted = layout.unique_index(fields)
-        wanted.is_optional = true
-        ensure_index(space, wanted)
+        ensure_index(space, layout.unique_index(fields))
     end
 end
 
