@@ -3,6 +3,7 @@ import { isObject } from '../base/json.js';
 import { type ClusterDefinition, parseConfig, readConfigText } from '../config/cluster-config.js';
 import { OperatorError } from '../base/errors.js';
 import { formatQuantity } from '../base/quantities.js';
+import type { ReportProgress } from '../base/terminal.js';
 import { NodeSteps } from '../admin/node-steps.js';
 import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { describeExpiry } from '../admin/release/plan-text.js';
@@ -20,6 +21,8 @@ interface NodeReloaderOptions {
   readonly dataDir: string;
   /** Aborted when the process shuts down. */
   readonly signal: AbortSignal;
+  /** Prints how far the rebuild of a large space is. */
+  readonly printProgress: ReportProgress;
 }
 
 const timeouts = {
@@ -30,6 +33,8 @@ const timeouts = {
   /** The wait until the followers have the changes of their leader. */
   replicationMs: 20_000,
 };
+
+const progressIntervalMs = 3_000;
 
 /** Reloads the gateway. The function must call `reloadNodes`, and switch to the new configuration only after that call has resolved. */
 type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;
@@ -42,15 +47,17 @@ export class NodeReloader {
   /** Runs administrative Lua functions on the nodes. */
   readonly #nodes: NodeSteps;
   readonly #dataDir: string;
+  readonly #printProgress: ReportProgress;
   /** Nodes that have yet to read the applied configuration. */
   #outdatedNodes = new Set<string>();
   /** The config.yaml of the start, or of the last successful `apply`. */
   #appliedCluster: ClusterDefinition;
 
-  constructor({ shards, cluster, dataDir, signal }: NodeReloaderOptions) {
+  constructor({ shards, cluster, dataDir, signal, printProgress }: NodeReloaderOptions) {
     const evaluate = createConsoleEvaluator(dataDir, (node) => getUsedMemory(shards, node));
     this.#nodes = new NodeSteps(shards, { evaluate, signal });
     this.#dataDir = dataDir;
+    this.#printProgress = printProgress;
     this.#appliedCluster = cluster;
   }
 
@@ -90,8 +97,10 @@ export class NodeReloader {
       },
       timeouts,
     });
+    const hasRebuild = plan.steps.some((step) => step.copy_bytes !== undefined);
+    const onProgress = hasRebuild ? this.#watchRebuild(cluster.path, text) : undefined;
     try {
-      await reloadGateway(() => release.begin());
+      await reloadGateway(() => release.begin(onProgress));
       await release.switchGateways();
     } catch (error) {
       if (needsRestoreOnFailure) await this.#restore(previousText);
@@ -131,6 +140,25 @@ export class NodeReloader {
       this.#outdatedNodes.delete(name);
       await this.#nodes.runWhileReachable(name, 'release.reload');
     }
+  }
+
+  /** Returns a function that prints the progress now and then. It throws once the file has another text, which cancels the rebuild. */
+  #watchRebuild(path: string, text: string): ReportProgress {
+    let printedAt = -Infinity;
+    let currentText = text;
+    return (progress) => {
+      if (currentText !== text)
+        throw new OperatorError('The rebuild is canceled', ['config.yaml was saved again']);
+      // An editor can be replacing the file just now.
+      void readConfigText(path).then(
+        (read) => (currentText = read),
+        () => {},
+      );
+
+      if (performance.now() - printedAt < progressIntervalMs) return;
+      printedAt = performance.now();
+      this.#printProgress(progress);
+    };
   }
 
   /** Writes an earlier configuration back, and makes all nodes read it. */

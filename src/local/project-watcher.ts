@@ -55,7 +55,13 @@ export class ProjectWatcher {
     const { configuration, shards, signal } = options;
     this.#options = options;
     const { cluster, settings } = configuration;
-    this.#nodeReloader = new NodeReloader({ shards, cluster, signal, dataDir: settings.dataDir });
+    this.#nodeReloader = new NodeReloader({
+      shards,
+      cluster,
+      signal,
+      dataDir: settings.dataDir,
+      printProgress: (text) => this.#print('yellow', `Preparing the nodes: ${text}`),
+    });
     // The launcher has already printed these warnings.
     this.#printedWarnings = configuration.warnings.map(omitLine);
   }

@@ -22,6 +22,7 @@ const node = 'instance001';
 const stepNames = Object.keys(stepTable).toSorted();
 /** The modules of records/operator that have no steps. */
 const helperModules = [
+  'build_plan',
   'constraint_plan',
   'estimates',
   'expiry_plan',

@@ -6,6 +6,7 @@ import { WebSocket } from 'ws';
 import { createConsoleEvaluator } from '../../../src/local/node-console.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { needs } from '../../support/needs.js';
 import {
   declareBooks,
   editConfig,
@@ -317,4 +318,23 @@ test('an unsafe declaration is reported once, with the line to write', async () 
   expect(await outputAfter(launched, declareSeenAt({ write: false }))).toMatch(
     /rules of visits do not apply.*\n.*ANONYMOUS_PERMISSIONS=none/,
   );
+});
+
+test('a rebuild shows its progress, and the next save cancels it', needs('Tarantool 3'), async () => {
+  const evaluate = createConsoleEvaluator(place.dataDir);
+  const onAllNodes = (expression: string) =>
+    Promise.all(nodes.map((node) => evaluate(node, expression, new AbortController().signal)));
+  await onAllNodes(`rawset(require('records.rebuild.copier'), 'sweep', function() end) ~= nil`);
+  await place.query('mutation { addBook(input: { title: "Emma" }) { bookmark } }');
+  await editConfig(place, (config) => {
+    config.setIn([...spacesPath.slice(0, -1), 'rebuild_min_rows'], 1);
+    config.addIn([...spacesPath, 'books', 'fields'], optionalText('rack'));
+  });
+  await launched.waitForOutput(/rebuilding books: 0 %/);
+
+  await saveConfig(place, original);
+
+  await launched.waitForOutput(/The rebuild is canceled[^]*Reloaded/);
+  for (const output of await onAllNodes(`box.space['records.rebuild'] == nil`))
+    expect(output).toContain('true');
 });

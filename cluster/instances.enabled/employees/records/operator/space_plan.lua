@@ -11,6 +11,7 @@ local contradictions = require('records.schema.contradictions')
 local format_changes = require('records.schema.format_changes')
 local fun = require('fun')
 local layout = require('records.catalog.layout')
+local orders = require('records.rebuild.orders')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
 local word_indexes = require('records.catalog.word_indexes')
@@ -181,7 +182,11 @@ local function plan_constraints(plan, space)
 
     for _, fields in ipairs(space.unique) do
         if fun.all(is_stored, fields) and layout.find_index(box_space, layout.unique_index(fields)) == nil then
-            add_problem(plan.warnings, space, fields[1].number, contradictions.in_unique_by_scan(space, fields))
+            local message = contradictions.in_unique_by_scan(space, fields)
+            if message ~= nil and orders.is_large_here(box_space) then
+                message = message .. '. Correct them first: `check` fails while they stay, and a later correction causes a second rebuild'
+            end
+            add_problem(plan.warnings, space, fields[1].number, message)
         end
     end
 end
