@@ -73,9 +73,6 @@ const project = (
 const main = { stage: 'main', timeoutMs: 120_000 } as const;
 const long = { timeoutMs: 300_000, globalSetup: [tarantool, build, haproxy, browser] };
 
-/** `npm test` must take less than three minutes. Its cluster tests and its browser test have subscriptions, too. */
-const slowContracts = 'contract/{client,http/subscriptions}';
-
 /** This file tests nothing: test/compatibility/README.md. */
 const releaseRecorder = 'test/compatibility/record.test.ts';
 const isRecordingRelease = process.env['RELEASE'] !== undefined;
@@ -93,9 +90,8 @@ export default defineConfig({
         exclude: isRecordingRelease ? [] : [releaseRecorder],
         globalSetup: [tarantool, build, browser],
       }),
-      project('contract', { ...main, exclude: [`test/${slowContracts}/**`], globalSetup: [build] }),
+      project('contract', { ...main, globalSetup: [build] }),
       // Only in `npm run test:all`.
-      project('long-contract', { ...main, folder: slowContracts, globalSetup: [build] }),
       project('long', { ...long, stage: 'long' }),
       project('long-serial', { ...long, stage: 'serial', folder: 'serial' }),
     ],

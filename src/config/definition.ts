@@ -87,7 +87,7 @@ export type DefinitionResult<Cluster = ClusterContent> =
 /** Finds the cluster in a parsed config.yaml, or all problems with it. */
 export function defineCluster(document: unknown): DefinitionResult {
   if (!isObject(document)) return failWith('it must be a mapping with "groups" at its top level');
-  const sourceProblems = checkSources(document, interpretDocument);
+  const sourceProblems = checkSources(document, interpretWithoutMemory);
   if (sourceProblems.length > 0) return failWith(...sourceProblems);
   const definition = interpretDocument(document);
   if (definition.kind === 'invalid') return definition;
@@ -99,6 +99,12 @@ export function defineCluster(document: unknown): DefinitionResult {
   const optionWarnings = doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []);
   const warnings = [...definition.cluster.warnings, ...optionWarnings];
   return { kind: 'valid', cluster: { ...definition.cluster, doubtfulOptions, warnings } };
+}
+
+/** A section of `conditional` may change `memtx.memory`, which serves only the advice of `plan`. */
+function interpretWithoutMemory(document: ConfigMap): unknown {
+  const definition = interpretDocument(document);
+  return definition.kind === 'valid' ? { ...definition.cluster, memtxMemory: undefined } : definition;
 }
 
 type ReportProblem = (problem: string) => void;

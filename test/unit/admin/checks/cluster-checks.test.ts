@@ -298,7 +298,9 @@ describe('the checks of the cluster', () => {
   test('have findings, and only good ones for a healthy cluster', () => {
     expect(problemsOf(facts())).toEqual([]);
     expect(new Set(runChecks(all, facts()).map(({ item }) => item))).toEqual(
-      new Set(Object.keys(all).filter((item) => !(item in shardingChecks) && item !== 'expiry')),
+      new Set(
+        Object.keys(all).filter((item) => !(item in shardingChecks) && !['expiry', 'rebuild'].includes(item)),
+      ),
     );
   });
 
