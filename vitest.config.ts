@@ -90,8 +90,8 @@ export default defineConfig({
         exclude: isRecordingRelease ? [] : [releaseRecorder],
         globalSetup: [tarantool, build, browser],
       }),
-      project('contract', { ...main, globalSetup: [build] }),
       // Only in `npm run test:all`.
+      project('contract', { ...main, globalSetup: [build] }),
       project('long', { ...long, stage: 'long' }),
       project('long-serial', { ...long, stage: 'serial', folder: 'serial' }),
     ],
