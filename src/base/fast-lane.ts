@@ -16,6 +16,8 @@
 const overtakersPerMove = 3;
 /** Far longer than the bursts of a usual load. */
 const maxStarvedMs = 1_000;
+/** A slow queue serves so few requests in that time that up to this many can exceed their share by chance. */
+const maxChanceExcess = 16;
 /** Without spare capacity, overtaking thus prolongs the other waits by about a third. */
 const closedMs = 4_000;
 /** A few megabytes. */
@@ -30,10 +32,15 @@ export class FastLane {
   #excess = 0;
   #balancedAt = -Infinity;
 
+  isOpen(now: number): boolean {
+    return now >= this.#opensAt;
+  }
+
   /** Returns true if a request that arrives now overtakes the backlog. Closes the lane if the backlog starves. */
   tryEnter(key: string | null, now: number): boolean {
-    if (now < this.#opensAt) return false;
-    if (now - this.#balancedAt > maxStarvedMs) {
+    if (!this.isOpen(now)) return false;
+    const isBacklogStarved = now - this.#balancedAt > maxStarvedMs && this.#excess > maxChanceExcess;
+    if (isBacklogStarved) {
       this.#excess = 0;
       this.#opensAt = now + closedMs;
       return false;

@@ -69,21 +69,25 @@ export async function commitCall<Value, Outcome>(
   const { operation, args, context, idempotencyKey } = call;
   async function run(log: ReadLog): Promise<FinishedRun<Outcome>> {
     const work = new UnitOfWork(operation, args, { commit: { log, start: { idempotencyKey } }, ...context });
-    const attempt = await runAttempt(call, work);
-    return { toClaim: (seen) => work.toClaim(seen), commit: () => apply(attempt) };
+    const { result, write } = await runAttempt(call, work);
+    return {
+      toClaim: (seen) => work.toClaim(seen),
+      commit: (turn) => apply({ result, write: { turn, ...write } }),
+    };
   }
 
   const { name, isolation, readOwnWrites } = operation;
   const canConflict = isolation === 'serializable' || readOwnWrites === true;
   if (!canConflict) return (await run(createReadLog())).commit();
 
-  const { contention, clock, deadlineAt, tracker } = context;
+  const { contention, clock, deadlineAt, tracker, store } = context;
   return runSerializable(run, {
     name,
     idempotencyKey,
     contention,
     clock,
     deadlineAt,
+    addBacklogKey: () => store.addBacklogKey(idempotencyKey),
     onConflict: (conflict) => tracker.reportConflict(conflict),
   });
 }

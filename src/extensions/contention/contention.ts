@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { OverloadedError } from '../../replicaset/errors.js';
 import { TurnQueue } from './turns.js';
 
@@ -10,6 +11,8 @@ const maxWaitingCalls = 10_000;
 
 /** What the serializable calls of a gateway know about each other. */
 export class Contention {
+  /** Tells the leader which calls wait for each other in `turns`. */
+  readonly gatewayId = randomUUID();
   readonly turns = new TurnQueue();
   readonly #durationsByOperation = new Map<string, readonly number[]>();
   #progressAt = -Infinity;

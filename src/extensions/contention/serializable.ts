@@ -9,6 +9,7 @@ import {
   type ReadLog,
   type SeenRead,
 } from '../../records/query/read.js';
+import type { LeaderTurn } from '../../records/query/write.js';
 import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
 import { isExclusive, uniteClaims, type Claim, type Claims } from './claims.js';
@@ -24,11 +25,13 @@ import { toOvertakingTicket, type Turn } from './turns.js';
  * 1. After a refusal, for the read that has changed. Its run has shown which fields it uses and changes there: its "claim".
  * 2. Before a commit that would invalidate the turn of another call.
  * 3. Before a read for which other calls of its operation wait one by one, or lately did. It guesses that it will do the same as they.
+ *
+ * A call with a turn sends its claims with its commit, so that the leader can let the gateways take turns too: write/turns.lua.
  */
 
 /**
  * The number of conflicts after which a call gives up. The limit is rarely reached, because a call that holds its turn
- * conflicts only with writers that do not wait for the turn, such as other gateways.
+ * conflicts only with writers that do not wait for the turn, such as generated mutations.
  */
 const maxConflicts = 100;
 /** The limit for the random pause between two attempts, which grows by 1 ms with each attempt. */
@@ -37,6 +40,8 @@ const maxPauseMs = 20;
 const deadlineReserveMs = 50;
 /** A turn is given up unless this multiple of its usual duration is left. With 1, every second late turn would be wasted. */
 const turnMarginFactor = 1.25;
+/** Other gateways wait for a repeated run for twice the duration of the refused run, plus this time for the network and the commit. */
+const leaderTurnMarginMs = 100;
 
 const timeoutErrors = [OperationDeadlineError, ClusterUnavailableError, ScanUnfinishedError];
 
@@ -44,7 +49,7 @@ const timeoutErrors = [OperationDeadlineError, ClusterUnavailableError, ScanUnfi
 export interface FinishedRun<T> {
   readonly toClaim: (seen: SeenRead) => Claim;
   /** Rejects with ReadsChangedError if the code must run again. */
-  readonly commit: () => Promise<T>;
+  readonly commit: (turn?: LeaderTurn) => Promise<T>;
 }
 
 interface SerializableOptions {
@@ -54,6 +59,8 @@ interface SerializableOptions {
   readonly contention: Contention;
   readonly clock: Clock;
   readonly deadlineAt: number;
+  /** Like `Store.addBacklogKey`, for the key of this call. */
+  readonly addBacklogKey: () => Promise<boolean>;
   readonly onConflict: (conflict: ObservedConflict) => void;
 }
 
@@ -78,6 +85,8 @@ class SerializableCall<T> {
   #resumedAt: number;
   /** The turn that this call holds or waits for. Undefined until the call meets contention. */
   #turn: Turn | undefined;
+  /** When the call has got its first turn, or has last waited for a turn. */
+  #turnBegunAt = 0;
   /** Resolves when the turn begins, or rejects when the time is up. */
   #turnBegun: Promise<void> | undefined;
   /** The space in which the call has last met contention. */
@@ -134,10 +143,21 @@ class SerializableCall<T> {
       before: (read) => this.#queueByGuess(read),
     });
     this.#finishedRun = finishedRun;
+    const runMs = this.#options.clock.now() - this.#resumedAt;
     if (this.#turn !== undefined || !this.#options.contention.turns.isEmpty) await this.#waitToCommit();
-    const result = await finishedRun.commit();
+    const result = await finishedRun.commit(this.#createLeaderTurn(runMs));
     this.#noteProgress();
     return result;
+  }
+
+  #createLeaderTurn(runMs: number): LeaderTurn | undefined {
+    const turn = this.#turn;
+    if (turn === undefined) return undefined;
+    return {
+      gatewayId: this.#options.contention.gatewayId,
+      claims: this.#collectClaims((key) => turn.claims.has(key)),
+      durationMs: 2 * runMs + leaderTurnMarginMs,
+    };
   }
 
   /** Runs before each read. Returns the promise that the read must wait for, if any. */
@@ -210,12 +230,8 @@ class SerializableCall<T> {
   }
 
   #replaceTurn(wanted: Pick<Turn, 'claims' | 'isGuess'>): void {
-    const { name: operation, idempotencyKey, contention, clock } = this.#options;
+    const { name: operation, contention, clock } = this.#options;
     const previous = this.#turn;
-    if (previous === undefined) {
-      const lanes = contention.turns.listFastLanes(wanted.claims);
-      this.#isOvertaking = lanes.some((lane) => lane.tryEnter(idempotencyKey, clock.now()));
-    }
     const ticket = this.#isOvertaking ? toOvertakingTicket(this.#ticket) : this.#ticket;
 
     let begin!: () => void;
@@ -223,10 +239,28 @@ class SerializableCall<T> {
       begin = resolve;
     });
     this.#turn = { ...wanted, operation, ticket, begin };
+    if (previous === undefined) this.#turnBegunAt = clock.now();
     contention.turns.enqueue(this.#turn, previous);
     this.#turnBegun = contention.turns.isRunning(this.#turn)
       ? begun
       : contention.limitWaiting(() => this.#waitForTurn(begun));
+
+    const canOvertake =
+      previous === undefined && this.#listFastLanes().some((lane) => lane.isOpen(clock.now()));
+    if (canOvertake) void this.#overtakeUnlessRetry();
+  }
+
+  /** Moves the call before the backlog, unless it has already been in the backlog of any gateway. Never rejects. */
+  async #overtakeUnlessRetry(): Promise<void> {
+    const { idempotencyKey, contention, clock, addBacklogKey } = this.#options;
+    const isNew = await addBacklogKey();
+    const waiting = this.#turn;
+    if (!isNew || waiting === undefined || !contention.turns.isWaiting(waiting)) return;
+
+    this.#isOvertaking = this.#listFastLanes().some((lane) => lane.tryEnter(idempotencyKey, clock.now()));
+    if (!this.#isOvertaking) return;
+    this.#turn = { ...waiting, ticket: toOvertakingTicket(this.#ticket) };
+    contention.turns.enqueue(this.#turn, waiting);
   }
 
   /** Rejects if the turn comes too late to finish. A call that used it anyway would make the calls behind it late, too. */
@@ -243,6 +277,7 @@ class SerializableCall<T> {
     if (this.#getTimeLeftMs() < turnMarginFactor * contention.estimateTurnMs(name))
       throw this.#createDeadlineError();
     this.#resumedAt = clock.now();
+    this.#turnBegunAt = this.#resumedAt;
   }
 
   #listFastLanes(): readonly FastLane[] {
@@ -250,8 +285,9 @@ class SerializableCall<T> {
   }
 
   #noteFailure(): void {
-    const { idempotencyKey, clock } = this.#options;
+    const { idempotencyKey, clock, addBacklogKey } = this.#options;
     for (const lane of this.#listFastLanes()) lane.noteFailure(idempotencyKey, clock.now());
+    void addBacklogKey();
     this.#reportConflict('failed');
   }
 
@@ -259,7 +295,7 @@ class SerializableCall<T> {
     const { name, contention, clock } = this.#options;
     const now = clock.now();
     contention.noteProgress(now);
-    if (this.#turn !== undefined) contention.noteTurn(name, now - this.#resumedAt);
+    if (this.#turn !== undefined) contention.noteTurn(name, now - this.#turnBegunAt);
   }
 
   /** True if the deadline has ended an attempt that got less time than the waits and the attempts before it. */

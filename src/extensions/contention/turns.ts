@@ -62,6 +62,10 @@ export class TurnQueue {
     return [...turn.claims.keys()].some((key) => this.#queues.get(key)?.running.has(turn));
   }
 
+  isWaiting(turn: Turn): boolean {
+    return [...turn.claims.keys()].some((key) => this.#queues.get(key)?.waiting.includes(turn));
+  }
+
   /** Returns the claim with which calls of an operation queue for a read, or have queued lately, if they exclude each other. */
   guessExclusiveClaim(operation: string, key: string): Claim | undefined {
     const { running = [], waiting = [] } = this.#queues.get(key) ?? {};

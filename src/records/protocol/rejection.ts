@@ -18,7 +18,7 @@ import {
 } from '../model/errors.js';
 import type { Space } from '../model/space.js';
 import { leaderMode } from '../query/read-mode.js';
-import { ReadsChangedError, createRowRead } from '../query/read.js';
+import { ReadsChangedError, createRowRead, toReadRowsKey } from '../query/read.js';
 import {
   isComputed,
   getReads,
@@ -60,6 +60,8 @@ const rejectionSchema = writeProblemSchema.extend({
   reason: z.enum(['shard', 'engine', 'scan']).catch('scan'),
   /** The bucket to which the write must be sent, for FORWARDED. */
   bucket: z.number().default(0),
+  /** The key of the contended read, for TURN_TAKEN. */
+  read: z.string().optional(),
   /** The name of the task, for TASK_QUEUE_FULL. */
   task: z.string().default(''),
   /** The bucket of each step, followed by the bucket of each read, for SEVERAL_SHARDS. */
@@ -91,6 +93,10 @@ export function toWriteError(reply: Reply, write: RejectedWrite): Error {
   if (rejection.code === 'READS_CHANGED') {
     const changedRead = getReads(write)[rejection.place ?? 0];
     if (changedRead !== undefined) return new ReadsChangedError(changedRead.read);
+  }
+  if (rejection.code === 'TURN_TAKEN') {
+    const contended = getReads(write).find(({ read }) => toReadRowsKey(read) === rejection.read);
+    if (contended !== undefined) return new ReadsChangedError(contended.read);
   }
   if (rejection.code === 'ID_TAKEN') {
     const step = write.steps[rejection.place ?? 0];

@@ -6,6 +6,7 @@ import { parseRows, type StoredColumnNumbers, type Row } from '../model/row.js';
 import type { UpdateCase } from '../model/rule.js';
 import type { Space } from '../model/space.js';
 import { encodeBookmark } from '../query/bookmark.js';
+import type { FieldSet } from '../query/field-use.js';
 import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
 import {
@@ -15,6 +16,7 @@ import {
   type CodeWrite,
   type DryRunWrite,
   type ImportWrite,
+  type LeaderTurn,
   type ProbeWrite,
   type WriteAccess,
   type FieldValues,
@@ -210,11 +212,24 @@ function encodeExtras(write: Write): object {
     ...(verifiesReads && { used_fields: write.reads.map(encodeUsedFields) }),
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
     ...(closedRunId !== undefined && { closes_run: closedRunId }),
+    ...(write.mode === 'code' && write.turn !== undefined && { turn: encodeTurn(write.turn) }),
     ...(write.mode === 'dryRun' && write.openRun !== undefined && { open_run: write.openRun }),
     ...(write.mode === 'import' && encodeImportExtras(write)),
     ...(write.mode === 'trial' && write.skipsTransitions && { skips_transitions: true }),
   };
 }
+
+const encodeFieldSet = (fields: FieldSet) => fields === 'all' || [...fields];
+
+const encodeTurn = ({ gatewayId, claims, durationMs }: LeaderTurn) => ({
+  gateway: gatewayId,
+  claims: Array.from(claims, ([read, { uses, changes }]) => ({
+    read,
+    uses: encodeFieldSet(uses),
+    changes: encodeFieldSet(changes),
+  })),
+  seconds: durationMs / 1_000,
+});
 
 const encodeImportExtras = (write: ImportWrite): object => ({
   ...(write.advancesIds && { advances_ids: true }),

@@ -4,6 +4,7 @@ import type { Row } from '../model/row.js';
 import type { UpdateCase } from '../model/rule.js';
 import { findRulePath, type NonEmptyFields, type Space, type SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
+import type { FieldSet } from './field-use.js';
 import type { RowFilter } from './filter.js';
 import type { PlacedRead, SeenRead } from './read.js';
 import type { NewTask, TaskCompletion } from './tasks.js';
@@ -159,12 +160,22 @@ export interface ClientWrite extends WriteSteps {
   readonly mode: 'client';
 }
 
+/** What a call that has met contention does with the contended rows, so that the gateways can take turns: write/turns.lua. */
+export interface LeaderTurn {
+  readonly gatewayId: string;
+  /** By the key of the read: `toReadRowsKey`. */
+  readonly claims: ReadonlyMap<string, { readonly uses: FieldSet; readonly changes: FieldSet }>;
+  /** How long other gateways wait for the next commit of this call, if the leader refuses this commit. */
+  readonly durationMs: number;
+}
+
 /** Commits the steps that code has computed. */
 export interface CodeWrite extends WriteSteps, StepLocator {
   readonly mode: 'code';
   readonly origin: ComputedOrigin;
   /** The reads that the write depends on. If a result has changed, nothing is applied, and no outcome is stored. */
   readonly reads: readonly SeenRead[];
+  readonly turn?: LeaderTurn | undefined;
   /** Set for custom code that sees its own writes. */
   readonly transaction?: WriteTransaction;
   /** The tasks that exist if and only if this write commits. */

@@ -42,10 +42,15 @@ interface Code {
   readonly field: number;
   readonly increments: boolean;
   readonly durationMs: number;
+  /** True if the call has already given up on another gateway. */
+  readonly isRetry?: boolean;
 }
 
 /** Resolves to the latency of a call that arrives after `delayMs`, or to the code of its error. */
-async function call(delayMs: number, { name, field, increments, durationMs }: Code): Promise<unknown> {
+async function call(
+  delayMs: number,
+  { name, field, increments, durationMs, isRetry = false }: Code,
+): Promise<unknown> {
   async function run(log: ReadLog) {
     await log.before(read);
     const seen = Number(row[field]);
@@ -72,6 +77,7 @@ async function call(delayMs: number, { name, field, increments, durationMs }: Co
     contention,
     clock,
     deadlineAt,
+    addBacklogKey: async () => !isRetry,
     onConflict: (conflict) => conflicts.push(conflict),
   }).then(
     () => clock.now() - calledAt,
@@ -153,6 +159,16 @@ test('ten seconds after a surge on one row, new calls are fast again', async () 
   const steady = callEvery(200, slowWriter);
   await vi.runAllTimersAsync();
   expect(findSlowest((await steady).slice(100))).toBeLessThanOrEqual(200);
+});
+
+test('after a surge, the retries of calls that another gateway has given up do not overtake', async () => {
+  const slowWriter = { ...writer, durationMs: 100 };
+  void callEvery(25, slowWriter);
+  const calls = Promise.all([call(14_000, { ...slowWriter, isRetry: true }), call(14_001, slowWriter)]);
+  await vi.runAllTimersAsync();
+  const [retryMs, newCallMs] = await calls;
+  expect(newCallMs).toBeLessThanOrEqual(200);
+  expect(retryMs).toBeGreaterThan(800);
 });
 
 test('a call is refused if 10,000 calls wait for a turn', async () => {

@@ -107,12 +107,11 @@ async function checkFailovers(options: ClusterOptions, signal: AbortSignal): Pro
     killLeaders(cluster.nodes, signal).finally(() => ending.abort()),
   ]);
   const failures = responses.flatMap((ofGateway) => ofGateway.failures);
-  // Gateways do not share their turns, so on a slow machine a call can lose until its deadline.
-  assertNoFailure(failures.filter((failure) => failure !== 'CONFLICT'));
+  assertNoFailure(failures);
   await assertNodesConsistent(cluster.nodes, traffic.ledger);
 
   const count = responses.flatMap(({ latenciesMs }) => latenciesMs).length;
-  return `They hold on each of three nodes after ${format(count)} requests to two gateways and ${killCount} killed leaders. Failed requests: ${formatFailures(failures)}.`;
+  return `They hold on each of three nodes after ${format(count)} requests to two gateways and ${killCount} killed leaders. No request has failed.`;
 }
 
 async function killLeaders(nodes: PrivateCluster, signal: AbortSignal): Promise<void> {

@@ -7,6 +7,7 @@ local senders = require('records.write.senders')
 local steps = require('records.write.steps')
 local tasks_in_write = require('records.tasks.in_write')
 local transactions = require('records.write.transactions')
+local turns = require('records.write.turns')
 
 local modes = {}
 
@@ -51,6 +52,7 @@ local function apply_client_write(write)
 end
 
 local function apply_code_write(write)
+    turns.check(write)
     local verify_reads = new_read_verifier(write)
     local rejection = verify_reads(0) or authorize(write)
     if not rejection and write.request.tasks ~= nil then

@@ -25,6 +25,7 @@ local task_storage = require('records.tasks.storage')
 local tasks_in_write = require('records.tasks.in_write')
 local transactions = require('records.write.transactions')
 local translation = require('records.write.translation')
+local turns = require('records.write.turns')
 local validation = require('records.values.validation')
 
 local OPTIONS = validation.set({'expires_at'})
@@ -101,7 +102,7 @@ end
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
 -- `author` is {subject, operation, depth of a task}: an argument, because older nodes ignore those, and refuse unknown keys. So is
 -- `extras`: {presets, used_fields, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references, open_run,
--- closes_run}, which src/records/query/write.ts describes.
+-- closes_run, turn}, which src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
     extras = extras or {}
     local expires_at = options ~= nil and options.expires_at
@@ -159,6 +160,7 @@ local function serve(request, options, hash, author, extras)
         return mode.apply(write)
     end
     local reply = write.targets and placement.run(request, write, mode.run, attempts.find_stored_reply) or mode.run(write)
+    turns.finish(write, reply)
     if reply.status == 'not_applied' and reply.code == 'NODE_FAILURE' and binding.schema_version() ~= schema_version then
         -- The write has waited since it was parsed, and a rebuild can have replaced its indexes.
         return not_applied('TRY_AGAIN', 'The schema has changed during the write')

@@ -1,0 +1,65 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { writeOperations } from '../../../../tools/testkit/private-config.js';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
+import { useCluster, withSettings } from '../../../support/cluster.js';
+import { fieldsOf } from '../../../support/existing-spaces.js';
+import { alsoOnTarantool2 } from '../../../support/needs.js';
+import { buildOperations, runScript, type Id, type Script } from './scripts.js';
+
+const spaces = { shops: { fields: fieldsOf('id:unsigned sold:unsigned') } };
+
+/** The pause stands for a call to another service. */
+const countSale =
+  (id: Id, pauseMs: number): Script<'shops'> =>
+  async ({ shops }) => {
+    const shop = await shops.get(id);
+    await delay(pauseMs);
+    await shops.update(id, { sold: Number(shop?.['sold']) + 1 });
+    return true;
+  };
+
+describe('two gateways that contend for a row', alsoOnTarantool2, () => {
+  const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces }) });
+  let gateways: GatewayWithTokens[] = [];
+  let busy: Caller;
+  let other: Caller;
+  const call = (request: object) => cluster().evaluate('only', 'return records.write(...)', request);
+
+  beforeAll(async () => {
+    await writeOperations(cluster().definition.path, buildOperations(spaces));
+    const [first, second] = [await startWithTokens(cluster()), await startWithTokens(cluster())];
+    gateways = [first, second];
+    busy = await first.as({ sub: 'ann' });
+    other = await second.as({ sub: 'bob' });
+  });
+  afterAll(() => Promise.all(gateways.map((gateway) => gateway.stop())));
+
+  test('a busy gateway does not starve a slow call of the other gateway', async () => {
+    const id = Number(await runScript<'shops'>(busy, ({ shops }) => shops.add({ sold: 0 })));
+    const results: unknown[] = [];
+    const ending = new AbortController();
+    async function keepSelling(): Promise<void> {
+      while (!ending.signal.aborted) results.push(await runScript(busy, countSale(id, 2)));
+    }
+    const selling = Promise.all(Array.from({ length: 8 }, keepSelling));
+    await waitFor('the busy gateway has a queue', () => results.length > 8);
+
+    results.push(await runScript(other, countSale(id, 300)));
+    ending.abort();
+    await selling;
+    expect(new Set(results)).toEqual(new Set([true]));
+    const sold = await runScript<'shops'>(busy, async ({ shops }) => (await shops.get(id))?.['sold']);
+    expect(sold).toBe(results.length);
+  });
+
+  test('the leader recognizes the keys of a backlog, and forgets the oldest', async () => {
+    expect(await call({ backlog_key: 'first' })).toEqual({ status: 'ok', is_new: true });
+    expect(await call({ backlog_key: 'first' })).toEqual({ status: 'ok', is_new: false });
+    await cluster().evaluate('only', 'for i = 1, 50000 do records.write({backlog_key = tostring(i)}) end');
+    expect(await call({ backlog_key: '25001' })).toMatchObject({ is_new: false });
+    expect(await call({ backlog_key: 'first' })).toMatchObject({ is_new: true });
+    expect(await call({ backlog_key: 'k'.repeat(129) })).toMatchObject({ code: 'UNSUPPORTED' });
+  });
+});
