@@ -3,6 +3,7 @@
  * Raft.
  */
 import type { ArchiveStatus } from '../tarantool/archive-status.js';
+import { hasFeature, type NodeFeature } from '../tarantool/node-features.js';
 import type { SicknessReason } from '../tarantool/node-health.js';
 import type {
   BucketStatus,
@@ -188,4 +189,10 @@ export function isSetUp(node: NodeView | undefined): boolean {
   // Tarantool calls a node an orphan until it has synced with its peers, so grants can still arrive by replication.
   const isCatchingUp = readOnlyReason === 'orphan';
   return hasGrants && !isCatchingUp;
+}
+
+/** True if a leader is known, and has the feature. */
+export function hasLeaderFeature({ nodes, leader }: ReplicaSetView, feature: NodeFeature): boolean {
+  const status = nodes.find(({ name }) => name === leader)?.status ?? null;
+  return hasFeature(status, feature);
 }

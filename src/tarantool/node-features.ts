@@ -13,6 +13,8 @@ export const nodeFeatures = {
   undoCheck: '0.7.0',
   /** Runs and skips tasks for an operator, and names the change tasks of a space. */
   taskCommands: '0.7.0',
+  /** Reads rows by id with their digests from several spaces in one call. */
+  rowsOfSeveralSpaces: '0.8.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;
@@ -26,8 +28,12 @@ export function getNodeVersion(status: VersionedStatus): string | null {
   return reported === '0.4.0' ? '0.5.0' : reported;
 }
 
+/** Created at its first use, which takes milliseconds. `localeCompare` would create a collator for each call. */
+let versionCollator: Intl.Collator | undefined;
+
 /** True if the node is known to have the feature. */
 export function hasFeature(status: VersionedStatus, feature: NodeFeature): boolean {
   const version = getNodeVersion(status);
-  return version !== null && version.localeCompare(nodeFeatures[feature], 'en', { numeric: true }) >= 0;
+  versionCollator ??= new Intl.Collator('en', { numeric: true });
+  return version !== null && versionCollator.compare(version, nodeFeatures[feature]) >= 0;
 }

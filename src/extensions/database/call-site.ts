@@ -24,3 +24,23 @@ export class CallSite {
     return file === undefined ? 'Custom code' : `${relative(process.cwd(), file)}:${line}`;
   }
 }
+
+/** Covers the calls of a developer who tries an operation. */
+const firstRuns = 100;
+
+/** Decides which runs of one operation record the lines of their writes. A line costs more time than the rest of a write. */
+export class CallSiteSampler {
+  #runCount = 0;
+  #wasMissed = false;
+
+  /** Call it once for each run. */
+  takesNextRun(): boolean {
+    this.#runCount += 1;
+    return this.#wasMissed || this.#runCount <= firstRuns;
+  }
+
+  /** Notes that a write without a line was refused. All later runs then record their lines. */
+  noteMiss(): void {
+    this.#wasMissed = true;
+  }
+}

@@ -23,7 +23,7 @@ import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
 import type { Claim } from '../contention/claims.js';
 import type { DatabaseUser } from '../declaration.js';
-import { CallSite } from './call-site.js';
+import { CallSite, CallSiteSampler } from './call-site.js';
 import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments, type Method } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
@@ -41,6 +41,7 @@ interface WorkContext extends DatabaseContext {
 }
 
 const getReadPatterns = memoize((_operation: DatabaseUser) => new ReadPatterns());
+const getCallSiteSampler = memoize((_run: DatabaseUser['run']) => new CallSiteSampler());
 
 /**
  * Provides the `db` object for one run of custom code. Reads run at once, within a `ReadBudget`. Writes are only
@@ -57,6 +58,7 @@ export class UnitOfWork {
   readonly #writeCalls: WriteCall[] = [];
   readonly #enqueuedTasks: EnqueuedTasks;
   readonly #budget: ReadBudget;
+  readonly #recordsCallSites: boolean;
   #callsInFlight = 0;
   /** The line that has called the latest write method. */
   #writeSite: CallSite | undefined;
@@ -67,6 +69,7 @@ export class UnitOfWork {
     this.#readsOwnWrites = commit !== undefined && operation.readOwnWrites === true;
     this.#inputPaths = new InputPaths(operation.args, args);
     this.#enqueuedTasks = new EnqueuedTasks(operation);
+    this.#recordsCallSites = getCallSiteSampler(operation.run).takesNextRun();
 
     const isSerializable = operation.isolation === 'serializable';
     // Aliases and batches of computed fields run at the same time, so they share their limits. A run that commits can be repeated.
@@ -114,6 +117,7 @@ export class UnitOfWork {
     const isOnlyWrite = call.position === 1 && this.#writeCalls.length <= 1;
     if (isOnlyWrite) return;
 
+    if (call.site === undefined) getCallSiteSampler(this.#operation.run).noteMiss();
     warnOfRefusedWrite(this.#operation, call, error);
     if (this.#transaction.mayRevealPositions())
       error.message += ` (write ${call.position} of the transaction)`;
@@ -231,7 +235,7 @@ export class UnitOfWork {
   /** Calls a method of writes.ts, and returns what the project's code gets. An id is only drawn if the code waits for it. */
   #write(method: Method, ...args: never[]): Promise<unknown> | undefined {
     // oxlint-disable-next-line typescript/unbound-method -- The method only marks a frame of the stack, and is not called.
-    this.#writeSite = new CallSite(this.#write);
+    if (this.#recordsCallSites) this.#writeSite = new CallSite(this.#write);
     if (!this.#readsOwnWrites) {
       method(...args);
       return undefined;

@@ -67,7 +67,11 @@ export function splitId({ key }: Space, text: string, path: string): readonly st
   return parts;
 }
 
+/** A positive integer that each integer type has. */
+const smallIntegerPattern = /^[1-9]\d{0,8}$/;
+
 function parsePart(field: SpaceField, text: string, path: string): StoredValue {
+  if (isIntegerField(field) && smallIntegerPattern.test(text)) return Number(text);
   const problem = getIdFieldType(field).checkOperand?.(text, field) ?? null;
   if (problem !== null) throw new BadInputError(path, problem);
   return toIdPart(field, text);

@@ -32,6 +32,8 @@ export class Row {
   #hiddenFields: readonly SpaceField[] | null = null;
   /** False if values behind the stored fields mean nothing: a newer node can send fields that this gateway does not know. */
   #hasDerivedValues = false;
+  /** The result of `Row.compositeId`, which checks each part. Custom code needs the id of a row several times. */
+  #compositeId: Id = null;
 
   constructor(values: unknown) {
     if (!Array.isArray(values)) throw new TypeError('A row that is no list');
@@ -54,6 +56,7 @@ export class Row {
     const copy = new SpaceRow(row.#values);
     copy.#hasDerivedValues = row.#hasDerivedValues;
     copy.#digest = row.#digest;
+    copy.#compositeId = row.#compositeId;
     copy.#observer = observer;
     return copy;
   }
@@ -153,6 +156,12 @@ export class Row {
     if (!fitsDeclaredType(Row.readOrDefault(row, field), field)) throw new InvalidStoredValueError(field);
     return toIdPart(field, value);
   }
+
+  /** Returns the parts of a primary key of several fields. @throws InvalidStoredValueError */
+  static compositeId(row: Row, { key }: Space): Id {
+    row.#compositeId ??= key.map((field) => Row.idPart(row, field));
+    return row.#compositeId;
+  }
 }
 
 /** True if a value from `Row.read` has the declared type of its field. */
@@ -204,8 +213,8 @@ export function readOutputValue(row: Row, field: SpaceField): unknown {
 }
 
 /** Returns the primary key of a row: one value, or a list for a composite key. @throws InvalidStoredValueError */
-export const readRowId = ({ key }: Space, row: Row): Id =>
-  key.length === 1 ? Row.idPart(row, key[0]) : key.map((field) => Row.idPart(row, field));
+export const readRowId = (space: Space, row: Row): Id =>
+  space.key.length === 1 ? Row.idPart(row, space.key[0]) : Row.compositeId(row, space);
 
 /**
  * For each declared field, its position in the rows that a node sends: counted from 1, or 0 if the field is not stored.

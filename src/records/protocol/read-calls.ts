@@ -20,6 +20,7 @@ import {
   countFields,
   pagesFields,
   rowsFields,
+  rowsOfSpacesFields,
   workFields,
   type PageReply,
   type ReadReplies,
@@ -80,6 +81,20 @@ export async function getRows(
 ): Promise<RowsReply> {
   const { fields } = await callReadFunction(replicaSet, ['records.get', wanted, rowsFields], call);
   return Object.assign(fields, { rows: parseRowsAndRecordDigests(wanted.space, fields) });
+}
+
+/** Reads rows with their digests. The reply for a space is null if its rows are many, large or not in memtx. */
+export async function getRowsOfSpaces(
+  replicaSet: ReplicaSet,
+  wanted: readonly SpaceRequest<RowsRequest>[],
+  call: ReadCall,
+): Promise<readonly (RowsReply | null)[]> {
+  const batch = { space: wanted[0]?.space, request: { spaces: wanted.map(({ request }) => request) } };
+  const { fields } = await callReadFunction(replicaSet, ['records.get', batch, rowsOfSpacesFields], call);
+  return wanted.map(({ space }, index) => {
+    const reply = fields.spaces[index] ?? null;
+    return reply && Object.assign(reply, { rows: parseRowsAndRecordDigests(space, reply) });
+  });
 }
 
 /**

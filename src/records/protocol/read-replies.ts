@@ -26,6 +26,8 @@ const stamp = z.object({ first: z.array(z.number()), last: z.array(z.number()) }
 export const rowsFields = z.compile(
   z.object({ buckets, bytes, columns: columnsSchema, digests, stamp, rows: listSchema }),
 );
+/** Null for a space that needs a call of its own. */
+export const rowsOfSpacesFields = z.compile(z.object({ spaces: z.array(rowsFields.nullable()) }));
 const indexAdvice = z.object({
   space: z.string(),
   fields: z.array(z.string()).default([]),

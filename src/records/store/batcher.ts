@@ -3,7 +3,7 @@ import type { ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { joinWave } from '../../base/waves.js';
 import type { ReadCall } from '../protocol/read-calls.js';
 import { toReadModeKey, type ReadMode } from '../query/read-mode.js';
-import type { StoreOperation } from './operation.js';
+import { chargeResponseBytes, type StoreOperation } from './operation.js';
 
 /** A read that waits for its batch. Equal reads of several operations share one `PendingRead`. */
 export interface PendingRead<Item, Result> {
@@ -91,6 +91,17 @@ export class Batcher<Item, Result> {
       for (const { reject } of reads) reject(error);
     }
   }
+}
+
+/** Resolves a read, or rejects it if the result takes its operation over the limit of bytes. */
+export function settleWithinByteLimit<Result>(
+  read: PendingRead<unknown, Result>,
+  result: Result,
+  bytes: number,
+): void {
+  const error = chargeResponseBytes(read.operation, bytes);
+  if (error === null) read.resolve(result);
+  else read.reject(error);
 }
 
 /** A shared call has the latest deadline, and is not canceled when only one of its clients disconnects. */

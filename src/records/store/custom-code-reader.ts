@@ -2,21 +2,9 @@ import type { Clock } from '../../base/clock.js';
 import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { BytesExceededError, ScanUnfinishedError, NodeLimitError } from '../model/errors.js';
-import { toCanonicalIdKey, type Id } from '../model/ids.js';
-import { readRowId } from '../model/row.js';
-import type { Space } from '../model/space.js';
+import { getCount, getPages, type ReadCall, type SpaceRequest } from '../protocol/read-calls.js';
+import type { PageReply, RepliesByKind } from '../protocol/read-replies.js';
 import {
-  getCount,
-  getPages,
-  getRows,
-  type ReadCall,
-  type RowsReply,
-  type SpaceRequest,
-} from '../protocol/read-calls.js';
-import type { PageReply, RepliesByKind, RowReply } from '../protocol/read-replies.js';
-import {
-  buildRequestTarget,
-  maxIdsPerCall,
   maxPagesPerCall,
   serializeListRequest,
   type CountRequest,
@@ -24,9 +12,10 @@ import {
   type RequestTarget,
 } from '../protocol/reads.js';
 import type { Read, ReadKind } from '../query/read.js';
-import { Batcher, type PendingRead } from './batcher.js';
-import { chargeResponseBytes, type StoreOperation } from './operation.js';
+import { Batcher, settleWithinByteLimit, type PendingRead } from './batcher.js';
+import type { StoreOperation } from './operation.js';
 import { buildCountStepRequest, buildPageStepRequest, type ReadStep } from './read-step.js';
+import { RowBatcher } from './row-batcher.js';
 
 type PendingPage = PendingRead<SpaceRequest<NodePageRequest>, PageReply>;
 
@@ -52,7 +41,7 @@ const singlePageErrors = [NotAvailableError, NodeLimitError, NodeOutdatedError, 
 export class CustomCodeReader {
   readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly #options: CustomCodeReaderOptions;
-  readonly #rowBatchers = new Map<Space, Batcher<Id, RowReply>>();
+  readonly #rows: RowBatcher;
   readonly #pageBatcher: Batcher<SpaceRequest<NodePageRequest>, PageReply>;
   /** Pages with a budget have their own calls, because an older node refuses a whole call that has a budget. */
   readonly #budgetedPageBatcher: Batcher<SpaceRequest<NodePageRequest>, PageReply>;
@@ -62,6 +51,7 @@ export class CustomCodeReader {
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: CustomCodeReaderOptions) {
     this.#replicaSet = replicaSet;
     this.#options = options;
+    this.#rows = new RowBatcher(replicaSet, options.target);
     this.#pageBatcher = new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call));
     this.#budgetedPageBatcher = new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call));
     this.#countBatcher = new Batcher(replicaSet, (reads, call) => {
@@ -75,7 +65,7 @@ export class CustomCodeReader {
   /** Rejects with NodeOutdatedError if the node is to evaluate the rule or the derived fields of a read by id. */
   read(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
     if (read.kind === 'row') {
-      if (step.sendsRule !== true && read.viewpoint === undefined) return this.#readRow(read, operation);
+      if (step.sendsRule !== true && read.viewpoint === undefined) return this.#rows.read(read, operation);
       return Promise.reject(new NodeOutdatedError(this.#replicaSet.view.leader ?? 'A node'));
     }
 
@@ -88,49 +78,6 @@ export class CustomCodeReader {
     }
     const request = buildCountStepRequest(read, step);
     return this.#countBatcher.read(serializeListRequest(request), { space, request, tally }, mode, operation);
-  }
-
-  #readRow({ space, id, mode }: Read<'row'>, operation: StoreOperation): Promise<RowReply> {
-    let batcher = this.#rowBatchers.get(space);
-    if (batcher === undefined) {
-      batcher = new Batcher(this.#replicaSet, (reads, call) => this.#readRows(space, reads, call));
-      this.#rowBatchers.set(space, batcher);
-    }
-    return batcher.read(toCanonicalIdKey(space, id), id, mode, operation);
-  }
-
-  /**
-   * Reads rows by id, and settles their reads. Splits the batch if it has too many ids, or if the reply is too
-   * large.
-   */
-  async #readRows(
-    space: Space,
-    reads: readonly PendingRead<Id, RowReply>[],
-    call: ReadCall,
-  ): Promise<unknown> {
-    const readSlice = (from: number, to?: number) => this.#readRows(space, reads.slice(from, to), call);
-    const max = maxIdsPerCall;
-    if (reads.length > max) return Promise.all([readSlice(0, max), readSlice(max)]);
-    const { target } = this.#options;
-    const request = Object.assign(buildRequestTarget(space), { ids: reads.map(({ item }) => item) }, target);
-    let reply: RowsReply;
-    try {
-      reply = await getRows(this.#replicaSet, { space, request }, call);
-    } catch (error) {
-      if (!(error instanceof BytesExceededError) || reads.length === 1) throw error;
-      const half = Math.ceil(reads.length / 2);
-      return readSlice(0, half).then(() => readSlice(half));
-    }
-    const found = new Map(reply.rows.map((row) => [toCanonicalIdKey(space, readRowId(space, row)), row]));
-    const { buckets, stamp, bytes } = reply;
-    const averageBytes = bytes / reads.length;
-    for (const read of reads)
-      settleWithinByteLimit(
-        read,
-        { row: found.get(toCanonicalIdKey(space, read.item)) ?? null, buckets, stamp },
-        averageBytes,
-      );
-    return undefined;
   }
 
   /**
@@ -177,17 +124,6 @@ export class CustomCodeReader {
   #readPagesSeparately(reads: readonly PendingPage[], call: ReadCall): Promise<unknown> {
     return Promise.all(reads.map((read) => this.#readPages([read], call).catch(read.reject)));
   }
-}
-
-/** Resolves a read, or rejects it if the result takes its operation over the limit of bytes. */
-function settleWithinByteLimit<Result>(
-  read: PendingRead<unknown, Result>,
-  result: Result,
-  bytes: number,
-): void {
-  const error = chargeResponseBytes(read.operation, bytes);
-  if (error === null) read.resolve(result);
-  else read.reject(error);
 }
 
 /**

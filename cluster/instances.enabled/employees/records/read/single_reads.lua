@@ -41,6 +41,7 @@ local KEYS_BY_KIND = {
         'buckets', 'merge', 'access', 'logs', 'offset', 'derived', 'select',
     }),
 }
+local SPACES_KEYS = validation.set({'spaces'})
 
 -- The error code for each limit of a linearizable read. A second call would see another snapshot, so the read cannot be continued.
 local REFUSALS = {rows = 'TOO_MANY_EXAMINED', bytes = 'REPLY_TOO_LARGE'}
@@ -242,8 +243,25 @@ local function read_ids(request, options, catalog)
     return read_rows(query)
 end
 
+-- Replies with the rows and digests of each request of `request.spaces`, or with null for one that needs a call of its own.
+local function read_ids_of_spaces(request, _, catalog)
+    validation.parse_or_raise(validation.check_keys, request, SPACES_KEYS, 'a read of several spaces')
+    local replies = {}
+    local bytes_left = calls.BYTES
+    for i, space_request in ipairs(request.spaces) do
+        local reply = digested_rows.read(parse('rows', space_request, catalog), bytes_left)
+        if reply ~= nil then
+            bytes_left = bytes_left - reply.bytes
+            reply.bytes = to_reported_bytes(reply.bytes)
+        end
+        replies[i] = reply or box.NULL
+    end
+    return {spaces = replies}
+end
+
 function single_reads.get(request, options, hash)
-    return calls.serve(read_ids, request, options, hash)
+    local has_several_spaces = type(request) == 'table' and request.spaces ~= nil
+    return calls.serve(has_several_spaces and read_ids_of_spaces or read_ids, request, options, hash)
 end
 
 function single_reads.pages(requests, options, hash)
