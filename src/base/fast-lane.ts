@@ -5,7 +5,7 @@
  * | state | new requests | entered when |
  * | --- | --- | --- |
  * | unneeded | queue up | at first; the owner replaces the lane when its queue is empty |
- * | open | overtake | a request has run out of time in the queue |
+ * | open | overtake | a request has run out of time in the queue, or the backlog shrinks so fast that it has time to spare |
  * | closed | queue up, for `closedMs` | the backlog has lacked its share for `maxStarvedMs` |
  *
  * A starved backlog shows that there is no spare capacity, as with many clients that each wait for their response. Overtaking would then only
@@ -20,6 +20,8 @@ const maxStarvedMs = 1_000;
 const maxChanceExcess = 16;
 /** Without spare capacity, overtaking thus prolongs the other waits by about a third. */
 const closedMs = 4_000;
+/** Long enough to tell a shrinking backlog from chance. */
+const samplingMs = 1_000;
 /** A few megabytes. */
 const maxFailedKeys = 50_000;
 
@@ -31,6 +33,7 @@ export class FastLane {
   /** The number of requests that have overtaken beyond their share, and when it was last 0. */
   #excess = 0;
   #balancedAt = -Infinity;
+  #lastSample: { readonly length: number; readonly at: number } | null = null;
 
   isOpen(now: number): boolean {
     return now >= this.#opensAt;
@@ -56,9 +59,27 @@ export class FastLane {
     if (this.#excess === 0) this.#balancedAt = now;
   }
 
-  /** Notes that a request has run out of time. Until then nobody overtakes, because that could make a request fail. */
+  /**
+   * Notes the length of the queue. It shrinks by the spare capacity, which is what the backlog gets while new requests overtake. So if
+   * it will be empty within `allowedWaitMs`, overtaking makes no request fail.
+   */
+  noteLength(length: number, { now, allowedWaitMs }: { now: number; allowedWaitMs: number }): void {
+    const last = this.#lastSample;
+    if (last !== null && now - last.at < samplingMs) return;
+    this.#lastSample = { length, at: now };
+    if (last === null || length >= last.length) return;
+
+    const shrinkPerMs = (last.length - length) / (now - last.at);
+    if (length / shrinkPerMs < allowedWaitMs) this.#open(now);
+  }
+
+  /** Notes that a request has run out of time. The backlog then cannot be served in order either. */
   noteFailure(key: string | null, now: number): void {
-    if (this.#opensAt === Infinity) this.#opensAt = now;
+    this.#open(now);
     if (key !== null && this.#failedKeys.size < maxFailedKeys) this.#failedKeys.add(key);
+  }
+
+  #open(now: number): void {
+    if (this.#opensAt === Infinity) this.#opensAt = now;
   }
 }

@@ -4,6 +4,9 @@ import { DeadlineSet } from '../tarantool/deadline-set.js';
 import type { SwapRemoveMember } from '../tarantool/swap-remove-set.js';
 import type { CancelSignal } from './replica-set.js';
 
+/** The rest of a waiter's time is a reserve for a backlog that shrinks more slowly than it did. */
+const plannedWaitShare = 0.9;
+
 interface ThrottleOptions {
   readonly clock: Clock;
   readonly slots: number;
@@ -59,12 +62,17 @@ export class Throttle {
   acquire({ key, deadlineAt, signal }: ThrottledRequest): Promise<ThrottleResult> {
     if (signal?.aborted === true) return Promise.resolve('cancelled');
     if (this.waitingCount === 0) this.#fastLane = new FastLane();
+    const now = this.#options.clock.now();
+    this.#fastLane.noteLength(this.waitingCount, {
+      now,
+      allowedWaitMs: plannedWaitShare * (deadlineAt - now),
+    });
 
     return new Promise((resolve) => {
       const onAbort = (): void => this.#endWait(waiter, 'cancelled');
       // The deadline set assigns `index`.
       const waiter: Waiter = { key, deadlineAt, signal, resolve, onAbort, index: -1 };
-      const overtakes = this.#fastLane.tryEnter(key, this.#options.clock.now());
+      const overtakes = this.#fastLane.tryEnter(key, now);
       const queue = overtakes ? this.#overtaking : this.#backlog;
       queue.add(waiter);
       this.#deadlines.add(waiter);

@@ -48,6 +48,14 @@ test('ten seconds after a surge, new requests are fast again, although its clien
   expect(throttle.usedSlots).toBe(0);
 });
 
+test('twelve seconds after a surge that makes no request fail, new requests are fast again', async () => {
+  const surge = arriveEvery(28, 270);
+  const steady = arriveEvery(100, 300);
+  await vi.runAllTimersAsync();
+  expect(Math.max(...(await surge), ...(await steady))).toBeLessThan(timeoutMs + serviceMs);
+  expect(Math.max(...(await steady).slice(196))).toBeLessThanOrEqual(2 * serviceMs);
+});
+
 /** Runs clients that each wait for their response, for a minute. Resolves to the number of failures. */
 async function runClients(count: number): Promise<number> {
   const endAt = clock.now() + 60_000;
