@@ -21,6 +21,8 @@ export interface FileJobOptions {
   readonly signal: AbortSignal;
   /** Awaited before each batch. Rejects if the job must end, such as when the caller's token has expired. */
   readonly admitBatch?: () => Promise<void>;
+  /** Returns the same job under the declaration that has replaced that of this job, or null if none has. */
+  readonly createSuccessor?: () => FileJob | null;
 }
 
 /**
@@ -57,6 +59,11 @@ export class FileJob {
 
     const deadlineAt = context.clock.now() + Math.max(requestTimeoutMs, minTimeoutMs);
     return context.store.during({ deadlineAt, signal });
+  }
+
+  /** Like the option `createSuccessor`. Throws if the new declaration lacks the space. */
+  createSuccessor(): FileJob | null {
+    return this.#options.createSuccessor?.() ?? null;
   }
 
   /** True if the caller has all permissions that the coordinate needs. */

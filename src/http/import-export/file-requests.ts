@@ -66,35 +66,53 @@ export function openFileJob(
   reply: FastifyReply,
   options: OpenFileJobOptions,
 ): { readonly job: FileJob; readonly format: FileFormat } {
-  const { api, clock, requestTimeoutMs } = options;
-  const { identity, id: requestId } = request;
   admitRequest(request, options);
 
-  const { pipeline, spaces } = api.current;
   const fileName = options.isImport ? request.params.file.replace(/\.json$/, '.jsonl') : request.params.file;
-  const { space, format } = parseFileName(fileName, spaces);
+  const { format } = parseFileName(fileName, options.api.current.spaces);
   const parameters = parseParameters(request.url, options);
 
   const closed = new AbortController();
-  const { signal } = closed;
   reply.raw.once('close', () => closed.abort(createInterruptionError('The client disconnected')));
   void reply.header('cache-control', 'no-store');
+  return { job: createJob({ request, fileName, parameters, signal: closed.signal }, options), format };
+}
+
+interface AdmittedRequest {
+  readonly request: FileRouteRequest;
+  readonly fileName: string;
+  readonly parameters: ReadonlyMap<string, string>;
+  /** Aborted when the client disconnects. */
+  readonly signal: AbortSignal;
+}
+
+/** Creates the job with the API that is served now. Throws if that API lacks the space. */
+function createJob(admitted: AdmittedRequest, options: FileRouteOptions): FileJob {
+  const { request, fileName, parameters, signal } = admitted;
+  const { api, clock, requestTimeoutMs } = options;
+  const { identity, id: requestId } = request;
+  const { pipeline, spaces } = api.current;
+  const { space } = parseFileName(fileName, spaces);
 
   // The tracker has no observers, because long transfers would distort the latency metrics of GraphQL operations.
   const tracker = new OperationTracker({ ...identity, requestId, transport: 'http', clock, observers: [] });
   const context = pipeline.createContext({ ...buildOperationSource(request, 'http', signal), tracker });
-  const admitBatch = () => admitNextBatch({ identity, signal, spacesAtStart: spaces }, options);
-  const job = new FileJob({
+  const running = { identity, signal, spacesAtStart: spaces };
+  return new FileJob({
     space,
     api: pipeline,
     context,
     parameters,
     requestTimeoutMs,
     signal,
-    admitBatch,
+    admitBatch: () => admitNextBatch(running, options),
+    createSuccessor: () => (hasDeclarationChanged(spaces, api) ? createJob(admitted, options) : null),
   });
-  return { job, format };
 }
+
+/** Every space carries the hash of the whole declaration, so it is enough to compare the first space. */
+const hasDeclarationChanged = (spaces: readonly Space[], api: ServedApi): boolean =>
+  api.current.spaces[0]?.declarationHash !== spaces[0]?.declarationHash;
 
 /** Applies the checks of `/graphql`: the origin, trusted documents and the rate limit. Throws if a check fails. */
 export function admitRequest({ headers, identity }: FastifyRequest, options: FileRouteOptions): void {
@@ -133,10 +151,9 @@ async function admitNextBatch(
 
   if (isStopping()) throw createInterruptionError('This gateway is stopping');
 
-  // A new declaration of the spaces can have other access rules, so the job must not go on with the old rules. Every space carries the
-  // hash of the whole declaration, so it is enough to compare the first space.
-  const hasDeclarationChanged = api.current.spaces[0]?.declarationHash !== spacesAtStart[0]?.declarationHash;
-  if (hasDeclarationChanged) throw createInterruptionError('The declaration of the spaces has changed');
+  // A new declaration of the spaces can have other access rules, so the job must not go on with the old rules.
+  if (hasDeclarationChanged(spacesAtStart, api))
+    throw createInterruptionError('The declaration of the spaces has changed');
 
   const hasExpired = identity.expiresAt !== null && identity.expiresAt <= clock.date().getTime();
   if (hasExpired) throw new InvalidTokenError('The token has expired');

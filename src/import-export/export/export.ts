@@ -1,17 +1,15 @@
-import type { ConnectionRequest } from '../../records/api/page.js';
 import { InvalidStoredValueError, StoreError } from '../../records/model/errors.js';
 import { readOutputValue, Row } from '../../records/model/row.js';
 import { isId, type SpaceField } from '../../records/model/space.js';
+import type { RowSortKey } from '../../records/query/order.js';
 import { leaderMode } from '../../records/query/read-mode.js';
-import type { MaskedRow } from '../../records/store/masks.js';
-import type { Store } from '../../records/store/store.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { formatFailure } from '../failure.js';
 import type { FileFormat, FileJob } from '../file-job.js';
 import { incompleteMarker } from '../markers.js';
 import { assertNoCsvOption, encoderFactories, type FileEncoder, type ExportedValues } from './encoders.js';
-import { readPages } from './pages.js';
-import { parseColumns, parseExportQuery, type ExportColumn } from './request.js';
+import { readPages, type ExportPage } from './pages.js';
+import { createExportPlan, findNextPlan, type ExportPlan } from './plans.js';
 
 /**
  * Streams the rows of a space that match a filter, as CSV, JSON Lines or a workbook. Only one page of rows is in memory: the next page is read
@@ -20,25 +18,22 @@ import { parseColumns, parseExportQuery, type ExportColumn } from './request.js'
 export class Exporter {
   /** The number of rows exported so far. */
   rowCount = 0;
-  readonly #job: FileJob;
-  readonly #query: ConnectionRequest;
-  readonly #columns: readonly ExportColumn[];
+  /** Is replaced if a release changes the declaration. */
+  #plan: ExportPlan;
   /** Null for a workbook, which is no text. */
   readonly #encoder: FileEncoder | null;
 
   /** @throws BadInputError for an invalid parameter, GraphQLHttpError for a missing permission */
   constructor(job: FileJob, format: FileFormat) {
-    this.#job = job;
-    this.#query = parseExportQuery(job);
-    this.#columns = parseColumns(job);
+    this.#plan = createExportPlan(job);
     if (format === 'xlsx') assertNoCsvOption(job.parameters);
-    this.#encoder = format === 'xlsx' ? null : encoderFactories[format](this.#columns, job.parameters);
+    this.#encoder = format === 'xlsx' ? null : encoderFactories[format](this.#plan.columns, job.parameters);
   }
 
   /** Resolves to the number of rows that match the filter now. */
   async countMatchingRows(): Promise<number> {
-    const { space, filter } = this.#query;
-    const store = await this.#job.beginBatch();
+    const { space, filter } = this.#plan.request;
+    const store = await this.#plan.job.beginBatch();
     return store.read({ kind: 'count', space, filter, mode: leaderMode });
   }
 
@@ -75,8 +70,8 @@ export class Exporter {
     assertRowsFitSheet(await this.countMatchingRows().catch(() => 0));
 
     const chunks = encodeWorkbook(this.#readAndCountPages(), {
-      name: this.#job.space.name,
-      columns: this.#columns,
+      name: this.#plan.job.space.name,
+      columns: this.#plan.columns,
     });
     // The library writes the beginning of the archive before it asks for a row. These bytes must wait for the first page.
     const heldChunks: Uint8Array[] = [];
@@ -97,9 +92,20 @@ export class Exporter {
   }
 
   async *#readPages(): AsyncGenerator<readonly ExportedValues[]> {
-    const fields = this.#columns.map(({ field }) => field);
-    for await (const { rows, store } of readPages(this.#job, this.#query, fields))
-      yield this.#readValues(rows, store);
+    let exportedKey: RowSortKey | null = null;
+    while (true) {
+      try {
+        for await (const page of readPages(this.#plan, exportedKey)) {
+          yield await this.#readValues(page);
+          exportedKey = page.endKey;
+        }
+        return;
+      } catch (error) {
+        const nextPlan = findNextPlan(this.#plan);
+        if (nextPlan === null) throw error;
+        this.#plan = nextPlan;
+      }
+    }
   }
 
   async *#readAndCountPages(): AsyncGenerator<readonly ExportedValues[]> {
@@ -112,14 +118,14 @@ export class Exporter {
 
   #describeFailure(error: unknown): string {
     const { message, extensions } = formatFailure(error);
-    if (this.#job.signal.aborted) return 'The export was stopped';
+    if (this.#plan.job.signal.aborted) return 'The export was stopped';
     return `${String(extensions?.['code'])}: ${message}`;
   }
 
   /** Resolves to the values of the exported columns, with undefined where a rule hides a value from the caller. */
-  async #readValues(rows: readonly MaskedRow[], store: Store): Promise<readonly ExportedValues[]> {
-    const fields = this.#columns.map(({ field }) => field);
-    const revealedRows = await store.revealAll(this.#query.space, rows, fields);
+  async #readValues({ rows, store }: ExportPage): Promise<readonly ExportedValues[]> {
+    const fields = this.#plan.columns.map(({ field }) => field);
+    const revealedRows = await store.revealAll(this.#plan.request.space, rows, fields);
     const readers = fields.map((field) => ({ field, read: createValueReader(field) }));
     return revealedRows.map((row) =>
       readers.map(({ field, read }) => (Row.hides(row, field) ? undefined : read(row))),

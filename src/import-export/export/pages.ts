@@ -1,12 +1,11 @@
-import type { ConnectionRequest } from '../../records/api/page.js';
-import { isDerived, type SpaceField } from '../../records/model/space.js';
+import { isDerived } from '../../records/model/space.js';
 import { readSortKey, type RowSortKey } from '../../records/query/order.js';
 import { chooseProjection } from '../../records/query/projection.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { formatFailure } from '../failure.js';
-import type { FileJob } from '../file-job.js';
+import type { ExportPlan } from './plans.js';
 
 /** A page of this size is about 100 kB of text, which occupies the event loop for a few milliseconds. */
 const maxPageRows = 1_000;
@@ -20,19 +19,28 @@ const pageTooLongCodes: readonly unknown[] = ['LIMIT_EXCEEDED', 'FILTER_TOO_EXPE
 const isPageTooLong = (error: unknown): boolean =>
   pageTooLongCodes.includes(formatFailure(error).extensions?.['code']);
 
+export interface ExportPage {
+  readonly rows: readonly MaskedRow[];
+  /** The store that has read the rows. */
+  readonly store: Store;
+  /** The key after which the next page begins. Null for the last page. */
+  readonly endKey: RowSortKey | null;
+}
+
 /**
- * Reads all matching rows from the leader by keyset pagination, and yields each page with the store that has read it. The last page
+ * Reads the matching rows after `startKey` from the leader, by keyset pagination. The last page
  * can be empty. A page that is too long is retried with a tenth of the rows. Rejects like `Store.read`.
  */
 export async function* readPages(
-  job: FileJob,
-  { space, filter, descending, scope: { order } }: ConnectionRequest,
-  exportedFields: readonly SpaceField[],
-): AsyncGenerator<{ readonly rows: readonly MaskedRow[]; readonly store: Store }> {
+  { job, request, columns }: ExportPlan,
+  startKey: RowSortKey | null,
+): AsyncGenerator<ExportPage> {
+  const { space, filter, descending, scope } = request;
+  const { order } = scope;
   const query = { kind: 'page', space, filter, order, descending, mode: leaderMode, before: null } as const;
-  const usedFields = [...exportedFields, ...order.parts];
+  const usedFields = [...columns.map(({ field }) => field), ...order.parts];
   const fields = usedFields.some(isDerived) ? chooseProjection(space, usedFields) : undefined;
-  let after: RowSortKey | null = null;
+  let after = startKey;
   let limit = maxPageRows;
 
   while (true) {
@@ -49,10 +57,9 @@ export async function* readPages(
       limit = Math.ceil(limit / 10);
       continue;
     }
-    yield { rows, store };
-
     const lastRowOfFullPage = rows[limit - 1];
-    if (lastRowOfFullPage === undefined) return;
-    after = readSortKey(lastRowOfFullPage, order);
+    after = lastRowOfFullPage === undefined ? null : readSortKey(lastRowOfFullPage, order);
+    yield { rows, store, endKey: after };
+    if (after === null) return;
   }
 }

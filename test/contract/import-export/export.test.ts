@@ -2,9 +2,10 @@ import { get, type IncomingMessage } from 'node:http';
 import { expect, test } from 'vitest';
 import { OverloadedError } from '../../../src/replicaset/errors.js';
 import { BytesExceededError } from '../../../src/records/model/errors.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
 import { identityWith, withoutPermissions } from '../../support/fakes/identities.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
-import { spaces } from '../../support/spaces.js';
+import { declare } from '../../support/spaces.js';
 import { startGateway, type GatewayUnderTest } from '../http/gateway-under-test.js';
 
 const employees = (count: number, position = 'Clerk') =>
@@ -155,14 +156,38 @@ test('the cause of an internal error is in the log, not in the file', async () =
   expect(gateway.logged()).toContain('a secret');
 });
 
-const released = spaces.map((space) => ({ ...space, declarationHash: 'another' }));
+const release = ({ server }: GatewayUnderTest, declaration: object) =>
+  server.api.replace({ spaces: declare({ employees: declaration }) }, async () => {});
+const fields = 'id:unsigned name:string position:string salary:unsigned';
+
+test('an export continues after a release, with its former columns and the new rules', async () => {
+  const identity = { ...identityWith('employees:read'), claims: { sub: 'ann' } };
+  await using gateway = await startGateway({
+    rows: employees(2_500),
+    authenticator: { identify: () => identity },
+  });
+  atSecondPage(gateway, () =>
+    release(gateway, { read: { salary: { eq: 0 } }, fields: fieldsOf(`${fields} note:string?`) }),
+  );
+  const { lines, isComplete } = await download(gateway, 'employees.csv');
+  const visible = employees(2_500).filter(([id, , , salary]) => Number(id) <= 2_000 || salary === 0);
+  expect(lines.slice(1)).toEqual(visible.map((row) => row.slice(0, 3).join()));
+  expect(isComplete).toBe(true);
+});
+
+test('an export ends if a release changes the collation by which it sorts', async () => {
+  await using gateway = await startGateway({ rows: employees(2_500) });
+  gateway.replicaSet.beforeCall = () => release(gateway, { fields: fieldsOf(fields) });
+  const { lines } = await download(gateway, `employees.csv?${query({ 'order-by': '{"field":"NAME"}' })}`);
+  expect(lines.at(-1)).toMatch(/^#INCOMPLETE \w+: The declaration of the spaces has changed/);
+});
 
 test.each<[string, (gateway: GatewayUnderTest, clock: ManualClock) => unknown]>([
   ['The token has expired', (_, clock) => clock.advance(1_000)],
   ['This gateway is stopping', (gateway) => void gateway.stop()],
   [
     'The declaration of the spaces has changed',
-    ({ server }) => server.api.replace({ spaces: released }, async () => {}),
+    (gateway) => release(gateway, { fields: fieldsOf('id:unsigned name:string') }),
   ],
 ])('an export ends after its page: %s', async (reason, act) => {
   const clock = new ManualClock();
