@@ -86,11 +86,16 @@ function rebuild.settle(pass)
     local ordered = orders.list()
     local running = copy.find()
     local order = running and ordered[running.space_name]
-    if running ~= nil and order == nil and not pass.is_complete then
-        return {running.space_name}
-    elseif running ~= nil and not (order and target.describe(order) == running.target and copier.is_valid()) then
-        log.info('The rebuild of %s is canceled', running.space_name)
-        copier.drop_copy()
+    if running ~= nil then
+        local can_still_be_ordered = order == nil and not pass.is_complete
+        if can_still_be_ordered then
+            return {running.space_name}
+        end
+        local has_same_target = order ~= nil and target.describe(order) == running.target
+        if not has_same_target or not copier.is_valid() then
+            log.info('The rebuild of %s is canceled', running.space_name)
+            copier.drop_copy()
+        end
     end
 
     local names = entries.sorted_keys(ordered)

@@ -238,7 +238,12 @@ local function restrict(own, found)
         local is_fit = is_served or #catalog.conflicts(space, true) == 0 or catalog.has_other_key(space)
         -- A former index must serve until a rebuild has made its successor.
         local last_stage = orders.list()[space.name] and math.min(stage, agreement.NODES_AGREE) or stage
-        for _, step in ipairs(is_fit and alter(declared, last_stage, is_served and found or {}) or {}) do
+        local remaining_steps = {}
+        if is_fit then
+            local reported = is_served and found or {}
+            remaining_steps = alter(declared, last_stage, reported) or {}
+        end
+        for _, step in ipairs(remaining_steps) do
             local text = ('%s: %s'):format(declared.name, step.text)
             table.insert(left, {stage = step.stage, text = text, has_failed = step.has_failed})
             if step.checks_format and step.stage > stage and not step.is_deferred then
