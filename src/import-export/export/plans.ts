@@ -45,8 +45,9 @@ function tryToPlanSuccessor(job: FileJob): ExportPlan | null {
 const describeColumn = ({ title, field }: ExportColumn): string =>
   `${title} ${getFieldType(field).scalar.name}`;
 
+const describeSortField = (field: SpaceField) => [field.name, field.type, field.collation, isDerived(field)];
+
 /** Is equal if a sort key means the same position. An index on the sorted field does not change that. */
 function describeOrder({ request }: ExportPlan): string {
-  const describePart = (field: SpaceField) => [field.name, field.type, field.collation, isDerived(field)];
-  return JSON.stringify(request.scope.order.parts.map(describePart));
+  return JSON.stringify(request.scope.order.parts.map(describeSortField));
 }

@@ -12,6 +12,12 @@ const spaces = {
 };
 type Name = keyof typeof spaces;
 
+const addSale: Script<Name> = ({ sales }) => sales.add({ note: 'A' });
+const updateMissingSales: Script<Name> = async ({ sales }) => {
+  await sales.update(999_998, { note: 'A' });
+  await sales.update(999_999, { note: 'A' });
+};
+
 const countCalls = `rawset(_G, 'get_count', 0)
   local get = records.get
   records.get = function(request, ...)
@@ -27,7 +33,6 @@ describe('the cost of serializable code', alsoOnTarantool2, () => {
   let caller: Caller;
   const run = (script: Script<Name>) => runScript(caller, script);
   const evaluate = (chunk: string) => cluster().evaluate('only', chunk);
-  const addSale: Script<Name> = ({ sales }) => sales.add({ note: 'A' });
 
   async function measure(script: Script<Name>) {
     await evaluate('get_count = 0');
@@ -67,12 +72,8 @@ describe('the cost of serializable code', alsoOnTarantool2, () => {
   test('after many calls, the log names the line of a refused write from its second refusal on', async () => {
     for (let count = 0; count < 100; count++) await run(addSale);
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    const refused: Script<Name> = async ({ sales }) => {
-      await sales.update(999_998, { note: 'A' });
-      await sales.update(999_999, { note: 'A' });
-    };
-    await run(refused);
-    await run(refused);
+    await run(updateMissingSales);
+    await run(updateMissingSales);
     const lastWarning = warn.mock.lastCall?.[0];
     warn.mockRestore();
     expect(lastWarning).toMatch(/costs\.test\.ts:\d+: write 1 of serializable/);
