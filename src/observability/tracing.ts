@@ -1,7 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import {
   type Attributes,
-  type Context,
   defaultTextMapGetter,
   diag,
   DiagLogLevel,
@@ -141,13 +140,30 @@ export function traceOperations({ tracer, propagator, source }: OperationTracesO
   };
 }
 
+/** The span of an operation or of an attempt at a task. */
+interface ParentSpan {
+  readonly span: Span;
+  /**
+   * Added to a monotonic time, gives the Unix time in milliseconds. The children share it with their parent. OpenTelemetry would read
+   * both clocks again for each span, so a rounding, a pause or a step of the wall clock would move a child out of its parent.
+   */
+  readonly clockOffsetMs: number;
+}
+
+interface FinishedWork extends SpanOptions {
+  readonly durationMs: number;
+  readonly hasFailed: boolean;
+}
+
+const readClockOffsetMs = (): number => Date.now() - performance.now();
+
 /** Holds the spans of the operations in flight, and adds child spans to them. */
 class OperationSpans {
   readonly #tracer: Tracer;
   readonly #propagator: TextMapPropagator;
-  readonly #spans = new WeakMap<ObservedOperation, Span>();
+  readonly #spans = new WeakMap<ObservedOperation, ParentSpan>();
   /** Has the span of the operation for which the current code runs. */
-  readonly #currentContext = new AsyncLocalStorage<Context>();
+  readonly #currentParent = new AsyncLocalStorage<ParentSpan>();
 
   constructor(tracer: Tracer, propagator: TextMapPropagator) {
     this.#tracer = tracer;
@@ -163,21 +179,23 @@ class OperationSpans {
       'employee_gateway.transport': operation.transport,
       'employee_gateway.request_id': operation.requestId,
     };
-    const options = { kind: SpanKind.SERVER, startTime: operation.startedAt, attributes };
+    const clockOffsetMs = readClockOffsetMs();
+    const options = { kind: SpanKind.SERVER, startTime: operation.startedAt + clockOffsetMs, attributes };
     const span = this.#tracer.startSpan('operation', options, parent);
-    this.#spans.set(operation, span);
+    this.#spans.set(operation, { span, clockOffsetMs });
   }
 
   /** Makes the span of an operation the parent of the calls and waits that follow in this asynchronous context. */
   makeCurrent(operation: ObservedOperation): void {
-    const span = this.#spans.get(operation);
-    if (span !== undefined) this.#currentContext.enterWith(trace.setSpan(ROOT_CONTEXT, span));
+    const parent = this.#spans.get(operation);
+    if (parent !== undefined) this.#currentParent.enterWith(parent);
   }
 
   end(operation: ObservedOperation, errorCodes: readonly string[]): void {
-    const span = this.#spans.get(operation);
-    if (span === undefined) return;
+    const parent = this.#spans.get(operation);
+    if (parent === undefined) return;
 
+    const { span, clockOffsetMs } = parent;
     const { definition, route } = operation;
     if (route != null) {
       span.updateName(`route ${route.name}`);
@@ -197,7 +215,7 @@ class OperationSpans {
       span.setAttribute('employee_gateway.error_codes', [...new Set(errorCodes)]);
       span.setStatus({ code: SpanStatusCode.ERROR });
     }
-    span.end(performance.now());
+    span.end(performance.now() + clockOffsetMs);
   }
 
   /** Starts a trace for an attempt, as the parent of the calls that follow in this asynchronous context. Returns a function that ends it. */
@@ -207,16 +225,17 @@ class OperationSpans {
       'employee_gateway.task.id': id,
       'employee_gateway.task.attempt': attempt,
     };
-    const options = { kind: SpanKind.CONSUMER, startTime: performance.now(), attributes };
+    const clockOffsetMs = readClockOffsetMs();
+    const options = { kind: SpanKind.CONSUMER, startTime: performance.now() + clockOffsetMs, attributes };
     const span = this.#tracer.startSpan(`task ${name}`, options, ROOT_CONTEXT);
-    this.#currentContext.enterWith(trace.setSpan(ROOT_CONTEXT, span));
+    this.#currentParent.enterWith({ span, clockOffsetMs });
 
     return ({ result }) => {
       span.setAttribute('employee_gateway.task.outcome', result.outcome);
       // The message of the error is left out, because it can quote arguments and rows.
       if (result.failure !== undefined) span.setAttribute('error.type', result.failure.code);
       if (result.outcome !== 'succeeded') span.setStatus({ code: SpanStatusCode.ERROR });
-      span.end(performance.now());
+      span.end(performance.now() + clockOffsetMs);
     };
   }
 
@@ -231,10 +250,7 @@ class OperationSpans {
     };
     if (failure !== null) attributes['error.type'] = failure.code;
 
-    const span = this.#startBackdatedChild(fn, durationMs, { kind: SpanKind.CLIENT, attributes });
-    if (span === null) return;
-    if (failure !== null) span.setStatus({ code: SpanStatusCode.ERROR });
-    span.end(performance.now());
+    this.#recordChild(fn, { durationMs, hasFailed: failure !== null, kind: SpanKind.CLIENT, attributes });
   }
 
   recordWait({ target, durationMs, result }: FinishedWait, { shard }: ShardLabel): void {
@@ -243,15 +259,18 @@ class OperationSpans {
       'employee_gateway.target': target,
       'employee_gateway.result': result,
     });
-    const span = this.#startBackdatedChild(`wait for ${target}`, durationMs, { attributes });
-    span?.end(performance.now());
+    this.#recordChild(`wait for ${target}`, { durationMs, hasFailed: false, attributes });
   }
 
-  /** Starts a span for work that began `durationMs` ago. Returns null if the work belongs to no operation. */
-  #startBackdatedChild(name: string, durationMs: number, options: SpanOptions): Span | null {
-    const parent = this.#currentContext.getStore();
-    if (parent === undefined) return null;
-    const startTime = performance.now() - durationMs;
-    return this.#tracer.startSpan(name, { ...options, startTime }, parent);
+  /** Records a span for work that has just ended, unless the work belongs to no operation. */
+  #recordChild(name: string, { durationMs, hasFailed, ...options }: FinishedWork): void {
+    const parent = this.#currentParent.getStore();
+    if (parent === undefined) return;
+
+    const endTime = performance.now() + parent.clockOffsetMs;
+    const context = trace.setSpan(ROOT_CONTEXT, parent.span);
+    const span = this.#tracer.startSpan(name, { ...options, startTime: endTime - durationMs }, context);
+    if (hasFailed) span.setStatus({ code: SpanStatusCode.ERROR });
+    span.end(endTime);
   }
 }

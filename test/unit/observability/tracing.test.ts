@@ -1,11 +1,11 @@
-import { W3CTraceContextPropagator } from '@opentelemetry/core';
+import { hrTimeToMilliseconds, W3CTraceContextPropagator } from '@opentelemetry/core';
 import {
   BasicTracerProvider,
   InMemorySpanExporter,
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-base';
 import { getOperationAST, parse } from 'graphql';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 import type { FinishedCall, FinishedWait } from '../../../src/observability/cluster-source.js';
 import type { TraceContext } from '../../../src/observability/operation-observer.js';
@@ -85,6 +85,18 @@ test('calls and waits of concurrent operations belong to the trace of their own 
     'employee_gateway.result': 'expired',
     'employee_gateway.ending': 'expired',
   });
+});
+
+test('a call ends within its operation although the wall clock has jumped', async () => {
+  const { begin, call, spans } = trace();
+  await run(begin(), '{ __typename }', () => {
+    const later = Date.now() + 60_000;
+    const wallClock = vi.spyOn(Date, 'now').mockReturnValue(later);
+    onTestFinished(() => wallClock.mockRestore());
+    call('first');
+  });
+  const [callEnd, operationEnd] = spans().map(({ endTime }) => hrTimeToMilliseconds(endTime));
+  expect(callEnd).toBeLessThanOrEqual(Number(operationEnd));
 });
 
 test.each([{}, { shard: 'b' }])('calls and waits name their shard, if any: %j', async (label) => {
