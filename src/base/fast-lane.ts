@@ -6,14 +6,14 @@
  * | --- | --- | --- |
  * | unneeded | queue up | at first; the owner replaces the lane when its queue is empty |
  * | open | overtake | a request has run out of time in the queue, or the backlog shrinks so fast that it has time to spare |
- * | closed | queue up, for `closedMs` | the backlog has lacked its share for `maxStarvedMs` |
+ * | closed | queue up, for `closedMs` at most | the backlog has lacked its share for `maxStarvedMs`, and does not shrink |
  *
  * A starved backlog shows that there is no spare capacity, as with many clients that each wait for their response. Overtaking would then only
  * make the oldest requests fail.
  */
 
-/** The share of the backlog is a quarter of the requests that are served. */
-const overtakersPerMove = 3;
+/** The share of the backlog is a tenth of the requests that are served. Clients that wait for their responses leave it far less. */
+const overtakersPerMove = 9;
 /** Far longer than the bursts of a usual load. */
 const maxStarvedMs = 1_000;
 /** A slow queue serves so few requests in that time that up to this many can exceed their share by chance. */
@@ -22,6 +22,10 @@ const maxChanceExcess = 16;
 const closedMs = 4_000;
 /** Long enough to tell a shrinking backlog from chance. */
 const samplingMs = 1_000;
+/** A smaller fall below the shortest length so far can be chance. */
+const minShrinkShare = 0.03;
+/** A pause of the garbage collector can spoil one sample, but not two. */
+const maxMsWithoutShrinking = 2.5 * samplingMs;
 /** A few megabytes. */
 const maxFailedKeys = 50_000;
 
@@ -33,23 +37,31 @@ export class FastLane {
   /** The number of requests that have overtaken beyond their share, and when it was last 0. */
   #excess = 0;
   #balancedAt = -Infinity;
+  #lastEnteredAt = -Infinity;
+  /** The shortest queue since the lane has opened, and when the queue has shrunk to that length. */
+  #shortest = { length: Infinity, at: -Infinity };
   #lastSample: { readonly length: number; readonly at: number } | null = null;
 
   isOpen(now: number): boolean {
     return now >= this.#opensAt;
   }
 
+  /** True while requests overtake. The backlog should then start only so much work that these requests stay fast. */
+  isInUse(now: number): boolean {
+    return this.isOpen(now) && now - this.#lastEnteredAt < samplingMs;
+  }
+
   /** Returns true if a request that arrives now overtakes the backlog. Closes the lane if the backlog starves. */
   tryEnter(key: string | null, now: number): boolean {
     if (!this.isOpen(now)) return false;
-    const isBacklogStarved = now - this.#balancedAt > maxStarvedMs && this.#excess > maxChanceExcess;
-    if (isBacklogStarved) {
+    if (this.#isBacklogStarved(now)) {
       this.#excess = 0;
       this.#opensAt = now + closedMs;
       return false;
     }
     if (key !== null && this.#failedKeys.has(key)) return false;
     this.#excess += 1;
+    this.#lastEnteredAt = now;
     return true;
   }
 
@@ -67,19 +79,25 @@ export class FastLane {
     const last = this.#lastSample;
     if (last !== null && now - last.at < samplingMs) return;
     this.#lastSample = { length, at: now };
+    if (!this.isOpen(now)) this.#shortest = { length: Infinity, at: -Infinity };
     if (last === null || length >= last.length) return;
 
     const shrinkPerMs = (last.length - length) / (now - last.at);
-    if (length / shrinkPerMs < allowedWaitMs) this.#open(now);
+    if (length / shrinkPerMs < allowedWaitMs) this.#opensAt = Math.min(this.#opensAt, now);
+    const lengthToBeat = (1 - minShrinkShare) * Math.min(this.#shortest.length, last.length);
+    if (length < lengthToBeat) this.#shortest = { length, at: now };
   }
 
   /** Notes that a request has run out of time. The backlog then cannot be served in order either. */
   noteFailure(key: string | null, now: number): void {
-    this.#open(now);
+    if (this.#opensAt === Infinity) this.#opensAt = now;
     if (key !== null && this.#failedKeys.size < maxFailedKeys) this.#failedKeys.add(key);
   }
 
-  #open(now: number): void {
-    if (this.#opensAt === Infinity) this.#opensAt = now;
+  /** A backlog can shrink without its share: its head can be in a later queue, and its retries can pass for new requests. */
+  #isBacklogStarved(now: number): boolean {
+    const lacksShare = now - this.#balancedAt > maxStarvedMs && this.#excess > maxChanceExcess;
+    const isShrinking = now - this.#shortest.at < maxMsWithoutShrinking;
+    return lacksShare && !isShrinking;
   }
 }

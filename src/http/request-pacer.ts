@@ -3,11 +3,17 @@ import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import { isIdempotencyKey } from '../records/query/idempotency-keys.js';
+import type { ReplicaSet } from '../replicaset/replica-set.js';
+import { busyLeaderWrites } from '../replicaset/router.js';
 import { Throttle } from '../replicaset/throttle.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
 
 /** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
 const startsPerIteration = 32;
+/** A request needs several iterations, so they must be short while it overtakes a backlog. */
+const startsPerShortIteration = 16;
+/** How often a backlog that waits for busy leaders is tried again. About the time of a commit. */
+const backlogPollMs = 2;
 /** A flood of connections delays the next requests by this time at most. */
 const maxAcceptingMs = 40;
 /** More than a gateway serves within the longest wait. */
@@ -25,6 +31,7 @@ declare module 'fastify' {
 interface PacerOptions {
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
+  readonly shards: { readonly all: readonly { readonly replicaSet: Pick<ReplicaSet, 'pendingWrites'> }[] };
 }
 
 /**
@@ -34,19 +41,27 @@ interface PacerOptions {
 export class RequestPacer {
   readonly #options: PacerOptions;
   readonly #throttle: Throttle;
+  /** Shared, because thousands of requests can expire in a second, and each new error would record a stack trace. */
+  readonly #overloadedError = createOverloadedError();
   #isReleaseScheduled = false;
   #hasNewConnection = false;
+  #pollTimer: NodeJS.Timeout | undefined;
 
   constructor(options: PacerOptions) {
     this.#options = options;
-    this.#throttle = new Throttle({ clock: options.clock, slots: startsPerIteration });
+    this.#throttle = new Throttle({
+      clock: options.clock,
+      slots: startsPerIteration,
+      hasSpareCapacity: () => this.#hasSpareCapacity(),
+      countPassed: () => this.#countPendingWrites(),
+    });
   }
 
   /** A hook of Fastify. Calls `done` when the request may start, or with the error OVERLOADED. Drops a request whose client has left. */
   readonly pace = (_request: FastifyRequest, reply: FastifyReply, done: HookHandlerDoneFunction): void => {
     this.#scheduleRelease();
     if (this.#throttle.tryAcquire()) return done();
-    if (this.#throttle.waitingCount >= maxWaitingRequests) return done(createOverloadedError());
+    if (this.#throttle.waitingCount >= maxWaitingRequests) return done(this.#overloadedError);
     void this.#waitForStart(reply, done);
   };
 
@@ -62,7 +77,7 @@ export class RequestPacer {
     const result = await this.#throttle.acquire({ key: findIdempotencyKey(request), deadlineAt, signal });
     request.queuedMs = clock.now() - queuedAt;
     if (result === 'acquired') done();
-    if (result === 'expired') done(createOverloadedError());
+    if (result === 'expired') done(this.#overloadedError);
   }
 
   /**
@@ -71,6 +86,17 @@ export class RequestPacer {
    */
   noteConnection(): void {
     this.#hasNewConnection = true;
+  }
+
+  /** A backlog that started faster than the leaders commit would move to their queues, and get before the new requests. */
+  #hasSpareCapacity(): boolean {
+    if (this.#throttle.usedSlots >= startsPerShortIteration) return false;
+    return this.#countPendingWrites() < busyLeaderWrites * this.#options.shards.all.length;
+  }
+
+  #countPendingWrites(): number {
+    const { shards } = this.#options;
+    return shards.all.reduce((sum, { replicaSet }) => sum + (replicaSet.pendingWrites ?? 0), 0);
   }
 
   #scheduleRelease(): void {
@@ -87,7 +113,12 @@ export class RequestPacer {
     }
     this.#isReleaseScheduled = false;
     this.#throttle.release(this.#throttle.usedSlots);
-    if (this.#throttle.usedSlots > 0) this.#scheduleRelease();
+    clearTimeout(this.#pollTimer);
+    if (this.#throttle.usedSlots > 0) {
+      this.#scheduleRelease();
+    } else if (this.#throttle.waitingCount > 0) {
+      this.#pollTimer = setTimeout(() => this.#scheduleRelease(), backlogPollMs);
+    }
   }
 }
 

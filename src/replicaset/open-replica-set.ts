@@ -112,6 +112,9 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
     get cutOffSince() {
       return tracker.cutOffSince;
     },
+    get pendingWrites() {
+      return router.pendingWrites;
+    },
     get counts() {
       return { requests: router.counts, buffer: buffer.counts };
     },

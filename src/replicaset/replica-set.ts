@@ -61,6 +61,9 @@ export interface ReplicaSet {
    * monotonic clock.
    */
   write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply>;
+
+  /** The number of writes that are in flight, or wait because too many are. */
+  readonly pendingWrites?: number;
 }
 
 export interface ReplicaSetAdmin {

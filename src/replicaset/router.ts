@@ -83,6 +83,8 @@ const maxRequestsInFlight = 10_000;
  * allow 25,000 writes a second if a commit takes 10 ms.
  */
 const writeSlots = 256;
+/** Enough writes in flight to keep a leader busy. Further writes mostly add to the latency. */
+export const busyLeaderWrites = 64;
 /** The part of its time that a write may wait for a slot. If it were sent just before its deadline, its outcome would be unknown. */
 const maxThrottledShare = 0.9;
 
@@ -98,7 +100,16 @@ export class Router implements ReplicaSet {
 
   constructor(deps: RouterDeps) {
     this.#deps = deps;
-    this.#writeThrottle = new Throttle({ clock: deps.clock, slots: writeSlots });
+    this.#writeThrottle = new Throttle({
+      clock: deps.clock,
+      slots: writeSlots,
+      hasSpareCapacity: () => this.#writeThrottle.usedSlots < busyLeaderWrites,
+      countPassed: () => this.#writeThrottle.usedSlots,
+    });
+  }
+
+  get pendingWrites(): number {
+    return this.#writeThrottle.usedSlots + this.#writeThrottle.waitingCount;
   }
 
   get counts(): RequestCounts {

@@ -10,6 +10,10 @@ const plannedWaitShare = 0.9;
 interface ThrottleOptions {
   readonly clock: Clock;
   readonly slots: number;
+  /** While requests overtake the backlog, the backlog gets a slot only if this returns true. */
+  readonly hasSpareCapacity: () => boolean;
+  /** Returns the number of requests that have passed this queue and are unfinished. A backlog that only moves on has not shrunk. */
+  readonly countPassed: () => number;
 }
 
 export interface ThrottledRequest {
@@ -63,7 +67,7 @@ export class Throttle {
     if (signal?.aborted === true) return Promise.resolve('cancelled');
     if (this.waitingCount === 0) this.#fastLane = new FastLane();
     const now = this.#options.clock.now();
-    this.#fastLane.noteLength(this.waitingCount, {
+    this.#fastLane.noteLength(this.waitingCount + this.#options.countPassed(), {
       now,
       allowedWaitMs: plannedWaitShare * (deadlineAt - now),
     });
@@ -87,7 +91,7 @@ export class Throttle {
   }
 
   #grantSlots(): void {
-    const { clock, slots } = this.#options;
+    const { clock, slots, hasSpareCapacity } = this.#options;
     for (const waiter of this.#overtaking) {
       if (this.#usedSlots >= slots) return;
       this.#endWait(waiter, 'acquired');
@@ -95,7 +99,9 @@ export class Throttle {
 
     for (const waiter of this.#backlog) {
       if (this.#usedSlots >= slots) return;
-      this.#fastLane.noteBacklogMove(clock.now());
+      const now = clock.now();
+      if (this.#fastLane.isInUse(now) && !hasSpareCapacity()) return;
+      this.#fastLane.noteBacklogMove(now);
       this.#endWait(waiter, 'acquired');
     }
   }

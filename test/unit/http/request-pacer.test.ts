@@ -5,11 +5,13 @@ import { checkKeyAge } from '../../../src/graphql/client-retries.js';
 import { buildOperationSource } from '../../../src/http/operation-request.js';
 import { RequestPacer } from '../../../src/http/request-pacer.js';
 
+const shards = { all: [{ replicaSet: { pendingWrites: 0 } }] };
+
 test('a burst starts in several iterations of the event loop, without waiting for responses', async () => {
   const requestCount = 200;
   const app = Fastify();
   onTestFinished(() => app.close());
-  const pacer = new RequestPacer({ clock: systemClock, requestTimeoutMs: 10_000 });
+  const pacer = new RequestPacer({ clock: systemClock, requestTimeoutMs: 10_000, shards });
   const responders: (() => void)[] = [];
   const startedCounts = new Set<number>();
   app.get('/', { preHandler: pacer.pace }, (_request, reply) => {
@@ -29,7 +31,7 @@ test('a retry is refused if its key can expire because it has queued', async () 
   onTestFinished(() => app.close());
   let now = 0;
   const retention = { requestTimeoutMs: 10_000 };
-  const pacer = new RequestPacer({ clock: { ...systemClock, now: () => now }, ...retention });
+  const pacer = new RequestPacer({ clock: { ...systemClock, now: () => now }, shards, ...retention });
   app.get('/', { preHandler: pacer.pace }, (request, reply) => {
     queueMicrotask(() => process.nextTick(() => (now += 100)));
     const { queuedMs = 0 } = buildOperationSource(request, 'http', new AbortController().signal);
@@ -40,4 +42,34 @@ test('a retry is refused if its key can expire because it has queued', async () 
 
   const responses = await Promise.all(Array.from({ length: 33 }, () => app.inject('/')));
   expect(responses.slice(-2).map(({ body }) => body)).toEqual(['applied', 'OUTCOME_UNKNOWN']);
+});
+
+test('a backlog that is overtaken waits while the leader is busy, and then starts without a further request', async () => {
+  const app = Fastify();
+  onTestFinished(() => app.close());
+  let now = 0;
+  const replicaSet = { pendingWrites: 100 };
+  const clock = { ...systemClock, now: () => now };
+  const pacer = new RequestPacer({ clock, requestTimeoutMs: 60_000, shards: { all: [{ replicaSet }] } });
+  const backlogCount = 1_000;
+  let startedCount = 0;
+  app.get('/', { preHandler: pacer.pace }, (_request, reply) => void reply.send(String(++startedCount)));
+  await app.ready();
+  const send = async () => app.inject('/');
+  const backlog = Array.from({ length: backlogCount }, send);
+
+  // The pacer samples its queue at two arrivals, and finds that the queue shrinks.
+  await backlog[0];
+  now += 1_000;
+  backlog.push(send());
+  await backlog[300];
+  now += 1_000;
+  const firstPosition = Number((await send()).body);
+  const secondPosition = Number((await send()).body);
+  expect(firstPosition).toBeLessThan(backlogCount);
+  expect(secondPosition).toBe(firstPosition + 1);
+
+  replicaSet.pendingWrites = 0;
+  const responses = await Promise.all(backlog);
+  expect(responses.filter(({ statusCode }) => statusCode !== 200)).toEqual([]);
 });

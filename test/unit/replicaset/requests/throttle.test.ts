@@ -9,10 +9,18 @@ const clock = { now: () => Date.now(), date: () => new Date() };
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 let throttle: Throttle;
+/** The requests that have passed the throttle, and wait elsewhere. */
+let laterQueueLength: number;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  throttle = new Throttle({ clock, slots: 2 });
+  laterQueueLength = 0;
+  throttle = new Throttle({
+    clock,
+    slots: 2,
+    hasSpareCapacity: () => laterQueueLength === 0,
+    countPassed: () => laterQueueLength,
+  });
 });
 afterEach(() => {
   vi.useRealTimers();
@@ -54,6 +62,27 @@ test('twelve seconds after a surge that makes no request fail, new requests are 
   await vi.runAllTimersAsync();
   expect(Math.max(...(await surge), ...(await steady))).toBeLessThan(timeoutMs + serviceMs);
   expect(Math.max(...(await steady).slice(196))).toBeLessThanOrEqual(2 * serviceMs);
+});
+
+test('new requests stay fast beside a backlog, although they leave it only a sixth of the capacity', async () => {
+  const surge = arriveEvery(0, 210);
+  const steady = arriveEvery(60, 360);
+  await vi.runAllTimersAsync();
+  await surge;
+  expect(Math.max(...(await steady).slice(180))).toBeLessThanOrEqual(2 * serviceMs);
+});
+
+test('new requests keep overtaking while the head of the backlog is served in a later queue', async () => {
+  laterQueueLength = 200;
+  const serveLaterQueue = async () => {
+    for (; laterQueueLength > 0; laterQueueLength--) await sleep(25);
+  };
+  void serveLaterQueue();
+  const surge = arriveEvery(0, 70);
+  const steady = arriveEvery(100, 100);
+  await vi.runAllTimersAsync();
+  await surge;
+  expect(Math.max(...(await steady).slice(25))).toBeLessThanOrEqual(2 * serviceMs);
 });
 
 /** Runs clients that each wait for their response, for a minute. Resolves to the number of failures. */

@@ -14,6 +14,8 @@ local sweeper = require('records.storage.sweeper')
 local trusted_clock = require('replicaset.trusted_clock')
 
 local outcomes = {
+    -- The length of an idempotency key.
+    MAX_KEY_BYTES = 128,
     -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers
     -- acknowledge nothing else while they receive them: with 4 MB of rows, a busy machine elected another leader.
     MAX_BYTES = 2 * 2 ^ 20,
@@ -74,12 +76,19 @@ local function newest_applied_at()
     return math.max(newest_in(ownership.requests()), newest_in(of_buckets()), last_removed)
 end
 
+local function has_outcome_after(requests, applied_at)
+    return requests ~= nil and #requests.index.applied_at:select(applied_at, {iterator = 'GT', limit = 1}) > 0
+end
+
 -- Returns `applied_at` for the next write: the wall clock in milliseconds, but above all earlier values. The caller
 -- must not yield before the commit, so that the WAL has the writes in this order.
 function outcomes.next_applied_at()
     local now = math.floor(trusted_clock.now() * 1000)
-    -- `last_applied_at` covers unconfirmed outcomes, which can be invisible.
-    last_applied_at = math.max(now, last_applied_at + 1, newest_applied_at() + 1)
+    -- `last_applied_at` covers the outcomes of this node. A search among them would pass each one that waits for its quorum.
+    if has_outcome_after(ownership.requests(), last_applied_at) or has_outcome_after(of_buckets(), last_applied_at) then
+        last_applied_at = newest_applied_at()
+    end
+    last_applied_at = math.max(now, last_applied_at + 1, last_removed + 1)
     return last_applied_at
 end
 

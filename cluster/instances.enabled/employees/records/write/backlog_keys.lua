@@ -1,5 +1,6 @@
 -- Remembers the idempotency keys of the calls that have met an overloaded row. After an overload, new calls overtake the backlog, and
 -- retries must not (src/base/fast-lane.ts). A retry can reach another gateway, so only the leader can tell it from a new call.
+local outcomes = require('records.storage.outcomes')
 local validation = require('records.values.validation')
 
 local backlog_keys = {}
@@ -7,7 +8,6 @@ local backlog_keys = {}
 local REQUEST = validation.set({'backlog_key'})
 -- Of each of two generations. 10,000 calls can wait on each gateway.
 local MAX_KEYS = 25000
-local MAX_KEY_BYTES = 128
 
 ---@type table<string, true>
 local recent_keys = {}
@@ -28,8 +28,8 @@ end
 local function parse_key(request)
     validation.check_keys(request, REQUEST, 'a key of the backlog')
     local key = request.backlog_key
-    if type(key) ~= 'string' or #key > MAX_KEY_BYTES then
-        validation.refuse('a key of the backlog that is no string of up to %d bytes', MAX_KEY_BYTES)
+    if type(key) ~= 'string' or #key > outcomes.MAX_KEY_BYTES then
+        validation.refuse('a key of the backlog that is no string of up to %d bytes', outcomes.MAX_KEY_BYTES)
     end
     return key
 end
