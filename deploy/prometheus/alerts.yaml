@@ -218,9 +218,11 @@ groups:
           {
             summary: 'The data{{ with $labels.shard }} of {{ . }}{{ end }} contradicts config.yaml in {{ $value }} places',
           }
-      # Over all shards together. They differ for a moment in every release.
+      # Over all shards together. They differ for a moment in every release, and for as long as the nodes prepare it.
       - alert: DeclarationsDiffer
-        expr: count(count by (declaration) (employee_gateway_node_info)) > 1 or max(employee_gateway_other_declarations) > 0
+        expr: |
+          count(count by (declaration) (employee_gateway_node_info)) > 1
+          or (max(employee_gateway_other_declarations) > 0 unless max(employee_gateway_release_preparing) > 0)
         for: 5m
         labels: { severity: ticket }
         annotations: { summary: 'Nodes or gateways have different declarations of the spaces' }

@@ -7,13 +7,22 @@ roles_cfg:
     # Only the custom operations use `accounts`, so it has no permission here.
     access:
       visitors:
-        ['users:read', 'articles:read', 'tags:read', 'comments:read', 'favorites:read', 'follows:read']
+        [
+          'users:read',
+          'articles:read',
+          'tags:read',
+          'pictures:read',
+          'comments:read',
+          'favorites:read',
+          'follows:read',
+        ]
       roles:
         user:
           [
             'users:write',
             'articles:write',
             'tags:write',
+            'pictures:write',
             'comments:write',
             'favorites:write',
             'follows:write',
@@ -57,6 +66,17 @@ roles_cfg:
         fields:
           - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
           - { name: name, type: string, index: true, max: 40 }
+      pictures:
+        read: { article: readable }
+        write: { article: writable }
+        # The id is the name of the file, so a client must not choose it. pictures.ts has the mutations.
+        mutations: false
+        fields:
+          - { name: id, type: uuid }
+          - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
+          - { name: format, type: string, values: [jpeg, png, webp] }
+          - { name: bytes, type: unsigned, min: 1, max: 10000000 }
+
       comments:
         read: { or: [{ author_id: { claim: sub } }, { article: *visible }] }
         add: { author_id: { claim: sub } }

@@ -47,7 +47,8 @@ export class ClusterConnection {
       ...login,
       cluster,
       createNodeOpener: () => createNodeOpener(cluster),
-      pollArguments: (node) => (accessesRows ? buildPollArguments(cluster.spaces, node) : []),
+      pollArguments: (node) =>
+        accessesRows ? buildPollArguments(cluster.spaces, { ...node, isCommand: true }) : [],
       clock: systemClock,
       log: silentLog,
     });

@@ -24,17 +24,20 @@ export const isWildcard = (permission: unknown): permission is string =>
 
 export const accessKeys = {
   visitors: {
+    since: '0.6.0',
     type: 'any',
     shape: shapes.permissions,
     description:
       "The permissions of [visitors](security.md#visitors), who send no token, such as `['articles:read']`. Signed-in users have them too. In production, visitors also need the setting `ANONYMOUS_PERMISSIONS`.",
   },
   users: {
+    since: '0.6.0',
     type: 'any',
     shape: shapes.permissions,
     description: "The permissions of every signed-in user. `'*:read'` and `'*:write'` stand for all spaces.",
   },
   roles: {
+    since: '0.6.0',
     type: 'any',
     shape: shapes.permissionsByRole,
     description:

@@ -33,7 +33,8 @@ const clearLine = '\r\u001B[K';
 /** The assumed width of a terminal that reports no columns, or 0. */
 const defaultColumns = 80;
 const redrawIntervalMs = 1000;
-const logIntervalMs = 10_000;
+/** How often output that cannot be overwritten gets a line of progress. */
+export const logIntervalMs = 10_000;
 
 /**
  * Creates a Terminal that writes to `output`. Only a TTY gets colors (https://no-color.org) and an updating progress

@@ -1,4 +1,4 @@
-import { openTerminal } from '../base/terminal.js';
+import { logIntervalMs, openTerminal } from '../base/terminal.js';
 
 export interface RowProgress {
   /** The text before the bar, such as `Exporting employees`. */
@@ -23,10 +23,16 @@ export function renderProgress({ label, done, total }: RowProgress): string {
   return `${label} [${bar}] ${percent}% ${doneText} of ${total.toLocaleString('en-US')} rows`;
 }
 
-/** Settles as `work` does, and meanwhile shows a bar on the standard error, if that is a terminal. */
-export function withProgressBar<T>(getProgress: () => RowProgress, work: Promise<T>): Promise<T> {
-  if (!process.stderr.isTTY) return work;
-
+/** Settles as `work` does, and meanwhile shows a bar on the standard error. A log file or a pipe gets lines only for long work. */
+export async function withProgressBar<T>(getProgress: () => RowProgress, work: Promise<T>): Promise<T> {
   const terminal = openTerminal(process.stderr, process.env);
-  return terminal.showProgress(() => renderProgress(getProgress()), work);
+  const renderLine = () => renderProgress(getProgress());
+  if (process.stderr.isTTY) return terminal.showProgress(renderLine, work);
+
+  const timer = setInterval(() => terminal.say(renderLine()), logIntervalMs);
+  try {
+    return await work;
+  } finally {
+    clearInterval(timer);
+  }
 }

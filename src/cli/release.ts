@@ -4,7 +4,8 @@ import { checkOptions } from '../admin/checks/option-checks.js';
 import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
 import type { NodeSteps } from '../admin/node-steps.js';
 import { findSchemaBreaks } from '../admin/release/breaks.js';
-import type { ReleasedCode } from '../admin/release/newer-keys.js';
+import type { ReleasedCode } from '../admin/release/newer-code.js';
+import { reportPlanProgress } from '../admin/release/plan-progress.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
@@ -112,6 +113,10 @@ function describeRemainingWork(
     lines.push(
       `Gateways still have the declaration ${hash}: see their logs, or put the files on their hosts`,
     );
+  if (waitingSteps.length > 0 && outcome.commands.length > 0)
+    lines.push(
+      'A command such as export or import still runs with the former file: let it finish, or stop it',
+    );
   for (const step of waitingSteps) lines.push(`Not done yet: ${step}`);
   return lines;
 }
@@ -133,7 +138,7 @@ function runWithPrintedPlan(
       testsAllConstraints: args.has('--all-constraints'),
       code: project,
     });
-    const planOfLeaders = await showProgressIfSlow(terminal, planning);
+    const planOfLeaders = await showProgressIfSlow(planning, { terminal, nodes });
     if (args.has('--positions')) {
       terminal.say(renderLayouts(planOfLeaders));
       return exitCodes.success;
@@ -153,9 +158,15 @@ function runWithPrintedPlan(
 }
 
 /** The leaders can need minutes to compare millions of rows with the file. */
-async function showProgressIfSlow(terminal: Terminal, planning: Promise<ReleasePlan>): Promise<ReleasePlan> {
+async function showProgressIfSlow(
+  planning: Promise<ReleasePlan>,
+  { terminal, nodes }: { readonly terminal: Terminal; readonly nodes: NodeSteps },
+): Promise<ReleasePlan> {
   const quickPlan = await Promise.race([planning, delay(silentPlanningMs, null, { ref: false })]);
-  return quickPlan ?? terminal.showProgress('Checking the stored rows', planning);
+  if (quickPlan !== null) return quickPlan;
+  return showReportedProgress(terminal, 'Checking the stored rows', (onProgress) =>
+    reportPlanProgress(planning, { nodes, onProgress }),
+  );
 }
 
 /** Loads the project as a gateway would. Rejects with OperatorError for a mistake that would keep the gateways from switching. */

@@ -12,12 +12,14 @@ export const defaultIdempotencyTtl = 600;
 /** The settings that roles/records.lua accepts. */
 export const roleKeys = {
   access: {
+    since: '0.6.0',
     type: 'any',
     shape: shapes.optionalMap,
     description:
       'The [permissions](security.md#permissions) of visitors, of all signed-in users, and of roles.',
   },
   changes: {
+    since: '0.5.0',
     type: 'any',
     shape: shapes.booleanOrMap,
     default: '`true`',
@@ -25,6 +27,7 @@ export const roleKeys = {
       'The limits of the [change log](changes.md). `false` turns off the log, which subscriptions, live queries, history and change tasks need.',
   },
   idempotency_max_records: {
+    since: '0.5.0',
     type: 'number',
     shape: shapes.positiveInteger,
     default: '`500000`',
@@ -32,6 +35,7 @@ export const roleKeys = {
       'How many results of mutations the nodes store for retries. Beyond the [limits on their number and memory](limits.md#writes), results can be removed early.',
   },
   idempotency_ttl: {
+    since: '0.5.0',
     type: 'number',
     shape: shapes.positiveInteger,
     default: `\`${defaultIdempotencyTtl}\``,
@@ -39,6 +43,7 @@ export const roleKeys = {
       'For how many seconds the nodes store the result of a mutation, so that a [retry](writes.md#retries) is not applied twice. Must not be shorter than `REQUEST_TIMEOUT_MS`.',
   },
   isolation: {
+    since: '0.5.0',
     type: 'string',
     shape: oneOf(isolationLevels),
     default: '`none`',
@@ -46,12 +51,14 @@ export const roleKeys = {
       'The [isolation](own-operations.md#isolation) of custom mutations, routes and tasks that do not declare their own. `init` writes `serializable`.',
   },
   read_own_writes: {
+    since: '0.7.0',
     type: 'boolean',
     default: '`false`',
     description:
       'With `true`, tasks and routes [see their own writes](own-operations.md#reading-and-writing), unless they declare `readOwnWrites: false`. `init` writes `true`.',
   },
   rebuild_min_rows: {
+    since: '0.8.0',
     type: 'number',
     shape: shapes.positiveInteger,
     default: '`20000`',
@@ -59,11 +66,13 @@ export const roleKeys = {
       'From how many rows on a space is [rebuilt](releases.md#large-spaces) for a new index, instead of pausing its writes.',
   },
   removed_spaces: {
+    since: '0.8.0',
     type: 'list',
     shape: shapes.spaceNames,
     description: 'Former spaces that a [release](releases.md#drop-a-space) drops with all their rows.',
   },
   spaces: {
+    since: '0.5.0',
     type: 'any',
     shape: shapes.map,
     description: 'The [spaces](spaces.md) (tables) by name. Each gets queries, mutations and a subscription.',
@@ -73,6 +82,7 @@ export const roleKeys = {
 /** The keys of `changes`. Messages name the `unit`. */
 export const changeLogKeys = {
   max_bytes: {
+    since: '0.5.0',
     unit: 'bytes',
     type: 'number',
     shape: shapes.positiveInteger,
@@ -80,6 +90,7 @@ export const changeLogKeys = {
     description: 'The size of the change log, in bytes.',
   },
   max_rows: {
+    since: '0.5.0',
     unit: 'rows',
     type: 'number',
     shape: shapes.positiveInteger,
@@ -87,6 +98,7 @@ export const changeLogKeys = {
     description: 'How many changes the log keeps, for all spaces together.',
   },
   ttl: {
+    since: '0.5.0',
     unit: 'seconds',
     type: 'number',
     shape: shapes.positiveInteger,

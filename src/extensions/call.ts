@@ -3,6 +3,7 @@ import type { Identity } from '../auth/identity.js';
 import { runWithTimeout, type Clock } from '../base/clock.js';
 import type { ObservedConflict } from '../observability/operation-observer.js';
 import type { RecordContext } from '../records/context.js';
+import type { Store } from '../records/store/store.js';
 import { OperationError, type Caller } from './api.js';
 import type { Contention } from './contention/contention.js';
 import type { CustomOperation, NamedCode } from './declaration.js';
@@ -50,14 +51,19 @@ export const createPublicCaller = ({ subject, claims, permissions }: Identity): 
   has: (permission) => permissions.has(permission),
 });
 
-/** Creates the context of one call. `store` gives access to rows; with `rows: 'all'`, it bypasses the caller's row-level rules. */
+function openStore(rows: CustomOperation['rows'], callerStore: Store): Store {
+  if (rows === undefined || rows === 'visible') return callerStore;
+  return callerStore.withAllRows(rows === 'all' ? 'all' : rows.all);
+}
+
+/** Creates the context of one call. `store` gives access to rows, and bypasses the rules that the option `rows` names. */
 export const createCallContext = (
   { rows }: Pick<CustomOperation, 'rows'>,
   context: CustomOperationContext,
 ): CustomCallContext =>
   // In Node.js 20, a new key after a leading spread gives each object its own hidden class, which slows down all code that reads it.
   Object.assign({}, context, {
-    store: rows === 'all' ? context.store.withAllRows() : context.store,
+    store: openStore(rows, context.store),
     plainRows: new PlainRows(context.store),
   });
 

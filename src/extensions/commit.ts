@@ -13,6 +13,7 @@ import { OperationDeadlineError, type CustomCallContext } from './call.js';
 import { type QueuedWork, UnitOfWork } from './database/database.js';
 import type { DatabaseUser } from './declaration.js';
 import { runSerializable, type FinishedRun } from './contention/serializable.js';
+import { keepCaller } from './tasks/kept-caller.js';
 
 /*
  * Turns a call of a custom mutation or a route into one transaction. The project's function queues writes, and the leader applies them.
@@ -67,8 +68,19 @@ export async function commitCall<Value, Outcome>(
   apply: (attempt: Attempt<Value>) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { operation, args, context, idempotencyKey } = call;
+  const getCaller = () =>
+    keepCaller(context.identity, {
+      spaces: context.spaces,
+      projectPermissions: context.store.projectPermissions,
+      needsWritePermissions: operation.hasDefaultPermissions === true,
+      nowMs: context.clock.date().getTime(),
+    });
   async function run(log: ReadLog): Promise<FinishedRun<Outcome>> {
-    const work = new UnitOfWork(operation, args, { commit: { log, start: { idempotencyKey } }, ...context });
+    const work = new UnitOfWork(operation, args, {
+      commit: { log, start: { idempotencyKey } },
+      getCaller,
+      ...context,
+    });
     const { result, write } = await runAttempt(call, work);
     return {
       toClaim: (seen) => work.toClaim(seen),

@@ -12,6 +12,7 @@ import {
 import { UnitOfWork } from './database/database.js';
 import type { PlainRows } from './database/plain-rows.js';
 import { maxRowsPerCall, type CustomOperation } from './declaration.js';
+import { checkFilterArguments } from './filter-arguments.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
 
 /*
@@ -68,8 +69,9 @@ export function createComputedFieldResolver(
     return batch;
   }
 
-  return async (row, givenArgs, requestContext) => {
+  return async (row, givenArgs, requestContext, info) => {
     const args = parseOperationArguments(operation.args, givenArgs);
+    checkFilterArguments(operation, args, info);
     const { indexByRow, result } = findOrOpenBatch(args, requestContext);
     const index = indexByRow.get(row) ?? indexByRow.size;
     indexByRow.set(row, index);

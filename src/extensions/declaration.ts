@@ -17,7 +17,15 @@ export type TypeShape =
   | { readonly kind: 'nullable'; readonly of: TypeShape; readonly isOptional?: boolean | undefined }
   | { readonly kind: 'list'; readonly of: TypeShape; readonly max: number }
   | { readonly kind: 'row'; readonly space: Space }
+  | FilterShape
   | { readonly kind: 'object' | 'input'; readonly name: string; readonly fields: ShapesByName };
+
+export interface FilterShape {
+  readonly kind: 'filter';
+  readonly space: Space;
+  /** The spaces to which relations can lead. */
+  readonly spaces: readonly Space[];
+}
 
 export type ShapesByName = Readonly<Record<string, TypeShape>>;
 
@@ -40,8 +48,10 @@ export interface CustomOperation {
   readonly args: ShapesByName;
   readonly returns: TypeShape;
   readonly permissions: readonly string[];
-  /** With `all`, the operation bypasses the caller's row-level rules. Undefined acts like `visible`. */
-  readonly rows?: 'all' | 'visible' | undefined;
+  /** True if `permissions` are the default, by which a client gains no access through the operation. */
+  readonly hasDefaultPermissions?: boolean;
+  /** The spaces whose row-level rules the operation bypasses: all, or the listed ones. Undefined acts like `visible`. */
+  readonly rows?: 'all' | 'visible' | { readonly all: readonly Space[] } | undefined;
   /** The limit for the total cost of the reads in one call. Without it, their rows are limited: database/read-budget.ts. */
   readonly cost?: number | undefined;
   /** The isolation that the operation declares, or for a mutation the project's default. Undefined if neither is declared. */
@@ -62,7 +72,10 @@ export type NamedCode = Pick<CustomOperation, 'name' | 'place'>;
 export interface DatabaseUser
   extends
     NamedCode,
-    Pick<CustomOperation, 'args' | 'rows' | 'cost' | 'writes' | 'isolation' | 'readOwnWrites' | 'run'> {
+    Pick<
+      CustomOperation,
+      'args' | 'hasDefaultPermissions' | 'rows' | 'cost' | 'writes' | 'isolation' | 'readOwnWrites' | 'run'
+    > {
   readonly root: CustomOperation['root'] | 'Task' | 'Route' | 'GetRoute';
 }
 
@@ -121,6 +134,44 @@ export const buildWritableSpaceSchema = (spaces: readonly Space[]) =>
     'must not be a space with read_only: true',
   );
 
+export const buildListedRowsSchema = (spaces: readonly Space[]) =>
+  z.strictObject(
+    { all: z.array(buildSpaceSchema(spaces)).min(1) },
+    `must list declared spaces, such as { all: ['${spaces[0]?.name}'] }`,
+  );
+
+export const buildRowsSchema = (spaces: readonly Space[]) =>
+  z.union([z.enum(['all', 'visible']), buildListedRowsSchema(spaces)], {
+    error: ({ input }) =>
+      typeof input === 'string'
+        ? `must be one of all, visible, not ${input}`
+        : `must list declared spaces, such as { all: ['${spaces[0]?.name}'] }`,
+  });
+
+/** Lists the filters among some types, at every depth. */
+export function listFilterShapes(shapes: readonly TypeShape[]): readonly FilterShape[] {
+  return shapes.flatMap((shape) => {
+    if (shape.kind === 'filter') return shape;
+    if ('of' in shape) return listFilterShapes([shape.of]);
+    return 'fields' in shape ? listFilterShapes(Object.values(shape.fields)) : [];
+  });
+}
+
+export const bypassedFilterProblem = {
+  path: ['rows'],
+  error:
+    "must not bypass the space of a t.filter, which would reveal hidden rows: list only other spaces, as in { all: ['notes'] }",
+};
+
+/** True if a client's filter would select from rows that are hidden from the client. */
+export function hasBypassedFilter({ args, rows }: Pick<CustomOperation, 'args' | 'rows'>): boolean {
+  if (rows === undefined || rows === 'visible') return false;
+  const filters = listFilterShapes(Object.values(args));
+  return filters.some(
+    ({ space }) => rows === 'all' || rows.all.some(({ name }) => isNameOfSpace(name, space)),
+  );
+}
+
 /** Builds the recursive schema for the types of results (`object`) or of arguments (`input`). */
 export function buildShapeSchema(kind: 'object' | 'input', spaces: readonly Space[]): z.ZodType<TypeShape> {
   const isResult = kind === 'object';
@@ -132,9 +183,10 @@ export function buildShapeSchema(kind: 'object' | 'input', spaces: readonly Spac
     .array(nameSchema)
     .min(1)
     .transform((names) => [...new Set(names)]);
-  const resultOnlyShapes = isResult
-    ? [z.object({ kind: z.literal('row'), space: buildSpaceSchema(spaces) })]
-    : [];
+  const space = buildSpaceSchema(spaces);
+  const shapeOfSpace = isResult
+    ? z.object({ kind: z.literal('row'), space })
+    : z.object({ kind: z.literal('filter'), space, spaces: z.custom<readonly Space[]>().default(spaces) });
 
   const shape: z.ZodType<TypeShape> = z.discriminatedUnion(
     'kind',
@@ -144,7 +196,7 @@ export function buildShapeSchema(kind: 'object' | 'input', spaces: readonly Spac
       z.object({ kind: z.literal('nullable'), of: innerShape, isOptional: z.boolean().optional() }),
       z.object({ kind: z.literal('list'), of: innerShape, max: z.int().positive().default(maxRowsPerCall) }),
       z.object({ kind: z.literal(kind), name: nameSchema, fields }),
-      ...resultOnlyShapes,
+      shapeOfSpace,
     ],
     `must be a type for ${isResult ? 'results' : 'arguments'}, such as t.string or t.${kind}(…)`,
   );
@@ -168,17 +220,19 @@ function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly 
     args: args.default({}),
     returns: buildShapeSchema('object', spaces),
     permission: permissionsSchema.optional(),
-    rows: buildChoiceSchema(['all', 'visible']).optional(),
+    rows: buildRowsSchema(spaces).optional(),
     cost: z.int().nonnegative().optional(),
     isolation: isolation.optional(),
     writes: isMutation
       ? z.array(buildWritableSpaceSchema(spaces), 'must list the spaces that the mutation changes')
       : z.never('only a mutation can write').optional(),
   });
-  return declaration.refine(({ rows, permission }) => rows !== 'all' || permission !== undefined, {
-    path: ['permission'],
-    error: "is required with rows: 'all'; [] allows every client",
-  });
+  return declaration
+    .refine(({ rows = 'visible', permission }) => rows === 'visible' || permission !== undefined, {
+      path: ['permission'],
+      error: "is required with rows: 'all'; [] allows every client",
+    })
+    .refine((options) => !hasBypassedFilter(options), bypassedFilterProblem);
 }
 
 function buildOperationSchema(root: CustomOperation['root'], spaces: readonly Space[]) {
@@ -232,6 +286,7 @@ export function parseCustomOperation(
     place,
     // If a space were listed twice, each of its writes would be sent twice.
     writes: [...new Set(writes)],
+    hasDefaultPermissions: permission === undefined,
     permissions: permission ?? listDefaultPermissions(writes, project.spaces),
   };
 }

@@ -17,6 +17,7 @@ import {
 import { commitCall, isTransient, type Attempt } from './commit.js';
 import { UnitOfWork } from './database/database.js';
 import type { CustomOperation } from './declaration.js';
+import { checkFilterArguments } from './filter-arguments.js';
 import { runSerializableQuery } from './serializable-query.js';
 import { encodeStoredResult, parseStoredResult } from './stored-results.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
@@ -53,6 +54,7 @@ export function createOperationResolver(
       () => (root === 'Mutation' ? beginMutation(givenArgs, context, info) : null),
       () => parseOperationArguments(operation.args, givenArgs),
     );
+    checkFilterArguments(operation, args, info);
     const call = { operation, args, context };
     const resultOptions = { path, plainRows: context.plainRows };
 

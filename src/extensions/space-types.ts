@@ -5,6 +5,7 @@ import { listCustomPermissions } from '../auth/permission-names.js';
 import { getErrorMessage, OperatorError } from '../base/errors.js';
 import { memoize } from '../base/memoize.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
+import { isTakenFromParent } from '../records/model/constraints.js';
 import { getFormerNameMap, listSpaceNames } from '../records/model/former-names.js';
 import { listGraphqlNames } from '../records/model/names.js';
 import { listSpacePermissions } from '../records/model/permissions.js';
@@ -212,7 +213,7 @@ function printSpaceEntry(space: Space, spaces: readonly Space[]): string[] {
 
 function printDerived(space: Space): string[] {
   const properties = space.derived.flatMap((field) => {
-    const { derivation } = field;
+    const { derivation } = field.derivation?.kind === 'round' ? field.derivation.operand : field;
     // In GraphQL these are nullable only for past versions of a row.
     const isZeroWithoutRows = derivation?.kind === 'related' && ['count', 'sum'].includes(derivation.take);
     return printRowProperty(space, { ...field, isNullable: !isZeroWithoutRows });
@@ -238,7 +239,12 @@ function printNewRowProperty(space: Space, field: SpaceField): string[] {
 /** Prints `[space, foreign key]` for each list of rows that refer to this space. Prints nothing without such lists. */
 function printChildren(space: Space, spaces: readonly Space[]): string[] {
   const properties = listChildRelations(space, spaces).flatMap((relation) => {
-    const type = `['${relation.space.name}', '${relation.field.graphqlName}']`;
+    const inherited = relation.space.fields.filter((field) =>
+      isTakenFromParent(relation.space, field, relation.field),
+    );
+    const parts = [`'${relation.space.name}'`, `'${relation.field.graphqlName}'`];
+    if (inherited.length > 0) parts.push(printStringUnion(listGraphqlNames(inherited)));
+    const type = `[${parts.join(', ')}]`;
     return printWithFormerName(space, relation.name, (name) => `${name}: ${type};`);
   });
   return properties.length > 0 ? printObjectProperty('children', properties) : [];

@@ -30,6 +30,7 @@ function printType(shape: TypeShape): string {
   if (shape.kind === 'nullable') return printNullableType(shape.of);
   if (shape.kind === 'list') return `[${printType(shape.of)}]!`;
   if (shape.kind === 'row') return `${shape.space.names.type}!`;
+  if (shape.kind === 'filter') return `${shape.space.names.type}Filter!`;
   return `${shape.name}!`;
 }
 
@@ -39,7 +40,7 @@ const printNullableType = (shape: TypeShape): string => printType(shape).replace
 const printFields = (fields: ShapesByName): string[] =>
   Object.entries(fields).map(([name, shape]) => `${name}: ${printType(shape)}`);
 
-/** Prints the definition of a type. Returns an empty string for scalars and rows, which are defined elsewhere. */
+/** Prints the definition of a type. Returns an empty string for scalars, rows and filters, which are defined elsewhere. */
 function printDefinition(shape: TypeShape): string {
   if (shape.kind === 'enum') return `enum ${shape.name} { ${shape.names.join()} }`;
   if (!('fields' in shape)) return '';
@@ -102,11 +103,14 @@ export function findNameConflicts(
     claimName(getOperationCoordinate(operation));
     for (const shape of listOperationShapes(operation)) {
       if (shape.kind === 'enum') claimName(shape.name, shape.names.join());
-      if ('fields' in shape) claimName(shape.name, JSON.stringify(shape));
+      if ('fields' in shape) claimName(shape.name, JSON.stringify(shape, omitSpaces));
     }
   }
   return problems;
 }
+
+const omitSpaces = (key: string, value: unknown): unknown =>
+  key === 'spaces' && Array.isArray(value) ? undefined : value;
 
 /** Lists the type names and the field coordinates (`Type.field`) that the gateway itself defines. */
 function listGatewayNames(operations: readonly CustomOperation[], spaces: readonly Space[]): string[] {

@@ -16,6 +16,7 @@ import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
 import { createReadLimitError } from './database/read-budget.js';
 import type { ShapesByName, TypeShape } from './declaration.js';
+import { toPlainFilter } from './filter-values.js';
 
 /*
  * Converts the values that go into and come out of a project's custom operations. The project's code works with "plain"
@@ -132,6 +133,7 @@ function isOptional(shape: TypeShape): boolean {
 function parseArgument(shape: TypeShape, value: unknown, path: string): unknown {
   if (value == null) return null;
   if (shape.kind === 'nullable') return parseArgument(shape.of, value, path);
+  if (shape.kind === 'filter') return toPlainFilter(shape, value, path);
   if (shape.kind === 'input') return parseOperationArguments(shape.fields, asObject(value), `${path}.`);
   if (shape.kind === 'list' && Array.isArray(value)) {
     if (value.length > shape.max)
@@ -183,6 +185,7 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
     return row;
   }
 
+  if (shape.kind === 'filter') throw new TypeError(`${path} cannot be a filter`);
   if (shape.kind === 'scalar' && shape.name === jsonScalar.name) return copyAsJson(value, path);
   const plain = shape.name === 'Decimal' ? printDecimalObject(value) : value;
   const isValid =

@@ -112,7 +112,14 @@ export interface ObservedNode {
     readonly archive?: ObservedArchive | undefined;
     readonly handoverTerm?: number | undefined;
     readonly packageVersion?: string | undefined;
-    readonly declaration?: { readonly hash: string; readonly ofGateways: readonly string[] } | undefined;
+    readonly declaration?:
+      | {
+          readonly hash: string;
+          readonly isPreparing?: boolean | undefined;
+          readonly ofGateways: readonly string[];
+          readonly ofCommands?: readonly string[] | undefined;
+        }
+      | undefined;
     readonly fiberFailures?: readonly { readonly count: number }[] | undefined;
     readonly health?: ObservedHealth | undefined;
     readonly replication: readonly {

@@ -12,6 +12,7 @@ import { countElections, type ElectionCounter } from './election-counter.js';
 import { healthMetrics } from './health-metrics.js';
 import { addCounter, addGauge, type MetricDescription, type MetricSample } from './prometheus.js';
 import { countResignations, type ResignationCounter } from './resignation-counter.js';
+import { listOtherDeclarations } from './other-declarations.js';
 
 /** `view` is the current state of the nodes, as the gateway knows it. `counts` are the totals of the gateway's requests. */
 type ObservedReplicaSet = Pick<ReplicaSetSource, 'view' | 'counts' | 'onLeadership' | 'onView'>;
@@ -159,10 +160,16 @@ const metrics: readonly ReplicaSetMetric[] = [
     name: 'other_declarations',
     help: 'Declarations of gateways that differ from the declaration of a node',
     read: (replicaSet) => {
-      const hashes = listReachableNodes(replicaSet).flatMap(
-        ({ status }) => status?.declaration?.ofGateways ?? [],
-      );
-      return [{ value: new Set(hashes).size }];
+      const declarations = listReachableNodes(replicaSet).flatMap(({ status }) => status?.declaration ?? []);
+      return [{ value: listOtherDeclarations(declarations).length }];
+    },
+  },
+  {
+    name: 'release_preparing',
+    help: '1 while a node works through rows for a release, as in a rebuild, else 0',
+    read: (replicaSet) => {
+      const nodes = listReachableNodes(replicaSet);
+      return [{ value: Number(nodes.some(({ status }) => status?.declaration?.isPreparing === true)) }];
     },
   },
   {

@@ -1,4 +1,4 @@
-/* What each version of the package can do on a node. The keys of config.yaml are in admin/release/newer-keys.ts. */
+/* What each version of the package can do on a node. Each key of config.yaml names its own version. */
 import type { NodeStatus } from './node-status.js';
 
 /** The first version with each feature. */

@@ -95,8 +95,12 @@ export interface DeclarationStatus {
   readonly variant?: string | undefined;
   /** The time since the node loaded the declaration. */
   readonly ageSeconds: number;
+  /** True while the node works through rows to prepare its declaration for the gateways. Otherwise absent. */
+  readonly isPreparing?: boolean | undefined;
   /** The hashes of other declarations with which gateways have called the node in the last second. */
   readonly ofGateways: readonly string[];
+  /** The declarations that only commands such as `export` use. They also count as those of gateways. Absent if there are none. */
+  readonly ofCommands?: readonly string[] | undefined;
   /** True if a gateway has the same declaration as the node. Nodes before version 0.6 do not report it. */
   readonly hasGateways?: boolean | undefined;
   /** The hosts from which gateways of version 0.5.0 have recently polled the node. Absent if there are none, and from older nodes. */
@@ -235,7 +239,9 @@ const declarationSchema = z
     hash: text,
     variant: text.optional(),
     age: z.number(),
+    is_preparing: z.boolean().optional(),
     of_gateways: z.array(text).max(100).default([]),
+    of_commands: z.array(text).max(100).optional(),
     has_gateways: z.boolean().optional(),
     older_gateways: z.array(text).max(100).optional(),
     gateway_versions: z
@@ -249,7 +255,9 @@ const declarationSchema = z
   .transform(
     ({
       age,
+      is_preparing,
       of_gateways,
+      of_commands,
       has_gateways,
       older_gateways,
       gateway_versions,
@@ -259,7 +267,9 @@ const declarationSchema = z
     }) => ({
       ...otherFields,
       ageSeconds: age,
+      isPreparing: is_preparing,
       ofGateways: of_gateways,
+      ofCommands: of_commands,
       hasGateways: has_gateways,
       olderGatewayHosts: older_gateways,
       gatewayVersions: gateway_versions,

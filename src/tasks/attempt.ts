@@ -1,6 +1,7 @@
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import type { ClaimedTask, Forwarding, TaskFailure } from '../records/protocol/task-calls.js';
-import { LeaseLostError, TaskForwardedError } from '../records/query/tasks.js';
+import type { ReadLog } from '../records/query/read.js';
+import { LeaseLostError, TaskForwardedError, type RowCounts } from '../records/query/tasks.js';
 import { callForRow } from './each/row-call.js';
 import { RowSource } from './each/row-source.js';
 import type { RowFailure } from './each/settlement.js';
@@ -8,7 +9,12 @@ import { traverse } from './each/traversal.js';
 import { decideRetryTime, decideRowRetryTime, describeFailure } from './failures.js';
 import { finishForwarded, noteForwarding, resolveForwarding } from './forwarded.js';
 import { type AttemptContext, type AttemptScope, callTask, commitTask, type TaskWork } from './task-call.js';
-import { buildTaskInput, createOtherDeclarationError, parseStoredArguments } from './task-input.js';
+import {
+  buildTaskInput,
+  createOtherDeclarationError,
+  parseStoredArguments,
+  withStoredCaller,
+} from './task-input.js';
 
 /** A third of the time for which a node gives a task to a gateway: records/tasks/leases.lua. */
 const renewalIntervalMs = 3_000;
@@ -25,7 +31,7 @@ export class Attempt {
   /** The rows that a task with `each` has set aside in this attempt. */
   readonly failedRows: RowFailure[] = [];
   readonly #task: ClaimedTask;
-  readonly #context: AttemptContext;
+  #context: AttemptContext;
   readonly #aborted = new AbortController();
   #hasRead = false;
 
@@ -53,12 +59,20 @@ export class Attempt {
 
   async #runOrFail(): Promise<AttemptResult> {
     const { forwarded, each } = this.#task;
-    if (each !== undefined && each.row === undefined) return this.#traverse();
-    if (forwarded != null && (await this.#finishIfApplied(forwarded))) return { outcome: 'succeeded' };
+    // The traversal resolves a forwarded batch by itself.
+    const hasForwardedEnd = forwarded != null && forwarded.batch === undefined;
+    if (hasForwardedEnd && (await this.#finishIfApplied(forwarded))) return { outcome: 'succeeded' };
 
     let write: TaskWork | undefined;
     try {
-      write = await this.#callFunction();
+      this.#context = withStoredCaller(this.#context);
+      if (each !== undefined && each.row === undefined) {
+        const counts = await this.#traverse();
+        if (counts === null) return { outcome: 'succeeded' };
+        write = await this.#callOnDone(counts);
+      } else {
+        write = await this.#callFunction();
+      }
       await commitTask(this.#context, write, { bucket: this.#task.bucket, isForwarded: false });
       return { outcome: 'succeeded' };
     } catch (error) {
@@ -69,14 +83,27 @@ export class Attempt {
     }
   }
 
-  async #traverse(): Promise<AttemptResult> {
+  #traverse(): Promise<RowCounts | null> {
     const onFailure = (failure: RowFailure) => void this.failedRows.push(failure);
-    try {
-      await traverse({ context: this.#context, source: this.#openRowSource(), onFailure });
-      return { outcome: 'succeeded' };
-    } catch (error) {
-      return this.#fail(error);
-    }
+    return traverse({ context: this.#context, source: this.#openRowSource(), onFailure });
+  }
+
+  #callOnDone({ done, failed, retried }: RowCounts): Promise<TaskWork> {
+    const { task, kind } = this.#context;
+    const args = parseStoredArguments(task.each?.args ?? '', kind);
+    return callTask(this.#context, {
+      code: kind.onDone ?? (() => undefined),
+      buildInput: () => ({ args, done, failed, retried }),
+      run: { id: task.id, attempt: task.attempt - (task.each?.earlier_attempts ?? 0) },
+      log: this.#createReadLog(),
+    });
+  }
+
+  #createReadLog(): ReadLog {
+    const noteRead = (): undefined => {
+      this.#hasRead = true;
+    };
+    return { reads: [], before: noteRead };
   }
 
   #openRowSource(): RowSource {
@@ -97,13 +124,10 @@ export class Attempt {
     }
 
     const author = change && { subject: change.subject ?? null, operation: change.operation ?? null };
-    const noteRead = (): undefined => {
-      this.#hasRead = true;
-    };
     return callTask(this.#context, {
       buildInput: (store) => buildTaskInput(task, kind, { spaces, store }),
       run: { id, attempt, ...author },
-      log: { reads: [], before: noteRead },
+      log: this.#createReadLog(),
     });
   }
 

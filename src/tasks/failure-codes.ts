@@ -16,6 +16,19 @@ export const taskFailureCodes = {
     cause: 'A task that has no input, such as a report of missed changes, was retried.',
     remedy: 'Cancel the task.',
   },
+  NO_CALLER: {
+    cause: "The task was stored before its kind had `as: 'caller'`.",
+    remedy: 'Cancel the task, and let the user start it again.',
+  },
+  CALLER_EXPIRED: {
+    cause: "A task with `as: 'caller'` has not finished within a day of its caller's request.",
+    remedy: 'Cancel the task, and let the user start it again.',
+  },
+  CALLER_OUTDATED: {
+    cause:
+      "Since a task with `as: 'caller'` was enqueued, a release has begun to use a claim or a permission that the task has not kept.",
+    remedy: 'Cancel the task, and let the user start it again.',
+  },
   TOO_MANY_FAILED_ROWS: {
     cause: 'The rows that a task with `each` has set aside exceed the limit of failed tasks.',
     remedy: 'Retry or cancel the tasks of these rows. Then retry this task, which continues.',

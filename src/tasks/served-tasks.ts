@@ -14,7 +14,7 @@ export interface TaskProject extends AccessSource {
   readonly tasks: readonly TaskKind[];
 }
 
-/** A task has no caller, so no rule applies. */
+/** No rule applies to a task without a caller. */
 const taskCaller: StoreCaller = { subject: taskSubject, permissions: { has: () => true }, claims: null };
 
 /** The tasks of one version of a project, with all that their attempts need. */
@@ -42,7 +42,7 @@ export class ServedTasks implements AttemptScope {
     this.spaces = spaces;
     this.clock = clock;
     this.requestTimeoutMs = requestTimeoutMs;
-    this.openStore = (deadlineAt) => openStore(taskCaller, { deadlineAt });
+    this.openStore = (deadlineAt, caller = taskCaller) => openStore(caller, { deadlineAt });
     this.#loadedAt = clock.now();
   }
 

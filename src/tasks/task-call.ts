@@ -2,12 +2,15 @@ import type { Clock } from '../base/clock.js';
 import type { TaskRun } from '../extensions/api.js';
 import { type QueuedWork, UnitOfWork } from '../extensions/database/database.js';
 import { PlainRows } from '../extensions/database/plain-rows.js';
+import type { ProjectFunction } from '../extensions/declaration.js';
+import type { KeptCaller } from '../extensions/tasks/kept-caller.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import type { Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import type { Input } from '../records/query/inputs.js';
 import type { ReadLog } from '../records/query/read.js';
 import type { TaskCompletion } from '../records/query/tasks.js';
+import type { StoreCaller } from '../records/store/access.js';
 import type { Store } from '../records/store/store.js';
 import { type FilterCheck, findCheckObstacle, warnOfUncheckedFilter } from './each/filter-checks.js';
 import { createTimeoutError } from './failures.js';
@@ -16,8 +19,8 @@ import type { TaskQueue } from './queue.js';
 export interface AttemptScope {
   readonly queue: TaskQueue;
   readonly spaces: readonly Space[];
-  /** Opens a store without rules, whose calls end at this time. */
-  readonly openStore: (deadlineAt: number) => Store;
+  /** Opens a store whose calls end at this time. Without a caller, no rules apply. */
+  readonly openStore: (deadlineAt: number, caller?: StoreCaller) => Store;
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
 }
@@ -25,6 +28,8 @@ export interface AttemptScope {
 export interface AttemptContext extends AttemptScope {
   readonly task: ClaimedTask;
   readonly kind: TaskKind;
+  /** Set if the task runs under the rules of a caller. */
+  readonly caller?: { readonly kept: KeptCaller; readonly restored: StoreCaller };
   /** Aborts when the attempt has lost its task, or the gateway stops. */
   readonly signal: AbortSignal;
 }
@@ -33,21 +38,38 @@ export interface AttemptContext extends AttemptScope {
 export type TaskWork = QueuedWork & { readonly filterChecks?: readonly FilterCheck[] };
 
 interface TaskCall {
-  readonly buildInput: (store: Store) => Input;
+  /** The default is the main function of the kind. */
+  readonly code?: ProjectFunction;
+  readonly buildInput: (store: Store) => Input | Promise<Input>;
   readonly run: Omit<TaskRun, 'signal'>;
   readonly log: ReadLog;
 }
 
+/** Opens a store under the rules of the task's caller, if it has one. */
+export function openTaskStore({ openStore, clock, caller, kind }: AttemptContext, timeoutMs: number): Store {
+  const store = openStore(clock.now() + timeoutMs, caller?.restored);
+  return typeof kind.rows === 'object' ? store.withAllRows(kind.rows.all) : store;
+}
+
 /** Calls the function of a task once, and resolves to its writes. Rejects with its error, or with the reason why it was given up. */
 export async function callTask(context: AttemptContext, call: TaskCall): Promise<QueuedWork> {
-  const { kind, task, spaces, openStore, clock, signal } = context;
+  const { kind, task, spaces, caller, signal } = context;
+  const { code = kind.run } = call;
   const { timeoutMs } = kind;
   signal.throwIfAborted();
 
-  const store = openStore(clock.now() + timeoutMs);
-  const commit = { log: call.log, start: { bucket: task.bucket } };
-  const input = call.buildInput(store);
-  const work = new UnitOfWork(kind, input, { spaces, store, plainRows: new PlainRows(store), commit });
+  const store = openTaskStore(context, timeoutMs);
+  const commit = { log: call.log, start: { bucket: task.bucket }, keepsTimes: !kind.touch };
+  const input = await call.buildInput(store);
+  signal.throwIfAborted();
+  const getCaller = () => caller?.kept ?? null;
+  const work = new UnitOfWork(kind, input, {
+    spaces,
+    store,
+    plainRows: new PlainRows(store),
+    commit,
+    getCaller,
+  });
 
   const aborted = new AbortController();
   // Node.js creates a signal at its first use, which takes longer than a simple row of `each`.
@@ -73,7 +95,7 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
   try {
     await new Promise((resolve, reject) => {
       rejectCall = reject;
-      work.run((db) => kind.run(input, db, run)).then(resolve, reject);
+      work.run((db) => code(input, db, run)).then(resolve, reject);
     });
   } finally {
     clearTimeout(timer);
@@ -84,10 +106,11 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
 
 /** Commits writes together with the completion of the task, or with its progress. Rejects like `Store.write`. */
 export async function commitTask(
-  { task, kind, openStore, clock, requestTimeoutMs }: AttemptContext,
+  context: AttemptContext,
   { filterChecks = [], ...work }: TaskWork,
   completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
 ): Promise<void> {
+  const { task, kind, requestTimeoutMs } = context;
   const { id, attempt, depth } = task;
   const { name } = kind;
   // The key has spaces, which the keys of clients cannot have.
@@ -95,16 +118,17 @@ export async function commitTask(
   if (completion.batch !== undefined) keyParts.push(completion.batch);
 
   const origin = { kind: 'operation', name, args: {}, hasFailed: false } as const;
-  const write = { mode: 'code' as const, ...work, origin, completes: { id, attempt, depth, ...completion } };
+  const completes = { id, attempt, depth, ...completion };
+  const write = { mode: 'code' as const, ...work, origin, completes, keepsTimes: !kind.touch };
   const key = keyParts.join(' ');
   const readsAndChecks = [...work.reads, ...filterChecks].toSorted((a, b) => a.stepCount - b.stepCount);
   try {
-    await openStore(clock.now() + requestTimeoutMs).write({ ...write, reads: readsAndChecks }, key, name);
+    await openTaskStore(context, requestTimeoutMs).write({ ...write, reads: readsAndChecks }, key, name);
   } catch (error) {
     const obstacle = findCheckObstacle(error, filterChecks);
     if (obstacle === null) throw error;
     // The leader has stored its refusal under the first key.
-    await openStore(clock.now() + requestTimeoutMs).write(write, `${key} unchecked`, name);
+    await openTaskStore(context, requestTimeoutMs).write(write, `${key} unchecked`, name);
     warnOfUncheckedFilter(kind, obstacle);
   }
 }

@@ -2,6 +2,8 @@ import { isObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
 import { createAbsentFieldGuard, type FormerFieldSource } from '../extensions/database/absent-fields.js';
 import { addFormerProperties } from '../extensions/database/plain-rows.js';
+import { restoreCaller, splitStoredArguments } from '../extensions/tasks/kept-caller.js';
+import { checkTaskFilters } from '../extensions/filter-arguments.js';
 import { parseTaskArguments } from '../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { toPlainRow, toPlainValue } from '../extensions/values.js';
@@ -11,6 +13,7 @@ import { parseRows, Row } from '../records/model/row.js';
 import { findSpace, type Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import type { Input } from '../records/query/inputs.js';
+import type { AttemptContext } from './task-call.js';
 
 /**
  * Returns the first argument for the function of a task: its arguments, its change, or the time of its schedule.
@@ -42,12 +45,32 @@ export const createOtherDeclarationError = ({ name }: TaskKind): Error =>
 /** @throws TypeError if the arguments do not fit the present declaration */
 export function parseStoredArguments(json: string, kind: TaskKind): Input {
   try {
-    return parseTaskArguments(json, kind, 'stored');
+    const args = parseTaskArguments(splitStoredArguments(json).argsJson, kind, 'stored');
+    checkTaskFilters(kind, args);
+    return args;
   } catch (cause) {
     throw new TypeError(`This task was stored with other arguments than ${kind.name} declares now`, {
       cause,
     });
   }
+}
+
+/**
+ * Returns the context with the caller of its task. A task keeps a stored caller even if its kind no longer asks for one.
+ * @throws OperationError if the task must not run
+ */
+export function withStoredCaller(context: AttemptContext): AttemptContext {
+  const { task, kind, spaces, clock } = context;
+  const { caller: kept } = splitStoredArguments(task.each?.args ?? task.args ?? '');
+  if (kept !== null) {
+    const restored = restoreCaller(kept, { kind, spaces, nowMs: clock.date().getTime() });
+    return { ...context, caller: { kept, restored } };
+  }
+  if (kind.as !== 'caller') return context;
+  throw new OperationError(
+    'NO_CALLER',
+    `This task was stored without a caller, which ${kind.name} needs now: cancel it`,
+  );
 }
 
 /** A value that a release has made invalid stays as it was. No write can correct a past change, so an error would repeat in each attempt. */

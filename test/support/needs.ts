@@ -38,6 +38,7 @@ const probes: Record<Need, () => boolean> = {
   curl: () => succeeds('curl', '--version'),
   faketime: () => findFaketime() !== undefined,
   rclone: () => succeeds('rclone', 'version'),
+  SeaweedFS: () => succeeds('weed', 'version'),
   'the Git history': hasGitHistory,
   IPv6: () => hasIPv6,
   'mount namespaces': () => succeeds('unshare', '--mount', 'true'),

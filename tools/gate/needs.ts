@@ -8,6 +8,7 @@ type VersionNeed = 'Tarantool 2' | 'Tarantool 3';
 export const optionalNeeds = [
   'Tarantool 3.7',
   'vshard',
+  'SeaweedFS',
   'IPv6',
   'mount namespaces',
   'user namespaces',
@@ -27,6 +28,7 @@ export const remedies: ReadonlyMap<string, string> = new Map<Need, string>([
   ['Tarantool 3', 'Set TARANTOOL to the path of that version.'],
   ['the Git history', 'Use a clone with its whole history.'],
   ['vshard', 'Install that module where Tarantool 3 finds it.'],
+  ['SeaweedFS', 'Put its program weed on the PATH.'],
   ['mount namespaces', 'Run the tests as root.'],
   ['network namespaces', 'Run the tests as root, with iproute2 and /dev/net/tun.'],
 ]);

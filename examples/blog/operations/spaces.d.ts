@@ -38,6 +38,13 @@ export interface Follow {
   readonly authorId: number;
 }
 
+export interface Picture {
+  readonly id: string;
+  readonly articleId: number;
+  readonly format: ('jpeg' | 'png' | 'webp');
+  readonly bytes: number;
+}
+
 export interface Tag {
   readonly id: string;
   readonly articleId: number;
@@ -86,6 +93,7 @@ interface _Spaces {
     children: {
       comments: ['comments', 'articleId'];
       favorites: ['favorites', 'articleId'];
+      pictures: ['pictures', 'articleId'];
       tags: ['tags', 'articleId'];
     };
     filter: {
@@ -99,6 +107,7 @@ interface _Spaces {
       author?: _Spaces['users']['filter'];
       comments?: _Spaces['comments']['filter'];
       favorites?: _Spaces['favorites']['filter'];
+      pictures?: _Spaces['pictures']['filter'];
       tags?: _Spaces['tags']['filter'];
       and?: readonly _Spaces['articles']['filter'][];
       or?: readonly _Spaces['articles']['filter'][];
@@ -174,6 +183,28 @@ interface _Spaces {
     };
     order: 'id' | 'followerId' | 'authorId';
     permission: 'follows:read' | 'follows:write';
+  };
+  pictures: {
+    row: Picture;
+    newRow: {
+      id?: string | undefined;
+      articleId: number;
+      format: ('jpeg' | 'png' | 'webp');
+      bytes: number;
+    };
+    filter: {
+      id?: { eq?: string; in?: readonly string[]; ne?: string };
+      articleId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      format?: { eq?: ('jpeg' | 'png' | 'webp'); in?: readonly ('jpeg' | 'png' | 'webp')[]; ne?: ('jpeg' | 'png' | 'webp') };
+      bytes?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      article?: _Spaces['articles']['filter'];
+      and?: readonly _Spaces['pictures']['filter'][];
+      or?: readonly _Spaces['pictures']['filter'][];
+      not?: _Spaces['pictures']['filter'];
+      search?: string;
+    };
+    order: 'id' | 'articleId' | 'format' | 'bytes';
+    permission: 'pictures:read' | 'pictures:write';
   };
   tags: {
     row: Tag;

@@ -140,7 +140,7 @@ interface _Spaces {
       holdUntil?: string | null | undefined;
     };
     children: {
-      bookingLabels: ['booking_labels', 'bookingId'];
+      bookingLabels: ['booking_labels', 'bookingId', 'organizationId'];
       comments: ['comments', 'bookingId'];
       payments: ['payments', 'bookingId'];
     };
@@ -228,7 +228,7 @@ interface _Spaces {
       name: string;
     };
     children: {
-      bookingLabels: ['booking_labels', 'labelId'];
+      bookingLabels: ['booking_labels', 'labelId', 'organizationId'];
     };
     filter: {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
@@ -336,7 +336,7 @@ interface _Spaces {
       priceCents?: number | undefined;
     };
     children: {
-      bookings: ['bookings', 'roomId'];
+      bookings: ['bookings', 'roomId', 'organizationId'];
     };
     filter: {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };

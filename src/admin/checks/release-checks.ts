@@ -1,10 +1,11 @@
 import { groupBy } from '../../base/group-by.js';
 import { type DeclarationId, isSameDeclaration } from '../../records/declaration/variant.js';
 import { joinItemNames } from '../../config/instances.js';
+import { listOtherDeclarations } from '../../observability/other-declarations.js';
 import { type ClusterFacts, type ReachableNode, listReachableNodes } from './cluster-facts.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
-/** The time within which a release is expected to finish. The alert DeclarationsDiffer waits just as long. */
+/** The time within which a release is expected to finish, without its work on rows. The alert DeclarationsDiffer waits just as long. */
 const maxReleaseSeconds = 300;
 
 const releaseAdvice = 'put the same config.yaml on the hosts, and run employee-gateway release';
@@ -59,10 +60,13 @@ function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Ch
     findings.push(createFinding(`the declarations differ: ${describeGroups(nodesByHash)}`, fix));
   }
 
-  // Each node reports the hashes of the gateways that have recently called it with another declaration.
-  const gatewayHashes = new Set(declarations.flatMap((declaration) => declaration.ofGateways));
-  if (gatewayHashes.size > 0) {
-    const text = `gateways have another declaration than their nodes: ${[...gatewayHashes].join(', ')}`;
+  const gatewayHashes = listOtherDeclarations(declarations);
+  // Gateways get the new declaration only after the nodes are prepared, however long that takes.
+  const isPreparing = declarations.some((declaration) => declaration.isPreparing === true);
+  if (gatewayHashes.length > 0 && isPreparing) {
+    findings.push(ok('the nodes are preparing a release; gateways keep the former declaration meanwhile'));
+  } else if (gatewayHashes.length > 0) {
+    const text = `gateways have another declaration than their nodes: ${gatewayHashes.join(', ')}`;
     findings.push(createFinding(text, releaseAdvice));
   }
   return findings;

@@ -53,12 +53,15 @@ export async function waitForReplication(
 
   async function measure(): Promise<WaitMeasurement> {
     // A poll of a frozen node takes seconds, and would delay the end of a total.
-    if (!followsProgress) return { timeoutMs };
+    if (!followsProgress) {
+      onProgress?.(listProblems().join('; '));
+      return { timeoutMs };
+    }
     const nodes = listReplicaSetViews(shards).flatMap((view) => view.nodes);
     const silentNodes = nodes.filter(({ reach }) => reach !== 'reachable');
     const results = await Promise.all(silentNodes.map(pollUsage));
     const descriptions = results.filter((text) => text !== null);
-    if (descriptions.length > 0) onProgress?.(descriptions.join('; '));
+    onProgress?.((descriptions.length > 0 ? descriptions : listProblems()).join('; '));
     return summarizeLoad([...usageByNode.values()], timeoutMs);
   }
 

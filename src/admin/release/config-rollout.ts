@@ -8,6 +8,13 @@ const reloadTimeoutMs = 10_000;
 /** The time of two polls. For this long after a reload, the known status of a node can still be from before the reload. */
 const statusDelayMs = 2_000;
 
+export interface OutdatedCallers {
+  /** The hashes of the other files that gateways still serve. */
+  readonly gateways: readonly string[];
+  /** The hashes of the other files that only commands use, such as a running export. They read no new file. */
+  readonly commands: readonly string[];
+}
+
 /**
  * Makes the nodes read a new config.yaml from their hosts, and tells which nodes and gateways still have another file. A file is
  * identified by the hash and the variant of its declaration.
@@ -33,20 +40,24 @@ export class ConfigRollout {
     return names.filter((name) => !this.hasReloaded(name));
   }
 
-  /** Returns the hashes of the other declarations that gateways still serve, as the reachable nodes report them. */
-  listOutdatedGatewayHashes(): readonly string[] {
-    const servedHashes = new Set<string>();
+  /** Returns the hashes of the other declarations that are still in use, as the reachable nodes report them. */
+  listOutdatedCallers(): OutdatedCallers {
+    const ofGateways = new Set<string>();
+    const ofCommands = new Set<string>();
     for (const { reach, status } of listAllNodes(this.#nodes.shards)) {
       const declaration = status?.declaration;
       if (reach !== 'reachable' || declaration === undefined) continue;
 
       // `hasGateways` tells whether gateways with the node's own hash call the node. `ofGateways` lists the hashes of all other gateways.
-      if (declaration.hasGateways === true) servedHashes.add(nameDeclaration(declaration, this.#released));
-      for (const hash of declaration.ofGateways) servedHashes.add(hash);
+      const names = [...declaration.ofGateways];
+      if (declaration.hasGateways === true) names.push(nameDeclaration(declaration, this.#released));
+      for (const name of names) {
+        if (name === this.#released.hash || name === this.#released.variant) continue;
+        const callers = declaration.ofCommands?.includes(name) ? ofCommands : ofGateways;
+        callers.add(name);
+      }
     }
-    return [...servedHashes].filter(
-      (name) => name !== this.#released.hash && name !== this.#released.variant,
-    );
+    return { gateways: [...ofGateways], commands: [...ofCommands] };
   }
 
   /** Tries once to reload each outdated node. Rejects with OperatorError if a host has another file. */

@@ -15,7 +15,7 @@ import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
 import { describeDerivedChanges } from './derived-changes.js';
 import { findMergedClaims } from './merged-claims.js';
-import type { ReleasedCode } from './newer-keys.js';
+import type { ReleasedCode } from './newer-code.js';
 import { checkVersionsKnowKeys, type ObservedNode } from './required-versions.js';
 import { warnOfStoredValues } from './stored-values.js';
 

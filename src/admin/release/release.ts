@@ -8,7 +8,7 @@ import { describeRebuild } from '../../tarantool/rebuild-progress.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { NodeStepResult } from '../steps/step-table.js';
 import { type CommandWait, describeTimeout, WaitTracker } from '../waits.js';
-import { ConfigRollout } from './config-rollout.js';
+import { ConfigRollout, type OutdatedCallers } from './config-rollout.js';
 import { releaseStages, type ReleasePlan } from './plan.js';
 import { ProcessedRows } from './processed-rows.js';
 
@@ -49,12 +49,10 @@ interface ReleaseOptions extends DeclarationId {
 }
 
 /** What is not done at the end of a release. */
-interface ReleaseRemainder {
+interface ReleaseRemainder extends OutdatedCallers {
   /** The descriptions of the steps that have not run. */
   readonly waiting: readonly string[];
   readonly problems: readonly string[];
-  /** The hashes of the other files that gateways still serve. */
-  readonly gateways: readonly string[];
 }
 
 /**
@@ -108,15 +106,30 @@ export class Release {
   /** Waits for the steps of the last stage. Resolves to what is not done, and why. */
   async finish(onProgress?: ReportProgress): Promise<ReleaseRemainder> {
     this.#onProgress = onProgress;
-    const leaders = await this.#waitForStage(releaseStages.allAgree, (progress) => !progress.is_changing);
+    const leaders = await this.#waitForStage(releaseStages.allAgree, (progress) =>
+      this.#isComplete(progress),
+    );
     await this.#waitForStragglers();
 
     const remainingSteps = leaders.flatMap(({ remaining }) => remaining);
     return {
       waiting: removeDuplicates(remainingSteps.map(({ text }) => text)),
       problems: removeDuplicates(leaders.flatMap(({ problems }) => problems)),
-      gateways: this.#rollout.listOutdatedGatewayHashes(),
+      ...this.#rollout.listOutdatedCallers(),
     };
+  }
+
+  #isComplete(progress: Progress): boolean {
+    // Operators often restart nodes after a release. Without the snapshot, a node would repeat the rebuild.
+    if (progress.is_snapshot_due) return false;
+    return !progress.is_changing || this.#isOnlyHeldByCommands(progress);
+  }
+
+  /** True if the leader has no step left, and only keeps the former declaration for a running command. */
+  #isOnlyHeldByCommands({ stage, remaining }: Progress): boolean {
+    const { gateways, commands } = this.#rollout.listOutdatedCallers();
+    const areStepsDone = stage === releaseStages.nodesAgree && remaining.length === 0;
+    return areStepsDone && gateways.length === 0 && commands.length > 0;
   }
 
   /** Reloads the nodes, and waits until leaders and followers have the changes that gateways with the new file need. */
@@ -241,6 +254,7 @@ export class Release {
     // Shards work in parallel, so the slowest shard decides the time that is left.
     const [slowest] = rebuilds.toSorted((a, b) => (b.seconds_left ?? 0) - (a.seconds_left ?? 0));
     if (slowest !== undefined) this.#onProgress?.(describeRebuild(slowest));
+    else if (leaders.some(isOnlySnapshotLeft)) this.#onProgress?.('writing a snapshot');
     else if (processedRows > 0) this.#onProgress?.(`${formatQuantity(processedRows, 'row')} processed`);
   }
 
@@ -258,7 +272,8 @@ export class Release {
   #listStageWaits(stage: number, blockedLeaders: readonly Progress[]): readonly CommandWait[] {
     const names = listAllNodes(this.#options.nodes.shards).map(({ name }) => name);
     const waits = this.#listNodeWaits(names);
-    if (stage === releaseStages.allAgree) waits.push(...this.#listGatewayWaits());
+    if (stage === releaseStages.allAgree)
+      waits.push(...this.#listGatewayWaits(), ...this.#listCommandWaits());
     if (waits.length > 0) return waits;
 
     const timeoutMs = this.#options.timeouts.agreementMs;
@@ -284,13 +299,23 @@ export class Release {
 
   #listGatewayWaits(): readonly CommandWait[] {
     const timeoutMs = this.#options.timeouts.agreementMs;
-    const hashes = this.#rollout.listOutdatedGatewayHashes();
+    const hashes = this.#rollout.listOutdatedCallers().gateways;
     return hashes.map((hash) => ({ text: `the gateways that have the declaration ${hash}`, timeoutMs }));
   }
 
-  /** Resolves when all gateways serve the file, or when their time is up. */
+  #listCommandWaits(): readonly CommandWait[] {
+    const timeoutMs = this.#options.timeouts.agreementMs;
+    const hashes = this.#rollout.listOutdatedCallers().commands;
+    return hashes.map((hash) => ({
+      text: `the end of a command, such as export, that has the declaration ${hash}`,
+      timeoutMs,
+    }));
+  }
+
+  /** Resolves when no gateway or command has another file, or when their time is up. */
   async #waitForGateways(): Promise<void> {
-    while (this.#trackWaits(this.#listGatewayWaits()).isPending) await this.#options.nodes.pause();
+    while (this.#trackWaits([...this.#listGatewayWaits(), ...this.#listCommandWaits()]).isPending)
+      await this.#options.nodes.pause();
   }
 
   /** Gives the remaining nodes and gateways time to read the file, although no step depends on them any more. */
@@ -314,6 +339,8 @@ export class Release {
 const isNeededByGateways = (step: { readonly stage: number }) => step.stage <= releaseStages.nodesAgree;
 
 const isReadyForGateways = ({ remaining }: Progress) => !remaining.some(isNeededByGateways);
+
+const isOnlySnapshotLeft = (progress: Progress) => progress.is_snapshot_due && !progress.is_changing;
 
 const hasFailedStep = ({ remaining }: Progress) => remaining.some((step) => step.has_failed);
 

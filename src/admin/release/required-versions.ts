@@ -3,7 +3,8 @@ import { sortDistinct } from '../../base/sort-distinct.js';
 import { compareVersions } from '../../config/options/versions.js';
 import { getNodeVersion } from '../../tarantool/node-features.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
-import { listNewerKeys, type NewerKey, type ReleasedProject } from './newer-keys.js';
+import type { NewerKey } from './newer-code.js';
+import { listNewerKeys, type ReleasedProject } from './newer-keys.js';
 
 /*
  * Keeps a project away from nodes and gateways that are too old for it. Such a node refuses the file. Such a gateway keeps its former

@@ -86,6 +86,8 @@ export const releaseProgressSchema = z.object({
   /** The rows that long changes have processed since the start of the node. Nodes before version 0.8 do not count them. */
   processed_rows: z.number().default(0),
   rebuild: rebuildProgressSchema.optional(),
+  /** True until the leader has written the snapshot that follows a large rebuild. */
+  is_snapshot_due: z.boolean().default(false),
 });
 
 /** A node that is registered in a replica set. Tarantool 2.6 knows no `name` for a node that config.yaml lacks. */

@@ -15,7 +15,10 @@ export function defineTimeoutOption(command: CommandWithTimeout): OptionDefiniti
   return {
     '--timeout': {
       placeholder: 'seconds',
-      description: 'Give up after this time',
+      description:
+        command === 'release'
+          ? 'Give up on a node or gateway after this time. Work on the rows does not count'
+          : 'Give up after this time',
       default: command === 'wait' ? `${seconds} without progress` : seconds,
     },
   };

@@ -65,10 +65,13 @@ export async function runTask(
 }
 
 /** Says what the writes of a task with `each` do besides. */
-function describeSideEffects({ each, writes }: TaskKind, tasks: readonly TaskKind[]): readonly string[] {
+function describeSideEffects(
+  { each, writes, touch }: TaskKind,
+  tasks: readonly TaskKind[],
+): readonly string[] {
   if (each === undefined) return [];
   return writes.flatMap((space) => {
-    const authorFields = space.fields.filter(({ updateClaim }) => updateClaim !== null);
+    const authorFields = space.fields.filter(({ updateClaim }) => touch && updateClaim !== null);
     const changeTasks = tasks.filter(({ on }) => on !== undefined && isNameOfSpace(on.space.name, space));
     return [
       ...authorFields.map(({ name }) => `Each update of ${space.name} sets ${name} to null`),
@@ -81,6 +84,10 @@ function findKind(name: string, tasks: readonly TaskKind[]): TaskKind {
   const kind = tasks.find((candidate) => candidate.name === name);
   if (kind?.on !== undefined)
     throw new OperatorError(`Cannot run ${name}`, ['it has on, so only changes make its tasks']);
+  if (kind?.as === 'caller')
+    throw new OperatorError(`Cannot run ${name}`, [
+      "it has as: 'caller', so only a mutation or a route can start it",
+    ]);
   if (kind !== undefined) return kind;
 
   const names = tasks.filter(({ on }) => on === undefined).map((candidate) => candidate.name);

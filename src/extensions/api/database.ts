@@ -15,6 +15,13 @@ export type SpaceName = keyof Spaces;
 export type SpaceType<Name extends SpaceName, Key extends string> =
   Spaces[Name] extends Record<Key, infer T> ? T : never;
 
+declare const filteredSpace: unique symbol;
+
+/** A filter of a space. The further property is never set: it lets the compiler refuse a `t.filter` of another space. */
+export type SpaceFilter<Name extends SpaceName> = SpaceType<Name, 'filter'> & {
+  readonly [filteredSpace]?: Name;
+};
+
 type DerivedValues<Name extends SpaceName> = Spaces[Name] extends Record<'derived', infer T> ? T : unknown;
 
 export type DerivedName<Name extends SpaceName> = keyof DerivedValues<Name>;
@@ -65,7 +72,7 @@ type FindOptions<Name extends SpaceName> = Optional<{
    * The conditions that rows must match. Null or undefined in a condition throws, so leave out an optional
    * condition: `{ ...(name !== null && { name: { eq: name } }) }`.
    */
-  filter: SpaceType<Name, 'filter'>;
+  filter: SpaceFilter<Name>;
   /** The field by which the rows are sorted. */
   orderBy: SpaceType<Name, 'order'>;
   /** True to begin with the highest value. */
@@ -122,7 +129,7 @@ interface Reads<Name extends SpaceName> {
     options?: FindOptions<Name> & Optional<DerivedOption<Derived>>,
   ): Promise<Row<Name, Extract<NoInfer<Derived>, DerivedName<Name>>>[]>;
   /** Resolves to the number of matching rows. The filter works as in `find`. */
-  count(filter?: SpaceType<Name, 'filter'>): Promise<number>;
+  count(filter?: SpaceFilter<Name>): Promise<number>;
   /** Groups the matching rows by the values in `by`. Without `by`, all rows form one group. */
   groups<
     By extends keyof Readable<Name> | keyof Periods<Readable<Name>> = never,
@@ -133,7 +140,7 @@ interface Reads<Name extends SpaceName> {
   >(
     options?: Optional<{
       /** The conditions that rows must match, as in `find`. */
-      filter: SpaceType<Name, 'filter'>;
+      filter: SpaceFilter<Name>;
       /** The fields whose values define a group. For a date or time `hiredAt`, also `hiredAtDay`, `hiredAtMonth` or `hiredAtYear`. */
       by: readonly By[];
       /** The time zone of hours, days and longer periods, such as `Europe/Berlin` or `+05:30`. The default is UTC. */
@@ -194,7 +201,7 @@ type NewRow<Name extends SpaceName, Plain = SpaceType<Name, 'newRow'>> = {
 
 /**
  * The children of a row are the rows that refer to it. This type maps the name of each list of children to
- * `[child space, foreign key]`. To write children, a mutation must have their space in `writes` too.
+ * `[child space, foreign key, fields that the parent can fill]`. To write children, a mutation must have their space in `writes` too.
  */
 type Children<Name extends SpaceName> = Spaces[Name] extends Record<'children', infer T> ? T : {};
 
@@ -202,8 +209,11 @@ type Children<Name extends SpaceName> = Spaces[Name] extends Record<'children', 
 type NewChild<Relation> = Relation extends readonly [
   infer Name extends SpaceName,
   infer ForeignKey extends string,
+  ...infer Inherited extends readonly string[],
 ]
-  ? Omit<NewRow<Name>, ForeignKey> & NewChildren<Name>
+  ? Omit<NewRow<Name>, ForeignKey | Inherited[number]> &
+      Optional<Pick<NewRow<Name>, Inherited[number] & keyof NewRow<Name>>> &
+      NewChildren<Name>
   : never;
 
 /** The lists of children to add together with a new row. */

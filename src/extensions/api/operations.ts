@@ -10,6 +10,14 @@ export type Permission =
   | 'subgraph:compose'
   | 'history:view';
 
+export type Rows =
+  | 'all'
+  | 'visible'
+  | {
+      /** The spaces whose row and field rules do not apply. */
+      readonly all: readonly SpaceName[];
+    };
+
 /** The client of an operation. */
 export interface Caller {
   /** The subject of the token. For a client without a token, the subject is derived from its network address. */
@@ -40,8 +48,8 @@ interface Declaration<Args extends Types, Result> {
    * field, and to write the spaces in `writes`.
    */
   readonly permission?: Permission | readonly Permission[];
-  /** With `all`, the function bypasses the caller's row-level rules, and `permission` is required. Default: `visible`. */
-  readonly rows?: 'all' | 'visible';
+  /** With `all`, the function bypasses the caller's row-level rules, or only those of the listed spaces. It then needs `permission`. Default: `visible`. */
+  readonly rows?: Rows;
   /**
    * The limit for the total cost of the reads in one call. By default, the rows that they examine and return are limited instead.
    * `get` costs 1, `find` 10, and `count` and `groups` 100 each. A read with nested filters costs more.

@@ -1,5 +1,5 @@
 import type { DatabaseOf, OwnWritesOption, ReadsOwnWritesByDefault, SpaceName } from './database.js';
-import { createOperation, type Caller, type Operation, type Permission } from './operations.js';
+import { createOperation, type Caller, type Operation, type Permission, type Rows } from './operations.js';
 
 declare global {
   // The library `dom` and Node's types fill these interfaces. A project that has neither, and no routes, must still compile.
@@ -32,8 +32,8 @@ interface RouteDeclaration<Path extends string, Written extends SpaceName> {
    * field, and to write the spaces in `writes`.
    */
   readonly permission?: Permission | readonly Permission[];
-  /** With `all`, the handler bypasses row-level rules, and `permission` or `public` is required. Default: `visible`. */
-  readonly rows?: 'all' | 'visible';
+  /** With `all`, the handler bypasses row-level rules, or only those of the listed spaces. It then needs `permission` or `public`. Default: `visible`. */
+  readonly rows?: Rows;
   /** The spaces that the route can change. */
   readonly writes?: readonly Written[];
   /** With `serializable`, the handler is repeated if what it has read has changed. The default is in config.yaml. */

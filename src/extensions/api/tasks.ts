@@ -5,8 +5,8 @@ import type {
   OwnWritesOption,
   ReadsOwnWritesByDefault,
   Row,
+  SpaceFilter,
   SpaceName,
-  SpaceType,
 } from './database.js';
 import { createOperation, type Operation } from './operations.js';
 import type { Types, Values } from './types.js';
@@ -25,6 +25,8 @@ interface TaskOptions<
   readonly writes?: readonly Written[];
   /** With `serializable`, an attempt fails if what it has read has changed. The default is in config.yaml. */
   readonly isolation?: 'serializable' | 'none';
+  /** With `false`, updates leave the fields with `on_update` as they are, as a backfill should. */
+  readonly touch?: boolean;
   /** The limit for the total cost of the reads in one attempt. By default, the rows that they examine and return are limited instead. */
   readonly cost?: number;
   /** The time limit of one attempt, or of one row with `each`: 30 seconds by default, and at most an hour. */
@@ -46,6 +48,17 @@ interface TaskOptions<
    * or rows.
    */
   readonly maxQueuedBytes?: number;
+}
+
+/** The options of the tasks that code enqueues. */
+interface CallerOption {
+  /** With `caller`, the task runs under the rules of whoever has enqueued it, for a day at most. With `task`, the default, no rules apply. */
+  readonly as?: 'caller' | 'task';
+  /** With `as: 'caller'`: bypasses the rules of some spaces. The code that enqueues the task must declare a `permission`. */
+  readonly rows?: {
+    /** The spaces whose row and field rules do not apply. */
+    readonly all: readonly SpaceName[];
+  };
 }
 
 /** One attempt at a task. */
@@ -111,22 +124,38 @@ export function task<
   Written extends SpaceName = never,
   ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- `const` keeps the literal types of enum values.
-  const Filter extends SpaceType<Name, 'filter'> = SpaceType<Name, 'filter'>,
+  const Filter extends SpaceFilter<Name> = SpaceFilter<Name>,
   Derived extends DerivedName<Name> = never,
 >(
-  declaration: TaskOptions<Written, ReadsOwnWrites> & {
-    /** The types of the arguments by name, such as `{ month: t.string }`. */
-    readonly args?: Args;
-    /** The rows, which are visited by primary key, up to the last key at the start of the task. */
-    readonly each: {
-      /** The space of the rows. */
-      readonly space: Name;
-      /** Returns a filter as for `find`; all rows by default. It is called repeatedly, and should depend only on the arguments. */
-      readonly filter?: (args: Values<Args>) => Filter;
-      /** The derived fields to compute for each row. */
-      readonly derived?: readonly Derived[];
-    };
-  },
+  declaration: TaskOptions<Written, ReadsOwnWrites> &
+    CallerOption & {
+      /** Runs once after the last row. Its writes are applied exactly once. */
+      readonly onDone?: TaskFunction<
+        {
+          /** The arguments of the task. */
+          readonly args: Values<Args>;
+          /** The number of rows whose writes are applied. */
+          readonly done: number;
+          /** The number of rows that were refused, or have failed for good. */
+          readonly failed: number;
+          /** The number of rows that are being retried as tasks of their own. */
+          readonly retried: number;
+        },
+        NoInfer<Written>,
+        NoInfer<ReadsOwnWrites>
+      >;
+      /** The types of the arguments by name, such as `{ month: t.string }`. */
+      readonly args?: Args;
+      /** The rows, which are visited by primary key, up to the last key at the start of the task. */
+      readonly each: {
+        /** The space of the rows. */
+        readonly space: Name;
+        /** Returns a filter as for `find`; all rows by default. It is called repeatedly, and should depend only on the arguments. */
+        readonly filter?: (args: Values<Args>) => Filter;
+        /** The derived fields to compute for each row. */
+        readonly derived?: readonly Derived[];
+      };
+    },
   run: TaskFunction<
     {
       /** The row of this call. */
@@ -162,10 +191,11 @@ export function task<
   Written extends SpaceName = never,
   ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
 >(
-  declaration: TaskOptions<Written, ReadsOwnWrites> & {
-    /** The types of the arguments by name, such as `{ id: t.id }`. */
-    readonly args?: Args;
-  },
+  declaration: TaskOptions<Written, ReadsOwnWrites> &
+    CallerOption & {
+      /** The types of the arguments by name, such as `{ id: t.id }`. */
+      readonly args?: Args;
+    },
   run: TaskFunction<Values<Args>, Written, ReadsOwnWrites>,
 ): Task<Values<Args>>;
 export function task(declaration: object, run: unknown): Task<unknown> {

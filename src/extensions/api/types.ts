@@ -1,4 +1,4 @@
-import type { Row, SpaceName } from './database.js';
+import type { Row, SpaceFilter, SpaceName } from './database.js';
 
 /** The GraphQL type of an argument or a result whose values are `T`. */
 export interface Type<T> {
@@ -60,6 +60,8 @@ export const t = {
     createType('enum', { name, names }),
   /** A row, with its relations and the permissions of its fields. Only for results. */
   row: <Name extends SpaceName>(space: Name): Type<Row<Name>> => createType('row', { space }),
+  /** The filter of a space's list, for `find`, `count`, `groups` and `each`. Only for arguments. */
+  filter: <Name extends SpaceName>(space: Name): Type<SpaceFilter<Name>> => createType('filter', { space }),
   /** A GraphQL object type. Only for results. */
   object: <Fields extends Types>(name: string, fields: Fields): Type<Values<Fields>> =>
     createType('object', { name, fields }),

@@ -23,6 +23,7 @@ import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
 import type { Claim } from '../contention/claims.js';
 import type { DatabaseUser } from '../declaration.js';
+import type { KeptCaller } from '../tasks/kept-caller.js';
 import { CallSite, CallSiteSampler } from './call-site.js';
 import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments, type Method } from './extra-arguments.js';
@@ -37,7 +38,9 @@ export type QueuedWork = ReturnType<StoreTransaction['toWrite']> & { readonly en
 
 interface WorkContext extends DatabaseContext {
   /** Set if the work will be committed. */
-  readonly commit?: Pick<TransactionOptions, 'log' | 'start'>;
+  readonly commit?: Pick<TransactionOptions, 'log' | 'start' | 'keepsTimes'>;
+  /** Returns what a task with `as: 'caller'` keeps. Absent if the code has no caller, or cannot enqueue. */
+  readonly getCaller?: () => KeptCaller | null;
 }
 
 const getReadPatterns = memoize((_operation: DatabaseUser) => new ReadPatterns());
@@ -68,7 +71,7 @@ export class UnitOfWork {
     this.#operation = operation;
     this.#readsOwnWrites = commit !== undefined && operation.readOwnWrites === true;
     this.#inputPaths = new InputPaths(operation.args, args);
-    this.#enqueuedTasks = new EnqueuedTasks(operation);
+    this.#enqueuedTasks = new EnqueuedTasks(operation, context.getCaller ?? (() => null));
     this.#recordsCallSites = getCallSiteSampler(operation.run).takesNextRun();
 
     const isSerializable = operation.isolation === 'serializable';
@@ -80,6 +83,7 @@ export class UnitOfWork {
     const { transaction, store } = meteredStore.begin({
       log: commit?.log ?? createReadLog(),
       start: commit?.start ?? { idempotencyKey: randomUUID() },
+      keepsTimes: commit?.keepsTimes === true,
       args,
       readPatterns: getReadPatterns(operation),
       spaces: operation.writes,

@@ -1,7 +1,17 @@
+import { GraphQLError } from 'graphql';
+import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { asObject } from '../../base/json.js';
 import { WorkLimitError } from '../../records/model/errors.js';
+import { describeMissingPermission } from '../../records/model/permissions.js';
 import type { NewTask } from '../../records/query/tasks.js';
 import type { DatabaseUser } from '../declaration.js';
+import { checkTaskFilters } from '../filter-arguments.js';
+import {
+  findMissingPermission,
+  hasUnguardedBypass,
+  joinWithCaller,
+  type KeptCaller,
+} from '../tasks/kept-caller.js';
 import { parseTaskArguments } from '../tasks/task-arguments.js';
 import { findTaskKind, type TaskKind } from '../tasks/task-kind.js';
 import { copyAsJson } from '../values.js';
@@ -17,15 +27,18 @@ const maxArgumentBytes = 512 * 1024;
 /** Collects the tasks that one call of a project's function enqueues. */
 export class EnqueuedTasks {
   readonly #user: DatabaseUser;
+  readonly #getCaller: () => KeptCaller | null;
   readonly #tasks: NewTask[] = [];
   #argumentBytes = 0;
   #isFinished = false;
 
-  constructor(user: DatabaseUser) {
+  /** `getCaller` returns null in a task that has no caller. */
+  constructor(user: DatabaseUser, getCaller: () => KeptCaller | null) {
     this.#user = user;
+    this.#getCaller = getCaller;
   }
 
-  /** @throws TypeError for a mistake of the project's code, or WorkLimitError at a limit */
+  /** @throws TypeError for a mistake of the project's code, WorkLimitError at a limit, or FORBIDDEN */
   add(task: { readonly origin: object }, args: unknown = {}, options: unknown = {}): void {
     const { root, name } = this.#user;
     if (root === 'GetRoute')
@@ -38,7 +51,7 @@ export class EnqueuedTasks {
     const kind = findEnqueueableKind(task.origin);
     assertKnownKeys(options, ['at'], 'option of enqueue');
     const argsJson = JSON.stringify(copyAsJson(args, `The arguments of ${kind.name}`));
-    parseTaskArguments(argsJson, kind);
+    checkTaskFilters(kind, parseTaskArguments(argsJson, kind));
     assertKnownKeys(args, Object.keys(kind.args), `argument of ${kind.name}`);
 
     this.#argumentBytes += Buffer.byteLength(argsJson);
@@ -53,13 +66,47 @@ export class EnqueuedTasks {
     const { maxQueued, maxQueuedBytes } = kind;
     const dueAtMs = parseDueTime(asObject(options)['at']);
     const hasEach = kind.each !== undefined;
-    this.#tasks.push({ kind: kind.name, argsJson, hasEach, dueAtMs, maxQueued, maxQueuedBytes });
+    const storedJson =
+      kind.as === 'caller' ? joinWithCaller(this.#admitCaller(kind, dueAtMs), argsJson) : argsJson;
+    warnOfLostRules(this.#user, kind);
+    this.#tasks.push({ kind: kind.name, argsJson: storedJson, hasEach, dueAtMs, maxQueued, maxQueuedBytes });
+  }
+
+  #admitCaller(kind: TaskKind, dueAtMs = 0): KeptCaller {
+    const caller = this.#getCaller();
+    if (caller === null)
+      throw new TypeError(
+        `${this.#user.name} has no caller, so it cannot enqueue ${kind.name}, which has as: 'caller'`,
+      );
+    if (dueAtMs >= caller.expiresAt)
+      throw new TypeError(
+        `${kind.name} has as: 'caller', so it must be due within a day of the caller's request`,
+      );
+    if (hasUnguardedBypass(caller, kind))
+      throw new TypeError(
+        `${kind.name} has rows, so the mutation or route that starts it must declare a permission; [] allows every client`,
+      );
+
+    const missing = findMissingPermission(caller, kind);
+    if (missing === undefined) return caller;
+    const { message, extensions } = describeMissingPermission(kind.name, missing);
+    throw new GraphQLError(message, { extensions });
   }
 
   finish(): readonly NewTask[] {
     this.#isFinished = true;
     return this.#tasks;
   }
+}
+
+/** Warns once if code under a caller's rules hands rows to a task that does not say whether it keeps these rules. */
+function warnOfLostRules(user: DatabaseUser, kind: TaskKind): void {
+  if (kind.each === undefined || kind.as !== undefined || user.rows === 'all') return;
+  const hasRules = [kind.each.space, ...kind.writes].some((space) => space.hasRules);
+  if (!hasRules || !claimFirstOccurrence(user.run, `lost rules ${kind.name}`)) return;
+  process.emitWarning(
+    `${user.place}: ${user.name} enqueues ${kind.name}, which bypasses the caller's row-level rules. Give the task as: 'caller' to keep them, or as: 'task' to keep that`,
+  );
 }
 
 function findEnqueueableKind(origin: object): TaskKind {

@@ -3,6 +3,7 @@ import { BadInputError } from '../../base/errors.js';
 import { resolveConnection } from '../../records/api/connection.js';
 import { createPageRequest, parseListArguments } from '../../records/api/page.js';
 import { wholeConnection } from '../../records/api/selections.js';
+import { findRank, getRankedField } from '../../records/model/derived.js';
 import { toPresentName } from '../../records/model/former-names.js';
 import { findRulePath, isDerived, listReadableFields, type Space } from '../../records/model/space.js';
 import { computeFilterArgumentCost } from '../../records/query/filter-cost.js';
@@ -18,7 +19,7 @@ import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead, readCosts } from '../../records/query/read.js';
 import { maxSequenceSteps } from '../../records/query/write.js';
 import type { CustomCallContext } from '../call.js';
-import type { DatabaseUser } from '../declaration.js';
+import { listFilterShapes, type DatabaseUser } from '../declaration.js';
 import { fromPlainRow } from '../values.js';
 import { parseDerivedOption, projectWithDerived } from './derived-values.js';
 import { readGroups, type GroupsOptions } from './groups.js';
@@ -118,6 +119,8 @@ export function createReadMethods(
  */
 function warnOfPartialCount(operation: DatabaseUser, space: Space): void {
   if (operation.rows !== undefined) return;
+  // A client's filter must select only from the rows that the client sees.
+  if (listFilterShapes(Object.values(operation.args)).some((filter) => filter.space === space)) return;
   const hasReadRule = findRulePath(space, 'read') !== null;
   if (!hasReadRule || !claimFirstOccurrence(operation, 'partial count')) return;
 
@@ -150,7 +153,8 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
   const afterKey = after == null ? null : parseAfterOption(space, after, order);
   const requested = parseDerivedOption(space, options.derived);
   // A row needs the values of its order to serve as `after`.
-  const derived = space.derived.filter((field) => requested.includes(field) || order.parts.includes(field));
+  const sortedFields = order.parts.map((part) => getRankedField(part) ?? part);
+  const derived = space.derived.filter((field) => requested.includes(field) || sortedFields.includes(field));
   const selection = { ...wholeConnection, projection: projectWithDerived(space, derived) };
   const page = await resolveConnection(
     { ...request, size, after: afterKey },
@@ -173,7 +177,12 @@ function parseAfterOption(space: Space, after: Input, order: Order): RowSortKey 
   const missing = derived.find(({ graphqlName }) => plain[graphqlName] === undefined);
   if (missing !== undefined)
     throw new TypeError(`after lacks ${missing.graphqlName}: pass the last row of the previous page`);
-  return readSortKey(fromPlainRow(space, plain, derived), order);
+
+  const key = readSortKey(fromPlainRow(space, plain, derived), order);
+  return order.parts.map((part, index) => {
+    const ranked = getRankedField(part);
+    return ranked === undefined ? (key[index] ?? null) : findRank(ranked, plain[part.graphqlName]);
+  });
 }
 
 /** Converts a list of sort fields to GraphQL's `orderBy`, in which each field has the next field nested as `thenBy`. */

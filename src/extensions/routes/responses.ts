@@ -51,19 +51,35 @@ export async function readResponse(
   return { status: returned.status, headers, body, isReplayed: false };
 }
 
+/** Uses a reader, because `pipeTo` with a signal takes several times as long for a small body. */
 async function readBody({ body }: Response, signal: AbortSignal): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  const collector = new WritableStream<Uint8Array | string>({
-    write(part) {
-      const chunk = Buffer.from(part);
+  if (body === null) return Buffer.alloc(0);
+
+  const reader: ReadableStreamDefaultReader<Uint8Array | string> = body.getReader();
+  // Cancelling ends a pending read. It fails only if the stream has failed, which the read reports.
+  const cancel = (reason: unknown) => void reader.cancel(reason).catch(() => {});
+  const onAbort = () => cancel(signal.reason);
+  signal.addEventListener('abort', onAbort);
+  try {
+    const chunks: Uint8Array[] = [];
+    let bytes = 0;
+    for (;;) {
+      signal.throwIfAborted();
+      const { done, value } = await reader.read();
+      if (done) break;
+      const chunk = Buffer.from(value);
       bytes += chunk.length;
       if (bytes > maxResponseBytes) throw createTooLargeError();
       chunks.push(chunk);
-    },
-  });
-  await body?.pipeTo(collector, { signal });
-  return Buffer.concat(chunks);
+    }
+    signal.throwIfAborted();
+    return Buffer.concat(chunks);
+  } catch (error) {
+    cancel(error);
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+  }
 }
 
 function createTooLargeError(): GraphQLError {

@@ -10,6 +10,7 @@ import {
   isolationLevels,
   listDefaultPermissions,
   nameSchema,
+  buildRowsSchema,
   permissionsSchema,
   type CustomOperation,
   type Isolation,
@@ -30,7 +31,14 @@ export interface Route
     NamedCode,
     Pick<
       CustomOperation,
-      'permissions' | 'rows' | 'cost' | 'isolation' | 'readOwnWrites' | 'writes' | 'run'
+      | 'permissions'
+      | 'hasDefaultPermissions'
+      | 'rows'
+      | 'cost'
+      | 'isolation'
+      | 'readOwnWrites'
+      | 'writes'
+      | 'run'
     > {
   /** Has HEAD if it has GET. */
   readonly methods: readonly string[];
@@ -70,7 +78,7 @@ function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) 
     forms: z.boolean('must be true or false').default(false),
     callerHeaders: z.array(headerNameSchema, "must be a list, such as ['x-api-key']").default([]),
     permission: permissionsSchema.optional(),
-    rows: buildChoiceSchema(['all', 'visible']).optional(),
+    rows: buildRowsSchema(spaces).optional(),
     cost: z.int().nonnegative().optional(),
     isolation: buildChoiceSchema(isolationLevels).optional(),
     readOwnWrites: z.boolean('must be true or false').optional(),
@@ -87,7 +95,7 @@ function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) 
       if (isPublic && permission !== undefined)
         refuse('permission', 'cannot be checked with public: true, which reads no token');
       if (forms && !isPublic) refuse('forms', 'needs public: true, because a form sends no token');
-      if (!isPublic && rows === 'all' && permission === undefined)
+      if (!isPublic && rows !== undefined && rows !== 'visible' && permission === undefined)
         refuse('permission', "is required with rows: 'all'; [] allows every client that has a token");
       if (onlyReads && writes.length > 0)
         refuse('writes', 'GET and HEAD cannot write: use POST, and for a link in a mail forms: true');
@@ -120,6 +128,7 @@ export function parseRoute(given: NamedCode, project: RouteProject): Route | str
     methods: [...new Set(method.includes('GET') ? [...method, 'HEAD'] : method)],
     isPublic,
     callerHeaders: sortDistinct(options.callerHeaders ?? []),
+    hasDefaultPermissions: permission === undefined && !isPublic,
     permissions: permission ?? defaultPermissions,
     isolation: isolation ?? project.isolation,
     readOwnWrites: options.readOwnWrites ?? project.readOwnWrites,

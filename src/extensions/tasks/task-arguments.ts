@@ -52,6 +52,7 @@ function coerce(shape: TypeShape, value: unknown, place: Place): unknown {
   const { path, origin } = place;
   if (shape.kind === 'nullable') return value == null ? value : coerce(shape.of, value, place);
   if (value == null) throw new TypeError(`${path} is missing`);
+  if (shape.kind === 'filter') return value;
   if ('fields' in shape) return coerceFields(shape.fields, value, place);
 
   if (shape.kind === 'list') {

@@ -11,9 +11,13 @@ import {
   buildSpaceSchema,
   buildWritableSpaceSchema,
   type DatabaseUser,
+  buildListedRowsSchema,
+  bypassedFilterProblem,
   describeProblems,
+  hasBypassedFilter,
   type Isolation,
   isolationLevels,
+  listFilterShapes,
   type NamedCode,
   nameSchema,
   type ProjectFunction,
@@ -41,6 +45,12 @@ export interface TaskKind extends DatabaseUser, QueueLimits {
   readonly timeoutMs: number;
   readonly concurrency: number;
   readonly retryForMs: number;
+  /** Whose rules apply. Undefined acts like `task`, but with a warning where a caller's rules are lost. */
+  readonly as?: 'caller' | 'task' | undefined;
+  /** False if updates leave the fields with `on_update` unchanged. */
+  readonly touch: boolean;
+  /** Runs when `each` has passed its last row. */
+  readonly onDone?: ProjectFunction | undefined;
   /** Set if changes of a space make the tasks. */
   readonly on: { readonly space: Space; readonly kinds: readonly (typeof changeKinds)[number][] } | undefined;
   /** Set if the function runs for each row of a space. */
@@ -72,6 +82,7 @@ function buildSharedOptions(spaces: readonly Space[]) {
       .default([]),
     isolation: buildChoiceSchema(isolationLevels).optional(),
     readOwnWrites: z.boolean('must be true or false').optional(),
+    touch: z.boolean('must be true or false').default(true),
     cost: z.int().nonnegative().optional(),
     timeoutMs: buildRangeSchema(1, hourMs).default(defaults.timeoutMs),
     concurrency: buildRangeSchema(1, 1_000).default(defaults.concurrency),
@@ -120,7 +131,32 @@ function buildTaskSchema(spaces: readonly Space[]) {
     args: args.optional(),
     on: on.optional(),
     each: buildEachSchema(spaces).optional(),
+    as: buildChoiceSchema(['caller', 'task']).optional(),
+    rows: buildListedRowsSchema(spaces).optional(),
+    onDone: buildFunctionSchema('must be a function').optional(),
   })
+    .refine((options) => options.rows === undefined || options.as === 'caller', {
+      path: ['rows'],
+      error: "needs as: 'caller': any other task bypasses all rules",
+    })
+    .refine((options) => !hasBypassedFilter({ ...options, args: options.args ?? {} }), bypassedFilterProblem)
+    .refine((options) => options.as !== 'caller' || options.on === undefined, {
+      path: ['as'],
+      error: 'cannot be caller with on: nobody enqueues a change task',
+    })
+    .refine(
+      (options) =>
+        options.as === 'caller' || listFilterShapes(Object.values(options.args ?? {})).length === 0,
+      {
+        path: ['as'],
+        error:
+          'must be caller with a t.filter, which would otherwise select rows that are hidden from its client',
+      },
+    )
+    .refine((options) => options.onDone === undefined || options.each !== undefined, {
+      path: ['onDone'],
+      error: 'needs each',
+    })
     .refine((options) => options.each === undefined || options.on === undefined, {
       path: ['each'],
       error: 'cannot be combined with on: let the change task enqueue a task with each',
@@ -213,7 +249,7 @@ export function parseTaskKind(
     place,
     origin,
     run: data.run,
-    rows: 'all',
+    rows: 'as' in options && options.as === 'caller' ? (options.rows ?? 'visible') : 'all',
     // Without writes, a conflict would protect nothing, and only repeat the outside effects.
     isolation: options.isolation ?? (options.writes.length > 0 ? defaultIsolation : 'none'),
     readOwnWrites: options.readOwnWrites ?? project.readOwnWrites,

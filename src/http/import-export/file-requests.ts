@@ -69,7 +69,7 @@ export function openFileJob(
   admitRequest(request, options);
 
   const fileName = options.isImport ? request.params.file.replace(/\.json$/, '.jsonl') : request.params.file;
-  const { format } = parseFileName(fileName, options.api.current.spaces);
+  const format = parseFormat(fileName);
   const parameters = parseParameters(request.url, options);
 
   const closed = new AbortController();
@@ -92,7 +92,7 @@ function createJob(admitted: AdmittedRequest, options: FileRouteOptions): FileJo
   const { api, clock, requestTimeoutMs } = options;
   const { identity, id: requestId } = request;
   const { pipeline, spaces } = api.current;
-  const { space } = parseFileName(fileName, spaces);
+  const space = findSpace(fileName, spaces);
 
   // The tracker has no observers, because long transfers would distort the latency metrics of GraphQL operations.
   const tracker = new OperationTracker({ ...identity, requestId, transport: 'http', clock, observers: [] });
@@ -164,20 +164,26 @@ function createInterruptionError(reason: string): GraphQLHttpError {
   return new GraphQLHttpError(message, { code: 'CLUSTER_UNAVAILABLE' }, { status: 503, headers: {} });
 }
 
-/** Returns the space and the format that a name such as `employees.csv` stands for. Throws if either is unknown. */
-function parseFileName(fileName: string, spaces: readonly Space[]): { space: Space; format: FileFormat } {
+function parseFormat(fileName: string): FileFormat {
   const format = fileFormats.find((extension) => fileName.endsWith(`.${extension}`));
+  if (format === undefined) throw createNoFileError();
+  return format;
+}
+
+function findSpace(fileName: string, spaces: readonly Space[]): Space {
   const baseName = fileName.slice(0, fileName.lastIndexOf('.'));
   // GraphQL clients know a space by the name of its list query, so that name is accepted too.
   const space = lookUpSpace(baseName, spaces) ?? spaces.find(({ names }) => names.many === baseName);
-  if (format !== undefined && space !== undefined) return { space, format };
+  if (space === undefined) throw createNoFileError();
+  return space;
+}
 
-  throw new HttpRequestError(
+const createNoFileError = (): Error =>
+  new HttpRequestError(
     404,
     'NOT_FOUND',
     'The path must end with the name of a space, and .csv, .jsonl or .xlsx',
   );
-}
 
 /** Returns the parameters of a URL. Throws if a parameter is unknown, or is repeated although its uses do not add up. */
 function parseParameters(

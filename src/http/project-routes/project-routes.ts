@@ -25,6 +25,12 @@ import { isReservedHeader, setResponseHeaders } from './response-headers.js';
 
 const routePaths = ['/routes', '/routes/*'];
 
+/**
+ * The reason of all aborted requests. Node.js frees an AbortSignal only in a major garbage collection, and the stack trace of a new
+ * error would keep the whole request in memory until then.
+ */
+const requestEnded = new CancelledError();
+
 interface ProjectRoutesOptions
   extends
     Omit<AdmissionOptions, 'findAddress'>,
@@ -103,7 +109,7 @@ async function serve(
 
   const closed = new AbortController();
   const { signal } = closed;
-  reply.raw.once('close', () => closed.abort(new CancelledError()));
+  reply.raw.once('close', () => closed.abort(requestEnded));
   const scheme = options.findScheme({
     authorization: null,
     address: request.socket.remoteAddress ?? '',

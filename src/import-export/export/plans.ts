@@ -1,5 +1,6 @@
+import { replaceBigInt } from '../../base/json.js';
 import type { ConnectionRequest } from '../../records/api/page.js';
-import { isDerived, type SpaceField } from '../../records/model/space.js';
+import type { SpaceField } from '../../records/model/space.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import type { FileJob } from '../file-job.js';
 import { parseColumns, parseExportQuery, type ExportColumn } from './request.js';
@@ -45,9 +46,12 @@ function tryToPlanSuccessor(job: FileJob): ExportPlan | null {
 const describeColumn = ({ title, field }: ExportColumn): string =>
   `${title} ${getFieldType(field).scalar.name}`;
 
-const describeSortField = (field: SpaceField) => [field.name, field.type, field.collation, isDerived(field)];
+const describeSortField = (field: SpaceField) => [field.name, field.type, field.collation];
 
 /** Is equal if a sort key means the same position. An index on the sorted field does not change that. */
-function describeOrder({ request }: ExportPlan): string {
-  return JSON.stringify(request.scope.order.parts.map(describeSortField));
+function describeOrder({ job, request }: ExportPlan): string {
+  const { parts } = request.scope.order;
+  // A release can change the formula of a derived field, and the rule of a masked one.
+  const definitions = job.context.store.defineDerived(job.space, parts);
+  return JSON.stringify([parts.map(describeSortField), definitions], replaceBigInt);
 }

@@ -1,3 +1,4 @@
+import { getRankedField } from '../model/derived.js';
 import { listPermissionsToSelect } from '../model/permissions.js';
 import { getOrderName } from '../model/space.js';
 import {
@@ -61,7 +62,8 @@ function buildOrderMetadata(name: string, variants: readonly Order[]): SchemaMem
   if (name === 'ID' || firstVariant === undefined) return { requires };
   const { labelOf } = firstVariant;
   if (labelOf !== undefined) return { requires, ...buildFieldDeprecation(labelOf, getLabelOrderName) };
-  return { requires, ...buildFieldDeprecation(firstVariant.field, getOrderName) };
+  const namedField = getRankedField(firstVariant.field) ?? firstVariant.field;
+  return { requires, ...buildFieldDeprecation(namedField, getOrderName) };
 }
 
 /** Prints the description of an enum value: whether an index serves it, and how its indexes break ties. */

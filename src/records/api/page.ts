@@ -122,6 +122,8 @@ function assertIndexed(order: Order, variants: readonly Order[]): void {
   if (field === undefined) return;
 
   const isFirst = field === order.field;
+  if (field.derivation?.kind === 'rank')
+    throw new BadInputError('orderBy', 'cannot have an enum with ordered: true in select-only mode');
   if (field.derivation !== undefined)
     throw new BadInputError(
       'orderBy',

@@ -9,10 +9,13 @@ import type { MaskedRow } from '../store/masks.js';
 import type { Store } from '../store/store.js';
 import {
   addExact,
+  divideExact,
+  type ExactDecimal,
   formatExact,
   multiplyExact,
   parseExact,
   roundToDigits,
+  roundToScale,
   subtractExact,
 } from '../values/exact-sum.js';
 import { getFieldType } from '../values/field-types.js';
@@ -43,9 +46,14 @@ export async function computeFromValues(row: MaskedRow, read: FieldRead): Promis
     const reading = derivation.terms.map(async (term) =>
       typeof term === 'string' ? term : computeFromValues(row, { ...read, field: term }),
     );
-    return calculate(field, operators[derivation.kind], await Promise.all(reading));
+    const terms = await Promise.all(reading);
+    return derivation.kind === 'divide'
+      ? divide(field, terms)
+      : calculate(field, operators[derivation.kind], terms);
   }
   const operand = await computeFromValues(row, { ...read, field: derivation.operand });
+  if (derivation.kind === 'round' && operand !== null)
+    return formatExact(roundToScale(toExact(field, operand), derivation.scale));
   return derivation.kind === 'json' ? pickJsonPart(field, operand, derivation.keys) : operand;
 }
 
@@ -89,9 +97,21 @@ function calculate(field: SpaceField, operator: Operator, terms: readonly unknow
   if (terms.includes(null)) return null;
   if (field.type === 'double') return terms.map(Number).reduce(operator.float);
 
-  const numbers = terms.map((term) => parseExact(String(term)));
-  if (!numbers.every((number) => number !== null)) throw new InvalidStoredValueError(field);
+  const numbers = terms.map((term) => toExact(field, term));
   return formatExact(numbers.reduce((a, b) => roundToDigits(operator.exact(a, b), maxDigits)));
+}
+
+function divide(field: SpaceField, [dividend, divisor]: readonly unknown[]): number | string | null {
+  if (dividend === null || divisor === null) return null;
+  if (field.type === 'double') return Number(divisor) === 0 ? null : Number(dividend) / Number(divisor);
+  const quotient = divideExact(toExact(field, dividend), toExact(field, divisor));
+  return quotient && formatExact(roundToDigits(quotient, maxDigits));
+}
+
+function toExact(field: SpaceField, value: unknown): ExactDecimal {
+  const number = parseExact(String(value));
+  if (number === null) throw new InvalidStoredValueError(field);
+  return number;
 }
 
 /** Returns the value under the keys, or null if it does not have the type of the field. */

@@ -1,9 +1,9 @@
 import { asObject, isObject } from '../../base/json.js';
 import { findShardCrossing } from '../model/colocation.js';
-import { createDerivedField, createMaskedField, notInRows } from '../model/derived.js';
+import { createDerivedField, createMaskedField, createRankField, notInRows } from '../model/derived.js';
 import { isFormerSpace } from '../model/former-names.js';
 import { createLabelLookups } from '../model/label.js';
-import { lookUpSpace, type Space, type SpaceField } from '../model/space.js';
+import { listReadableFields, lookUpSpace, type Space, type SpaceField } from '../model/space.js';
 import {
   checkDeclaredKeys,
   identifierRule,
@@ -140,8 +140,12 @@ export function addImplicitFields(space: Space, spaces: readonly Space[]): Space
     return lookups.every((lookup) => findDerivedCrossing(lookup, space, spaces) === null) ? lookups : [];
   });
 
+  const rankFields = listReadableFields(space)
+    .filter(({ isOrdered }) => isOrdered)
+    .map(createRankField);
+
   const firstIndex = space.fields.length + space.derived.length;
-  const implicitFields = [...maskedFields, ...labelLookups].map((field, position) => ({
+  const implicitFields = [...maskedFields, ...labelLookups, ...rankFields].map((field, position) => ({
     ...field,
     index: firstIndex + position,
   }));

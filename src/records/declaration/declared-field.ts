@@ -135,6 +135,7 @@ function buildBaseField(
     references,
     inverse: isIdentifier(keys.inverse) ? keys.inverse : null,
     inverseRow: isIdentifier(keys.inverse_row) ? keys.inverse_row : null,
+    ...(keys.ordered === true && keys.values !== undefined && { isOrdered: true }),
     isTree: keys.tree === true && references !== null,
     collation: keys.collation === 'unicode_ci' ? keys.collation : null,
     values: null,

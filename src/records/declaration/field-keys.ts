@@ -94,6 +94,8 @@ const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
     if (type !== 'decimal') return 'is for decimals only';
     return scale === null ? `must be a whole number from 0 to ${maxScale}` : null;
   },
+  ordered: (_field, { ordered, values }) =>
+    ordered === true && values === undefined ? 'is for a field with values only' : null,
   lowercase({ type, references, isKey, isExisting }, { lowercase }) {
     if (lowercase !== true) return null;
     if (type !== 'string') return 'is for strings only';

@@ -9,11 +9,19 @@ import {
 import { camelCase, snakeCase } from '../model/names.js';
 import { listPermissionsToFollow, listPermissionsToSelect } from '../model/permissions.js';
 import type { Rule } from '../model/rule.js';
-import { isId, isNumeric, lookUpSpace, type Space, type SpaceField } from '../model/space.js';
+import {
+  isId,
+  isNumeric,
+  lookUpSpace,
+  type ArithmeticKind,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
 import { listRelationKeys, type RelationKey } from '../query/filter-keys.js';
 import { filterLimits } from '../query/parse-filter.js';
 import { isExactNumber } from '../values/exact-number.js';
 import { fieldTypes, getFieldType, type TypeName } from '../values/field-types.js';
+import { isScale, maxScale } from '../values/scale.js';
 import type { CheckedMap } from './declared-entries.js';
 import { parseDerivedFilter, isTreeRelation, treeAdvice } from './declared-rules.js';
 import { type derivedKeys, jsonPartTypes } from './derived-keys.js';
@@ -33,13 +41,48 @@ export interface FormulaContext {
 
 type Keys = CheckedMap<typeof derivedKeys>;
 
-const operations = ['from', 'count', 'sum', 'min', 'max', 'add', 'subtract', 'multiply'] as const;
+const operations = [
+  'from',
+  'count',
+  'sum',
+  'average',
+  'min',
+  'max',
+  'add',
+  'subtract',
+  'multiply',
+  'divide',
+] as const;
 const maxTerms = 20;
 const intLimits = fieldTypes.integer.limits?.defaults;
 
 const createError = ({ path }: FormulaContext, problem: string) => new FormulaError(`${path}: ${problem}`);
 
 export function parseFormula(keys: Keys, context: FormulaContext): Formula {
+  const formula = parseOperation(keys, context);
+  const { scale } = keys;
+  const { type, isNullable = true } = formula.valueType;
+  if (scale === undefined) {
+    if (formula.derivation.kind !== 'divide' || type !== 'decimal') return formula;
+    throw createError(context, 'needs the number of its decimal places, such as scale: 2');
+  }
+  if (type !== 'decimal')
+    throw createError(context, `can have a scale only if it is a decimal, not of the type ${type}`);
+  if (!isScale(scale)) throw createError(context, `scale must be a whole number from 0 to ${maxScale}`);
+
+  const operand = toOperand(formula, 'unrounded', context);
+  const { permissions } = formula.derivation;
+  return {
+    valueType: { type, scale, isNullable },
+    derivation: { kind: 'round', operand, scale, permissions },
+  };
+}
+
+/** Makes a field of a step in the formula that is being parsed. */
+const toOperand = (formula: Formula, step: string, { path }: FormulaContext): SpaceField =>
+  createDerivedField(formula, { name: `${step} ${path.split('.').at(-1)}`, index: notInRows });
+
+function parseOperation(keys: Keys, context: FormulaContext): Formula {
   const [operation, ...others] = operations.filter((name) => name in keys);
   if (operation === undefined || others.length > 0)
     throw createError(context, `must have exactly one of ${operations.join(', ')}`);
@@ -50,9 +93,11 @@ export function parseFormula(keys: Keys, context: FormulaContext): Formula {
       'can have only the collation unicode_ci, and only for a key in a JSON field with type: string',
     );
 
+  if (operation === 'average') return parseAverage(keys, context);
   if (operation === 'count' || operation === 'sum' || operation === 'min' || operation === 'max')
     return parseTotal(operation, keys, context);
-  if ('filter' in keys) throw createError(context, 'can have a filter only with count, sum, min or max');
+  if ('filter' in keys)
+    throw createError(context, 'can have a filter only with count, sum, average, min or max');
   if (operation === 'from') return parseFrom(String(keys.from).split('.'), { ...keys, depth: 0 }, context);
   return parseArithmetic(operation, keys[operation] ?? [], context);
 }
@@ -152,8 +197,40 @@ function parseJsonPart(
 const isQuantity = (field: SpaceField): boolean =>
   isNumeric(field) && !isId(field) && field.references === null;
 
-function parseTotal(take: 'count' | 'sum' | 'min' | 'max', keys: Keys, context: FormulaContext): Formula {
-  const [listName = '', ...rest] = String(keys[take]).split('.');
+/** The sum, divided by the number of the values that are not null. */
+function parseAverage(keys: Keys, context: FormulaContext): Formula {
+  const sum = parseTotal('average', keys, context);
+  const { operand, filter, permissions } = sum.derivation;
+  const hasValue: Rule = {
+    kind: 'condition',
+    field: operand?.name ?? '',
+    operator: 'is_null',
+    operand: false,
+  };
+  const count: Formula = {
+    valueType: { type: 'integer' },
+    derivation: {
+      ...sum.derivation,
+      take: 'count',
+      operand: null,
+      filter: { kind: 'and', rules: [filter, hasValue] },
+    },
+  };
+  const terms = [toOperand(sum, 'sum of', context), toOperand(count, 'count of', context)];
+  const type = widenNumberTypes([sum.valueType.type, 'decimal']);
+  return { valueType: { type }, derivation: { kind: 'divide', terms, permissions } };
+}
+
+type TotalFormula = Formula & { readonly derivation: { readonly kind: 'related' } };
+
+/** For `average`, returns the sum. */
+function parseTotal(
+  key: 'count' | 'sum' | 'average' | 'min' | 'max',
+  keys: Keys,
+  context: FormulaContext,
+): TotalFormula {
+  const take = key === 'average' ? 'sum' : key;
+  const [listName = '', ...rest] = String(keys[key]).split('.');
   const relation = findRelation(context.space, listName);
   if (relation?.hasMany !== true) {
     if (isTreeRelation(listName)) throw createError(context, `${listName} ${treeAdvice}`);
@@ -174,7 +251,7 @@ function parseTotal(take: 'count' | 'sum' | 'min' | 'max', keys: Keys, context: 
   if (rest.length !== 1)
     throw createError(
       context,
-      `${take} must name a list and one field of its rows; to reach further, declare a derived field in ${relation.space}`,
+      `${key} must name a list and one field of its rows; to reach further, declare a derived field in ${relation.space}`,
     );
   const operand = requireField(rest.join(), related);
   permissions.push(...listPermissionsToSelect(operand));
@@ -216,15 +293,17 @@ function listFilterPermissions(filter: Rule, context: FormulaContext): readonly 
   ];
 }
 
-function parseArithmetic(
-  kind: 'add' | 'subtract' | 'multiply',
-  given: readonly unknown[],
-  context: FormulaContext,
-): Formula {
+function parseArithmetic(kind: ArithmeticKind, given: readonly unknown[], context: FormulaContext): Formula {
+  if (kind === 'divide' && given.length !== 2)
+    throw createError(context, 'divide must be a list of 2 fields or numbers');
   if (given.length < 2 || given.length > maxTerms)
     throw createError(context, `${kind} must be a list of 2 to ${maxTerms} fields and numbers`);
   const terms = given.map((term) => parseTerm(term, context));
   const permissions = terms.filter((term) => typeof term === 'object').flatMap(listPermissionsToSelect);
+  if (kind === 'divide') {
+    const type = widenNumberTypes([...terms.map(getTermType), 'decimal']);
+    return { valueType: { type }, derivation: { kind, terms, permissions } };
+  }
   const type = widenNumberTypes(terms.map(getTermType));
   return {
     valueType: { type, scale: type === 'decimal' ? combineScales(kind, terms) : null },

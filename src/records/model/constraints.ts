@@ -1,5 +1,5 @@
 import { listPermissionsToReveal, toReadPermission } from './permissions.js';
-import type { Constraint, Space, SpaceField } from './space.js';
+import { hasDefault, type Constraint, type Space, type SpaceField } from './space.js';
 
 /*
  * A constraint says which rows and changes of a space are valid, for every caller: docs/constraints.md. The leader tests constraints
@@ -20,6 +20,17 @@ export function findOwnConstraint<Kind extends Exclude<Constraint['kind'], 'chec
     (constraint): constraint is Extract<Constraint, { kind: Kind }> =>
       constraint.kind === kind && constraint.fields[0] === field,
   );
+}
+
+/** True if a new child that omits the field takes the value of its parent, to which `parentReference` refers. */
+export function isTakenFromParent(
+  space: Space,
+  field: SpaceField,
+  parentReference: SpaceField | undefined,
+): boolean {
+  if (parentReference === undefined || field === parentReference) return false;
+  if (hasDefault(field) || field.preset !== null || field.initial !== null) return false;
+  return findOwnConstraint(space, parentReference, 'same')?.fields.includes(field) === true;
 }
 
 /** Returns the fields whose stored values decide whether constraints allow an update of `field`. Trying updates would reveal them. */

@@ -70,11 +70,11 @@ export const createDerivedField = (
 
 /** Returns the type of a derived field that shows values of a field of the space `spaceName`. */
 export function copyValueType(field: SpaceField, spaceName: string): ValueType {
-  const { type, min, max, scale, collation, values, enumName } = field;
+  const { type, min, max, scale, collation, values, enumName, isOrdered } = field;
   const { isSerial, isExisting, isMultiline, isLowercase, keepsEnds } = field;
   const references = field.graphqlName === 'id' ? spaceName : field.references;
   const flags = { isSerial, isExisting, isMultiline, isLowercase, keepsEnds };
-  return { type, min, max, scale, collation, values, enumName, references, ...flags };
+  return { type, min, max, scale, collation, values, enumName, isOrdered, references, ...flags };
 }
 
 /** Returns the type that holds sums and products of these types. */
@@ -107,6 +107,34 @@ export function createMaskedField(space: Space, operand: SpaceField, index: numb
 /** Returns the masked field of a stored field, or undefined if the field has no rule that a node can evaluate. */
 export const findMaskedField = ({ implicitFields }: Space, { name }: SpaceField): SpaceField | undefined =>
   implicitFields.find(({ derivation }) => derivation?.kind === 'masked' && derivation.operand.name === name);
+
+/** Creates the "rank field" of an ordered enum, by which lists are sorted in its place. */
+export function createRankField(operand: SpaceField): SpaceField {
+  const derivation = { kind: 'rank', operand, permissions: listPermissionsToSelect(operand) } as const;
+  return {
+    ...createDerivedField(
+      { valueType: { type: 'integer' }, derivation },
+      { name: `rank of ${operand.name}`, index: notInRows },
+    ),
+    graphqlName: operand.graphqlName,
+    // Cursors take this name, so they stay valid if the enum is renamed.
+    renamedFrom: `rank of ${operand.renamedFrom ?? operand.name}`,
+  };
+}
+
+/** Returns undefined unless the field is an ordered enum. */
+export const findRankField = ({ implicitFields }: Space, { name }: SpaceField): SpaceField | undefined =>
+  implicitFields.find((field) => getRankedField(field)?.name === name);
+
+/** Returns the enum of a rank field, or undefined for any other field. */
+export const getRankedField = ({ derivation }: SpaceField): SpaceField | undefined =>
+  derivation?.kind === 'rank' ? derivation.operand : undefined;
+
+/** Returns the position of a value in an ordered enum, from 1. Null for a value that the enum does not list. */
+export function findRank({ values }: SpaceField, value: unknown): number | null {
+  const index = values?.findIndex((listed) => listed === value) ?? -1;
+  return index < 0 ? null : index + 1;
+}
 
 /** Lists the fields that a derivation reads directly: of the related rows, or else of its own row. */
 export function listOperands(derivation: Derivation): readonly SpaceField[] {

@@ -48,9 +48,9 @@ export function formatId(id: unknown): string {
  */
 export function parseId(space: Space, text: string, path: string): Id {
   const { key } = space;
-  if (key.length === 1) return parsePart(key[0], text, path);
+  if (key.length === 1) return parseIdPart(key[0], text, path);
   const parts = splitId(space, text, path);
-  return key.map((field, index) => parsePart(field, parts[index] ?? '', path));
+  return key.map((field, index) => parseIdPart(field, parts[index] ?? '', path));
 }
 
 /**
@@ -70,7 +70,8 @@ export function splitId({ key }: Space, text: string, path: string): readonly st
 /** A positive integer that each integer type has. */
 const smallIntegerPattern = /^[1-9]\d{0,8}$/;
 
-function parsePart(field: SpaceField, text: string, path: string): StoredValue {
+/** Parses the value of one field of a key. @throws BadInputError */
+export function parseIdPart(field: SpaceField, text: string, path: string): StoredValue {
   if (isIntegerField(field) && smallIntegerPattern.test(text)) return Number(text);
   const problem = getIdFieldType(field).checkOperand?.(text, field) ?? null;
   if (problem !== null) throw new BadInputError(path, problem);

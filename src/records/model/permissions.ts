@@ -63,6 +63,10 @@ const listPermissionsInRule = (rule: Rule): readonly string[] =>
     .filter((part) => part.kind === 'permission')
     .map(({ permission }) => permission);
 
+/** Returns the permissions that the rules of these spaces name. */
+export const listRulePermissions = (spaces: readonly Space[]): readonly string[] =>
+  spaces.flatMap(({ rules }) => [...rules.values()].flatMap(listPermissionsInRule));
+
 /** Returns the permissions that can open a private field of the space: those that its fields declare, or name in a read rule. */
 export function listFieldReadPermissions({ fields, rules }: Space): readonly string[] {
   const readRules = fields.flatMap(({ readRule }) => (readRule === null ? [] : (rules.get(readRule) ?? [])));
@@ -76,10 +80,9 @@ export function listSpacePermissions(spaces: readonly Space[]): readonly string[
   );
   const implied = spaceNames.flatMap((name) => [toReadPermission(name), toWritePermission(name)]);
 
-  const declared = spaces.flatMap(({ fields, rules }) => {
-    const rulePermissions = [...rules.values()].flatMap(listPermissionsInRule);
-    return [...listDeclaredFieldPermissions(fields), ...rulePermissions];
-  });
+  const declared = spaces.flatMap((space) =>
+    listDeclaredFieldPermissions(space.fields).concat(listRulePermissions([space])),
+  );
   return [...new Set([...implied, ...declared])];
 }
 

@@ -47,6 +47,8 @@ export interface SpaceField extends Required<FieldLimits> {
   readonly pattern: string | null;
   /** The allowed strings of an enum field, as they are stored. */
   readonly values: readonly string[] | null;
+  /** True if the enum sorts in the order of its `values`. */
+  readonly isOrdered?: boolean | undefined;
   /** The GraphQL type of a field with `values`. */
   readonly enumName: string | null;
   /** The permission that a caller needs to see the field. */
@@ -98,6 +100,8 @@ export const toRelationRule = (
   rule,
 });
 
+export type ArithmeticKind = 'add' | 'subtract' | 'multiply' | 'divide';
+
 /** How a node computes a derived field: see derived.ts. An operand can be derived too. */
 export type Derivation = {
   /** The permissions for all that the field reads, including the pseudo-permissions of rules. */
@@ -113,7 +117,10 @@ export type Derivation = {
     }
   | { readonly kind: 'json'; readonly operand: SpaceField; readonly keys: readonly string[] }
   /** A string is a constant. */
-  | { readonly kind: 'add' | 'subtract' | 'multiply'; readonly terms: readonly (SpaceField | string)[] }
+  | { readonly kind: ArithmeticKind; readonly terms: readonly (SpaceField | string)[] }
+  | { readonly kind: 'round'; readonly operand: SpaceField; readonly scale: number }
+  /** The position of an ordered enum's value among its `values`. */
+  | { readonly kind: 'rank'; readonly operand: SpaceField }
   | { readonly kind: 'masked'; readonly operand: SpaceField }
 );
 

@@ -26,17 +26,17 @@ export function buildCallArguments(
  */
 export function buildPollArguments(
   spaces: readonly Space[],
-  { needsOutline }: { needsOutline: boolean },
+  { needsOutline, isCommand = false }: { needsOutline: boolean; isCommand?: boolean },
 ): readonly unknown[] {
   // All spaces of a declaration have the same hash.
   const hash = spaces[0]?.declarationHash;
   if (hash === undefined) return [];
   const variant = spaces[0]?.declarationVariant;
-  const version = readPackageVersion();
-  if (!needsOutline) return [{ hash, variant, version }];
+  const poll = { hash, variant, version: readPackageVersion(), ...(isCommand && { is_command: true }) };
+  if (!needsOutline) return [poll];
 
   const outline = listDeclaredSpaces(spaces).map(outlineSpace);
-  return [{ hash, variant, version, outline }];
+  return [{ ...poll, outline }];
 }
 
 const outlineSpace = (space: Space) => ({

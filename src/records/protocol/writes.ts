@@ -214,6 +214,7 @@ function encodeExtras(write: Write): object {
     ...(closedRunId !== undefined && { closes_run: closedRunId }),
     ...(write.mode === 'code' && write.turn !== undefined && { turn: encodeTurn(write.turn) }),
     ...(write.mode === 'dryRun' && write.openRun !== undefined && { open_run: write.openRun }),
+    ...('keepsTimes' in write && write.keepsTimes && { keeps_times: true }),
     ...(write.mode === 'import' && encodeImportExtras(write)),
     ...(write.mode === 'trial' && write.skipsTransitions && { skips_transitions: true }),
   };
@@ -233,7 +234,6 @@ const encodeTurn = ({ gatewayId, claims, durationMs }: LeaderTurn) => ({
 
 const encodeImportExtras = (write: ImportWrite): object => ({
   ...(write.advancesIds && { advances_ids: true }),
-  ...(write.keepsTimes && { keeps_times: true }),
   ...(write.keepsUnchangedAuthors && { keeps_unchanged_authors: true }),
   ...(write.skipsTransitions && { skips_transitions: true }),
   ...(write.completesReferences && { completes_references: true }),

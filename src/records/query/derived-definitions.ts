@@ -4,6 +4,7 @@ import {
   findRulePath,
   findSpace,
   toRelationRule,
+  type ArithmeticKind,
   type Derivation,
   type Space,
   type SpaceField,
@@ -44,7 +45,9 @@ type Computation =
       readonly keys: readonly string[];
       readonly collation?: string;
     }
-  | { readonly kind: 'add' | 'subtract' | 'multiply'; readonly terms: readonly Term[] };
+  | { readonly kind: 'round'; readonly field: string; readonly scale: number }
+  | { readonly kind: 'rank'; readonly field: string; readonly values: readonly string[] }
+  | { readonly kind: ArithmeticKind; readonly terms: readonly Term[] };
 
 export type DerivedDefinition = Computation & {
   readonly space: string;
@@ -113,6 +116,12 @@ export class DerivedDefinitions {
         ...(collation && { collation }),
       };
     if (derivation.kind === 'related') return this.#translateRelated(derivation);
+    if (derivation.kind === 'round')
+      return { kind: 'round', field: this.#addOperand(space, derivation.operand), scale: derivation.scale };
+    if (derivation.kind === 'rank') {
+      const { operand } = derivation;
+      return { kind: 'rank', field: this.#addOperand(space, operand), values: operand.values ?? [] };
+    }
 
     const terms = derivation.terms.map((term) => {
       if (typeof term === 'object') return { field: this.#addOperand(space, term) };
@@ -195,3 +204,9 @@ export class DerivedDefinitions {
     return seenName === rule.by ? hasMatch : intersectFilters([{ [seenName]: { is_null: false } }, hasMatch]);
   }
 }
+
+export const createViewpointWithoutRules = (spaces: readonly Space[]): Viewpoint => ({
+  spaces,
+  getRuleFilter: () => everyRow,
+  maskField: (_space, field) => field,
+});

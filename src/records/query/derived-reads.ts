@@ -86,12 +86,12 @@ const mention = (...filters: readonly RowFilter[]): RowFilter =>
 function mentionField(name: string, scope: Scope): RowFilter {
   const definition = scope.definitions.find(scope.space, name);
   if (definition === undefined) return mention({ [name]: {} });
-  if (definition.kind === 'json') return mentionField(definition.field, scope);
   if (definition.kind === 'visible') return mention(definition.rule, mentionField(definition.field, scope));
-  if (definition.kind !== 'related') {
+  if ('terms' in definition) {
     const operands = definition.terms.filter((term) => 'field' in term);
     return mention(...operands.map(({ field }) => mentionField(field, scope)));
   }
+  if (definition.kind !== 'related') return mentionField(definition.field, scope);
 
   const relation = replaceInRelation(definition.relation, scope);
   const relatedScope = { ...scope, space: relation.space };

@@ -344,3 +344,7 @@ export function withEqualCondition(filter: RowFilter, { name }: SpaceField, valu
   const added: FieldConditions = requiresOtherValue ? { in: [] } : { eq: value };
   return { ...filter, [name]: { ...conditions, ...added } };
 }
+
+/** Lists the spaces of the relations at any depth of a filter. */
+export const listRelatedSpaceNames = (filter: RowFilter): readonly string[] =>
+  listRelationFilters(filter).flatMap((related) => [related.space, ...listRelatedSpaceNames(related.filter)]);

@@ -1,4 +1,5 @@
 import { BadInputError } from '../../base/errors.js';
+import { findRank } from '../model/derived.js';
 import { getOrderName, type Space, type SpaceField, listReadableFields } from '../model/space.js';
 import { compareBytes } from '../values/collation.js';
 import { compareExactly } from '../values/exact-number.js';
@@ -87,6 +88,13 @@ export function getValueComparator(field: SpaceField): Compare {
   return operators.includes('range') ? compare : (a, b) => compareBytes(String(a), String(b));
 }
 
+/** Values that an ordered enum does not list come first. */
+function getKeyComparator(field: SpaceField): Compare {
+  const compare = getValueComparator(field);
+  if (field.isOrdered !== true) return compare;
+  return (a, b) => (findRank(field, a) ?? 0) - (findRank(field, b) ?? 0) || compare(a, b);
+}
+
 /** Null sorts first, then stored values that do not fit their field, then all valid values. */
 const ranks = { null: 0, invalid: 1, valid: 2 } as const;
 
@@ -116,7 +124,7 @@ function createStepComparator(step: GroupOrderStep, grouping: RowGrouping): Comp
     const key = grouping.by[step.keyIndex];
     // A key with a period has numbers such as 202601 in place of the field's values.
     const hasFieldValues = key !== undefined && key.period === null;
-    const compareKeys = hasFieldValues ? getValueComparator(key.field) : compareExactly;
+    const compareKeys = hasFieldValues ? getKeyComparator(key.field) : compareExactly;
     return compareGroupsBy((group) => group.by[step.keyIndex], compareKeys);
   }
 

@@ -1,6 +1,7 @@
 import { GraphQLID } from 'graphql';
 import { BadInputError, parseBoth, parseEach, createRequiredInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
+import { isTakenFromParent } from '../model/constraints.js';
 import { toCanonicalIdKey, parseId } from '../model/ids.js';
 import { fillInitialValues } from '../model/initial-values.js';
 import {
@@ -52,7 +53,8 @@ function fillRow(space: Space, input: Input, { values, path, parentReference }: 
   parseEach(space.fields, (field, index) => {
     const isSetByDatabase = field === space.bucketField || field.isSetOnUpdate;
     const value = isSetByDatabase ? null : (input[field.graphqlName] ?? null);
-    const isOmitted = value === null && !isRequired(space, field);
+    const isOmitted =
+      value === null && (!isRequired(space, field) || isTakenFromParent(space, field, parentReference));
     if (isOmitted || field === parentReference) {
       // The database fills in generated values and defaults.
       values[index] = null;

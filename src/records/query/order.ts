@@ -1,4 +1,5 @@
 import { BadInputError } from '../../base/errors.js';
+import { findRankField } from '../model/derived.js';
 import { toFormerField } from '../model/former-names.js';
 import { formatId, toIdPart } from '../model/ids.js';
 import { listLabelLookups } from '../model/label.js';
@@ -100,12 +101,17 @@ export function findSortName(space: Space, field: SpaceField): string | null {
 
 /** Returns the orders of the indexes on a field. Unless an index serves every filter, appends the order that needs no index. */
 function buildVariantsForField(space: Space, field: SpaceField): readonly Order[] {
-  const indexOrders = listOrdersByField(space, field);
   const name = findSortName(space, field);
-  if (name === null || leadsIndex(space, field)) return indexOrders;
+  const rankField = findRankField(space, field);
+  if (name !== null && rankField !== undefined) return [createUnindexedOrder(space, rankField, name)];
 
-  const parts = [field, ...space.key];
-  return [...indexOrders, { name, field, fixed: [], following: null, unindexed: [field], parts }];
+  const indexOrders = listOrdersByField(space, field);
+  if (name === null || leadsIndex(space, field)) return indexOrders;
+  return [...indexOrders, createUnindexedOrder(space, field, name)];
+}
+
+function createUnindexedOrder({ key }: Space, field: SpaceField, name: string): Order {
+  return { name, field, fixed: [], following: null, unindexed: [field], parts: [field, ...key] };
 }
 
 /** Returns `DEPARTMENT` for `department_id`. */

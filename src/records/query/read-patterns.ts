@@ -1,27 +1,24 @@
-import { BadInputError } from '../../base/errors.js';
-import { formatId, listIdParts, parseId, type Id } from '../model/ids.js';
 import type { Space } from '../model/space.js';
+import type { OperandSource, OperandSources } from './operand-sources.js';
+import { toReadKey, type PredictableRead } from './predictable-reads.js';
 
 /*
- * Most code begins by reading the rows that its arguments name, one after the other: the customer, and then the product of each line.
- * A pattern says where the ids of such reads stand in the arguments, so that later calls can read ahead (store/transaction/read-ahead.ts).
- * A wrong pattern only wastes a read, and is then forgotten.
+ * Most code reads what its arguments name, and then what those rows refer to, one after the other: the order, its lines, and the product
+ * of each line. A pattern says where the operands of such reads come from, so that later calls can read ahead
+ * (store/transaction/read-ahead.ts). A wrong pattern only wastes a read, and is then forgotten.
  */
 
-export interface RowAddress {
-  readonly space: Space;
-  readonly id: Id;
+/** A read that is like `example`, except for its operands. */
+export interface Prediction {
+  readonly example: PredictableRead;
+  readonly operands: readonly string[];
+  readonly key: string;
 }
 
-/** The strings and numbers among the arguments, by their path. The items of a list share one path, such as `.lines.item`. */
-export type ArgumentValues = ReadonlyMap<string, readonly string[]>;
-
-type KeySource = { readonly path: string } | { readonly constant: string };
-
 interface Pattern {
-  readonly space: Space;
-  /** One for each field of the primary key. */
-  readonly sources: readonly KeySource[];
+  readonly example: PredictableRead;
+  /** One for each operand. */
+  readonly sources: readonly OperandSource[];
   /** The number of runs that have followed this pattern. */
   runCount: number;
 }
@@ -30,131 +27,111 @@ interface Pattern {
 const trustedRunCount = 4;
 /** These limits keep the work for one call far below that of the reads which it saves. */
 const maxPatterns = 20;
-const maxCandidates = 30;
-const maxListItems = 100;
-const maxVisitedValues = 1_000;
-
-/** Returns the paths of outer values first. */
-export function collectArgumentValues(args: object): ArgumentValues {
-  const byPath = new Map<string, string[]>();
-  // The loop also visits the values that it appends.
-  const queue: { path: string; value: unknown }[] = [{ path: '', value: args }];
-  for (const { path, value } of queue) {
-    if (typeof value === 'string' || typeof value === 'number') {
-      const values = byPath.get(path) ?? [];
-      values.push(String(value));
-      byPath.set(path, values);
-    } else if (queue.length >= maxVisitedValues || ArrayBuffer.isView(value)) {
-      continue;
-    } else if (Array.isArray(value)) {
-      for (const item of value.slice(0, maxListItems)) queue.push({ path, value: item });
-    } else if (typeof value === 'object' && value !== null) {
-      // Getters are left alone: that of a row throws for an invalid value.
-      for (const name of Object.keys(value).slice(0, maxListItems))
-        queue.push({ path: `${path}.${name}`, value: Object.getOwnPropertyDescriptor(value, name)?.value });
-    }
-  }
-  return byPath;
-}
+const maxCandidates = 60;
 
 /** What the runs of one operation have shown. */
 export class ReadPatterns {
   #patterns: Pattern[] = [];
+  /** The space in which the latest runs have all needed a new id after their reads, and the number of these runs. */
+  #newId: { readonly space: Space | null; runCount: number } = { space: null, runCount: 0 };
 
   get isEmpty(): boolean {
     return this.#patterns.length === 0;
   }
 
-  /** Lists the rows that a call with these arguments will probably read first. */
-  predict(values: ArgumentValues): readonly RowAddress[] {
-    const rows: RowAddress[] = [];
+  /** Lists the reads that a run with these values has probably made, or will make. */
+  predict(values: OperandSources): readonly Prediction[] {
+    const predictions: Prediction[] = [];
     for (const pattern of this.#patterns) {
-      if (pattern.runCount < trustedRunCount) continue;
-      for (const text of listIds(pattern, values)) {
-        const id = tryToParseId(pattern.space, text);
-        if (id !== null) rows.push({ space: pattern.space, id });
-      }
+      if (pattern.runCount >= trustedRunCount) predictions.push(...applyPattern(pattern, values));
     }
-    return rows;
+    return predictions;
+  }
+
+  /** Returns the space in which a run will probably need a new id, or null. */
+  predictNewId(): Space | null {
+    return this.#newId.runCount >= trustedRunCount ? this.#newId.space : null;
+  }
+
+  learnNewId(space: Space | null): void {
+    if (space !== this.#newId.space) this.#newId = { space, runCount: 0 };
+    this.#newId.runCount += 1;
   }
 
   /**
    * Forgets the patterns that a run has not followed, and adds one for its first unexplained read. So nothing is learned beyond a read
    * that cannot be predicted: code may have a reason to read a hot row late.
    */
-  learn(values: ArgumentValues, reads: readonly RowAddress[]): void {
-    const unexplained = new Map(reads.map((read) => [toAddressKey(read), read]));
-    const readKeys = new Set(unexplained.keys());
+  learn(values: OperandSources, reads: readonly PredictableRead[]): void {
+    const readKeys = new Set(reads.map(({ key }) => key));
+    const explainedKeys = new Set<string>();
     const followed: Pattern[] = [];
     for (const pattern of this.#patterns) {
-      const keys = listKeys(pattern, values);
-      if (!keys.every((key) => readKeys.has(key))) continue;
-      if (keys.length > 0) pattern.runCount += 1;
-      for (const key of keys) unexplained.delete(key);
+      const predictions = applyPattern(pattern, values);
+      if (!predictions.every(({ key }) => readKeys.has(key))) continue;
+      if (predictions.length > 0) pattern.runCount += 1;
+      for (const { key } of predictions) explainedKeys.add(key);
       followed.push(pattern);
     }
-
-    const [firstUnexplained] = unexplained.values();
-    const added = firstUnexplained && findWidestPattern(firstUnexplained, values, readKeys);
-    if (added !== undefined && followed.length < maxPatterns) followed.push(added);
     this.#patterns = followed;
+
+    const unexplained = reads.find(({ key }) => !explainedKeys.has(key));
+    if (unexplained === undefined || followed.length === maxPatterns) return;
+    const candidates = listCandidates(unexplained, values, listEarlierSpaces(unexplained, reads));
+    const added = findWidestPattern(candidates, values, readKeys);
+    if (added !== undefined) followed.push(added);
   }
 }
 
-/** Identifies a row. A renamed space has other rows under each of its names. */
-export const toAddressKey = ({ space, id }: RowAddress): string => `${space.name} ${formatId(id)}`;
-
-const listKeys = (pattern: Pattern, values: ArgumentValues): readonly string[] =>
-  listIds(pattern, values).map((id) => toAddressKey({ space: pattern.space, id }));
-
-/** Pairs the items of lists by their position. A single value stands in each id. */
-function listIds({ sources }: Pattern, values: ArgumentValues): readonly string[] {
-  const columns = sources.map((source) =>
-    'path' in source ? (values.get(source.path) ?? []) : [source.constant],
-  );
+/** Pairs the items of lists by their position. A single value stands in each read. */
+function applyPattern({ example, sources }: Pattern, values: OperandSources): readonly Prediction[] {
+  const columns = sources.map((source) => values.listValues(source));
   if (columns.some((column) => column.length === 0)) return [];
-  const longest = columns.reduce((a, b) => (b.length > a.length ? b : a));
-  if (columns.length === 1) return longest;
-  return longest.map((_value, index) => formatId(columns.map((column) => column[index] ?? column[0])));
-}
 
-function tryToParseId(space: Space, text: string): Id | null {
-  try {
-    return parseId(space, text, 'id');
-  } catch (error) {
-    if (error instanceof BadInputError) return null;
-    throw error;
+  const predictions: Prediction[] = [];
+  const count = Math.max(1, ...columns.map((column) => column.length));
+  for (let index = 0; index < count; index += 1) {
+    const operands = columns.map((column) => column[index] ?? column[0] ?? '');
+    predictions.push({ example, operands, key: toReadKey(example.form, operands) });
   }
+  return predictions;
 }
 
-/** Finds the pattern that explains a read and the most other reads, and names no unread row. */
+/** Lists the spaces that a run has read before the space of one of its reads. Rows of other spaces would be known too late. */
+function listEarlierSpaces({ read }: PredictableRead, reads: readonly PredictableRead[]): readonly Space[] {
+  const spaces = [...new Set(reads.map((each) => each.read.space))];
+  return spaces.slice(0, spaces.indexOf(read.space));
+}
+
+/** Lists the patterns whose sources have the operands of a read, the likelier first. */
+function listCandidates(
+  example: PredictableRead,
+  values: OperandSources,
+  spaces: readonly Space[],
+): Pattern[] {
+  let combinations: (readonly OperandSource[])[] = [[]];
+  for (const operand of example.operands) {
+    const sources = values.findSources(operand, spaces);
+    const extended = combinations.flatMap((earlier) => sources.map((source) => earlier.concat(source)));
+    combinations = extended.slice(0, maxCandidates);
+  }
+  return combinations.map((sources) => ({ example, sources, runCount: 1 }));
+}
+
+/** Finds the pattern that explains its example and the most other reads, and predicts no read that was not made. */
 function findWidestPattern(
-  { space, id }: RowAddress,
-  values: ArgumentValues,
+  candidates: readonly Pattern[],
+  values: OperandSources,
   readKeys: ReadonlySet<string>,
 ): Pattern | undefined {
   let widest: Pattern | undefined;
   let widestCount = 0;
-  for (const sources of listCandidates(id, values)) {
-    const pattern = { space, sources, runCount: 1 };
-    const keys = listKeys(pattern, values);
-    const isFollowed = keys.includes(toAddressKey({ space, id })) && keys.every((key) => readKeys.has(key));
-    const count = new Set(keys).size;
-    if (!isFollowed || count <= widestCount) continue;
+  for (const pattern of candidates) {
+    const keys = new Set(applyPattern(pattern, values).map(({ key }) => key));
+    const isFollowed = keys.has(pattern.example.key) && [...keys].every((key) => readKeys.has(key));
+    if (!isFollowed || keys.size <= widestCount) continue;
     widest = pattern;
-    widestCount = count;
+    widestCount = keys.size;
   }
   return widest;
-}
-
-/** Lists the combinations of sources that have the parts of an id. Arguments come before constants. */
-function listCandidates(id: Id, values: ArgumentValues): readonly KeySource[][] {
-  let candidates: KeySource[][] = [[]];
-  for (const part of listIdParts(id).map(formatId)) {
-    const paths = [...values.keys()].filter((path) => values.get(path)?.includes(part));
-    const sources = [...paths.map((path) => ({ path })), { constant: part }];
-    const extended = candidates.flatMap((earlier) => sources.map((source) => earlier.concat(source)));
-    candidates = extended.slice(0, maxCandidates);
-  }
-  return candidates;
 }

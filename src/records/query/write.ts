@@ -1,3 +1,4 @@
+import { isTakenFromParent } from '../model/constraints.js';
 import type { Id } from '../model/ids.js';
 import { isNow } from '../model/initial-values.js';
 import type { Row } from '../model/row.js';
@@ -183,6 +184,8 @@ export interface CodeWrite extends WriteSteps, StepLocator {
   /** The attempt at a task that has made this write, and that this write completes. */
   readonly completes?: TaskCompletion;
   readonly replay?: Replay;
+  /** True if updates leave the fields with `on_update` unchanged. Only for tasks. */
+  readonly keepsTimes?: boolean;
   /** The value of each preset by its claim. The default is `collectPresets(steps)`. A retry with other values is refused. */
   readonly presets?: ReadonlyMap<string, StoredValue>;
 }
@@ -200,7 +203,8 @@ export interface ProbeWrite extends Omit<CodeWrite, 'mode'> {
 }
 
 /** Applies the steps of custom code, answers the `reads`, draws an id for each of `newIds`, and rolls back. */
-export interface DryRunWrite extends WriteSteps, StepLocator, Omit<DryRun, 'hasAllSteps'> {
+export interface DryRunWrite
+  extends WriteSteps, StepLocator, Omit<DryRun, 'hasAllSteps'>, Pick<CodeWrite, 'keepsTimes'> {
   readonly mode: 'dryRun';
   readonly origin: ComputedOrigin;
   /** Where the dry run begins, with sharding. */
@@ -344,12 +348,14 @@ export function getNewValue(step: WriteStep, field: SpaceField): StoredValue {
   return row[field.index] ?? field.default;
 }
 
-function isSetByCaller(step: WriteStep, { name, index, initial }: SpaceField): boolean {
+function isSetByCaller(step: WriteStep, field: SpaceField): boolean {
+  const { name, index, initial } = field;
   if ('values' in step) {
     const givenValues = step.given ?? step.values;
-    const refersToParent = step.parent?.field.name === name;
+    const comesFromParent =
+      step.parent?.field.name === name || isTakenFromParent(step.space, field, step.parent?.field);
     const declinesDefault = initial !== null && step.values[index] === null;
-    if (givenValues[index] != null || refersToParent || declinesDefault) return true;
+    if (givenValues[index] != null || comesFromParent || declinesDefault) return true;
   }
   if ('changes' in step && name in step.changes) return true;
   return 'increment' in step && name in (step.increment ?? {});

@@ -2,8 +2,9 @@ import { GraphQLError } from 'graphql';
 import { findClaim, type Claims } from '../../base/claims.js';
 import { BadInputError, parseEach, createRequiredInputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
-import { listFieldsRevealedByUpdate } from '../model/constraints.js';
+import { isTakenFromParent, listFieldsRevealedByUpdate } from '../model/constraints.js';
 import { findMaskedField } from '../model/derived.js';
+import { isNameOfSpace } from '../model/former-names.js';
 import { toAllRowsPermissions, describeMissingPermission, type Permissions } from '../model/permissions.js';
 import type { Rule, UpdateCase } from '../model/rule.js';
 import {
@@ -22,7 +23,7 @@ import {
   intersectFilters,
   everyRow,
   createCompoundFilter,
-  listRelationFilters,
+  listRelatedSpaceNames,
   replaceRelations,
   listTestedFields,
   withEqualCondition,
@@ -60,6 +61,12 @@ interface ReadRestriction {
   readonly dependencies: readonly string[];
 }
 
+/** The spaces whose rules do not apply. */
+export type Bypass = 'all' | readonly Space[];
+
+export const bypasses = (bypass: Bypass, space: Space): boolean =>
+  bypass === 'all' || bypass.some(({ name }) => isNameOfSpace(name, space));
+
 interface AccessOptions {
   readonly spaces: readonly Space[];
   readonly isSelectOnly?: boolean | undefined;
@@ -73,7 +80,7 @@ export class Access implements Viewpoint {
   readonly spaces: readonly Space[];
   readonly #isSelectOnly: boolean;
   readonly #caller: StoreCaller;
-  readonly #isRestricted: boolean;
+  readonly #bypassed: Bypass;
   readonly #filtersByRulePath = new Map<string, RowFilter>();
   readonly #updateCases = new Map<Space, readonly UpdateCase<RowFilter>[]>();
   readonly #masks = new Map<Space, FieldMask>();
@@ -83,22 +90,18 @@ export class Access implements Viewpoint {
   readonly #maskedOrders = new WeakMap<Order, Order>();
   readonly #maskedGroupings = new WeakMap<RowGrouping, RowGrouping>();
 
-  /** With `rows` set to 'all', rules are bypassed, but presets and authors still apply. */
-  constructor(
-    { spaces, isSelectOnly = false }: AccessOptions,
-    caller: StoreCaller,
-    rows: 'all' | 'own' = 'own',
-  ) {
+  /** Presets and authors also apply to bypassed spaces. So do their rules where other spaces inherit them, as these have copies. */
+  constructor({ spaces, isSelectOnly = false }: AccessOptions, caller: StoreCaller, bypassed: Bypass = []) {
     this.#isSelectOnly = isSelectOnly;
     this.spaces = spaces;
     this.#caller = caller;
-    this.#isRestricted = rows === 'own' && caller.claims !== null;
+    this.#bypassed = caller.claims === null ? 'all' : bypassed;
   }
 
   /** The values of all claims that rules use. Callers with equal permissions and equal keys get the same filters. */
   get key(): unknown {
     const { claims } = this.#caller;
-    if (claims === null || !this.#isRestricted) return null;
+    if (claims === null || this.#bypassed === 'all') return null;
     return listRuleClaims(this.spaces).map((name) => findClaim(claims, name));
   }
 
@@ -112,7 +115,7 @@ export class Access implements Viewpoint {
       throw new NotAvailableError({ message });
     }
 
-    if (path === null || !this.#isRestricted) return everyRow;
+    if (path === null || bypasses(this.#bypassed, space)) return everyRow;
     const rule = space.rules.get(path);
     if (rule === undefined) return everyRow;
 
@@ -123,7 +126,7 @@ export class Access implements Viewpoint {
 
   /** Returns the filter for a rule that is composed of declared rules. */
   toRuleFilter(space: Space, rule: Rule): RowFilter {
-    return this.#isRestricted ? this.#buildFilter(rule, space) : everyRow;
+    return bypasses(this.#bypassed, space) ? everyRow : this.#buildFilter(rule, space);
   }
 
   #buildFilter(rule: Rule, space: Space): RowFilter {
@@ -319,7 +322,9 @@ export class Access implements Viewpoint {
   /** Lists the spaces to which the values written by a step refer. */
   #listReferencedSpaces(step: WriteStep): readonly Space[] {
     return step.space.fields.flatMap((field) => {
-      if (field.references === null || getNewValue(step, field) === null) return [];
+      if (field.references === null) return [];
+      const isInherited = step.kind === 'add' && isTakenFromParent(step.space, field, step.parent?.field);
+      if (getNewValue(step, field) === null && !isInherited) return [];
       return findSpace(field.references, this.spaces);
     });
   }
@@ -384,7 +389,7 @@ export class Access implements Viewpoint {
 
   #getUpdateCases(step: WriteStep): readonly UpdateCase<RowFilter>[] {
     const { space } = step;
-    if (space.updateCases === null || !this.#isRestricted || !('changes' in step)) return [];
+    if (space.updateCases === null || bypasses(this.#bypassed, space) || !('changes' in step)) return [];
 
     const known = this.#updateCases.get(space);
     if (known !== undefined) return known;
@@ -410,7 +415,8 @@ export class Access implements Viewpoint {
       const value = this.getPreset(field, inputPath);
       if (value !== null || field.isNullable || canBeGenerated(space, field)) return value;
 
-      const reason = `is required, unless the token has exactly one valid value for the claim ${field.preset}`;
+      const remedy = this.#caller.claims === null ? '. Send a token, or choose a user in "View as"' : '';
+      const reason = `is required, unless the token has exactly one valid value for the claim ${field.preset}${remedy}`;
       throw new BadInputError(inputPath, reason, [createRequiredInputError(inputPath)]);
     });
     return { ...step, values, given: step.given ?? step.values };
@@ -424,10 +430,6 @@ function listUpdatedSpaces(step: WriteStep, spaces: readonly Space[]): readonly 
     fields.some(({ onRemove }) => onRemove === 'set_null'),
   );
 }
-
-/** Lists the spaces of the relations at any depth of a filter. */
-const listRelatedSpaceNames = (filter: RowFilter): readonly string[] =>
-  listRelationFilters(filter).flatMap((related) => [related.space, ...listRelatedSpaceNames(related.filter)]);
 
 /** Lists the fields whose stored values decide whether a step succeeds. A caller could infer these values by trying writes. */
 function listComparedFields(step: WriteStep): readonly SpaceField[] {

@@ -6,6 +6,7 @@ import type { Rule } from '../model/rule.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { addBacklogKey } from '../protocol/backlog-keys.js';
 import type { ChangeLogEntry } from '../protocol/changes.js';
+import { type DerivedDefinition, DerivedDefinitions, type Viewpoint } from '../query/derived-definitions.js';
 import { hasDerivedFields } from '../query/derived-reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
@@ -29,7 +30,7 @@ import {
   type CommittedWrite,
 } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { Access, type StoreCaller } from './access.js';
+import { Access, bypasses, type Bypass, type StoreCaller } from './access.js';
 import { CallerView } from './changes/caller-view.js';
 import { followWithRelatedRules } from './changes/dependent-feed.js';
 import { feedTimeoutMs } from './changes/feed.js';
@@ -123,6 +124,11 @@ export class Store {
     return this.#operation.bytes !== undefined;
   }
 
+  /** All permissions that a caller can have. */
+  get projectPermissions(): readonly string[] {
+    return this.#services.permissions;
+  }
+
   get isSelectOnly(): boolean {
     return this.#services.cluster.isSelectOnly === true;
   }
@@ -194,23 +200,26 @@ export class Store {
     return this.during({ ...this.#operation, stepCount: transaction.steps.length });
   }
 
-  /** Returns a store that bypasses the rules of the caller. Its errors can reach the caller, so they still name no hidden row. */
-  withAllRows(): Store {
+  /** Returns a store that bypasses the rules of all spaces, or of some. Its errors can reach the caller, so they still name no hidden row. */
+  withAllRows(bypass: Bypass = 'all'): Store {
     const access = this.#access;
     if (access === null) return this;
 
     // An error names a row only if the caller has the read permission for its space. So the new store drops that permission
-    // for each space in which a rule hides rows.
+    // for each bypassed space in which a rule hides rows. The remaining rules still see all permissions.
     const { spaces, cluster } = this.#services;
     const { permissions } = this.#caller;
     const isLimitedByRule = (permission: string) =>
       spaces.some(
-        (space) => permission === toReadPermission(space.name) && access.getReadFilter(space) !== everyRow,
+        (space) =>
+          permission === toReadPermission(space.name) &&
+          bypasses(bypass, space) &&
+          access.getReadFilter(space) !== everyRow,
       );
     const hasPermission = (permission: string) => permissions.has(permission) && !isLimitedByRule(permission);
 
     const caller = { ...this.#caller, permissions: { has: hasPermission } };
-    return new Store(this.#services, caller, new Access(cluster, caller, 'all'), this.#operation);
+    return new Store(this.#services, caller, new Access(cluster, this.#caller, bypass), this.#operation);
   }
 
   /** Returns the filter of the rows that the caller can see. Throws if the rules of the space are invalid. */
@@ -224,32 +233,46 @@ export class Store {
    */
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults<MaskedRow>[Kind]>;
   read(requested: Read): Promise<ReadResults[ReadKind]> {
-    if (this.#access === null) return this.#readUnmasked(this.#withViewpoint(requested), this.#operation);
+    const read = this.completeRead(requested);
+    // Counts and groups have no rows to mask, and `restrictRead` has masked or refused any use of a hidden field.
+    const isPlain = read.kind === 'count' || read.kind === 'groups' || !this.hasFieldRules(read.space);
+    if (isPlain) return this.#readUnmasked(read, this.#operation);
 
-    const read: Read = this.#withViewpoint(this.#access.restrictRead(requested));
-    if (!read.space.hasRules) return this.#readUnmasked(read, this.#operation);
-    const mask = this.#access.getFieldMask(read.space);
-    if (mask.rules.size === 0) return this.#readUnmasked(read, this.#operation);
-    // These results have no rows to mask, and `restrictRead` has masked or refused any use of a hidden field.
-    if (read.kind === 'count' || read.kind === 'groups') return this.#readUnmasked(read, this.#operation);
-
+    const mask = this.#getFieldMask(read.space);
     if (read.kind === 'row')
-      return this.#readUnmasked(mask.withRuleFields(read), this.#operation).then(
-        (row) => row && mask.withhold(row),
-      );
-    // A masked field of the order spares `reveal` its reads.
-    const pageRead = mask.withRuleFields(read.viewpoint ? withOrderFields(read) : read);
-    return this.#readUnmasked(pageRead, this.#operation).then((page) => ({
+      return this.#readUnmasked(read, this.#operation).then((row) => row && mask.withhold(row));
+    return this.#readUnmasked(read, this.#operation).then((page) => ({
       ...page,
       rows: page.rows.map((row) => mask.withhold(row)),
     }));
   }
 
+  /** Returns a read as the nodes get it: with the caller's rules, and with the fields that these need. Throws like `read`. */
+  completeRead(requested: Read): Read {
+    if (this.#access === null) return this.#withViewpoint(requested);
+    const read: Read = this.#withViewpoint(this.#access.restrictRead(requested));
+    if (read.kind === 'count' || read.kind === 'groups' || !this.hasFieldRules(read.space)) return read;
+
+    // A masked field of the order spares `reveal` its reads.
+    const withOrder = read.kind === 'page' && read.viewpoint ? withOrderFields(read) : read;
+    return this.#getFieldMask(read.space).withRuleFields(withOrder);
+  }
+
   #withViewpoint(read: Read): Read {
-    const { spaces, cluster } = this.#services;
-    if (!hasDerivedFields(read, spaces)) return read;
-    this.#viewpoint ??= new Access(cluster, this.#caller);
-    return Object.assign({}, read, { viewpoint: this.#viewpoint });
+    if (!hasDerivedFields(read, this.#services.spaces)) return read;
+    return Object.assign({}, read, { viewpoint: this.#getViewpoint() });
+  }
+
+  #getViewpoint(): Viewpoint {
+    this.#viewpoint ??= new Access(this.#services.cluster, this.#caller);
+    return this.#viewpoint;
+  }
+
+  /** Returns how the nodes compute the derived and masked ones of these fields for this caller. */
+  defineDerived(space: Space, fields: readonly SpaceField[]): readonly DerivedDefinition[] {
+    const definitions = new DerivedDefinitions(this.#getViewpoint());
+    for (const field of fields) definitions.add(space, field);
+    return definitions.list;
   }
 
   /** Returns the order that a read of this caller must have, and by which its cursors are made. Throws like `Access.maskOrder`. */
@@ -268,7 +291,7 @@ export class Store {
 
   /** True if a rule can hide a field of the space from the caller. */
   hasFieldRules(space: Space): boolean {
-    return space.hasRules && this.#getFieldMask(space).rules.size > 0;
+    return space.hasRules && this.#access !== null && this.#getFieldMask(space).rules.size > 0;
   }
 
   /**

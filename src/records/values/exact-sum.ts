@@ -10,6 +10,8 @@ export interface ExactDecimal {
 
 /** An average has this many more digits behind the point than its sum. */
 const averageDigits = 10;
+/** More than the largest scale. */
+const quotientPlaces = 40;
 /**
  * Bounds the size of a sum. Stored decimals can have any exponent, and a sum needs every digit between the smallest and
  * the largest exponent.
@@ -82,6 +84,20 @@ function divideRounded(dividend: bigint, divisor: bigint): bigint {
   // Division truncates, so half of the divisor is added first. All terms are doubled to keep that half an integer.
   const signedDivisor = dividend < 0 ? -divisor : divisor;
   return (2n * dividend + signedDivisor) / (2n * divisor);
+}
+
+/** Cuts the quotient off far behind any scale, so that rounding it is exact. Null for a divisor of 0. */
+export function divideExact(a: ExactDecimal, b: ExactDecimal): ExactDecimal | null {
+  if (b.amount === 0n) return null;
+  const exponent = Math.min(a.exponent - b.exponent, -quotientPlaces);
+  return { amount: rescaleAmount(a, exponent + b.exponent) / b.amount, exponent };
+}
+
+/** Rounds half away from zero. The result has exactly this many decimal places. */
+export function roundToScale(number: ExactDecimal, scale: number): ExactDecimal {
+  const exponent = Math.min(number.exponent, -scale);
+  const unit = 10n ** BigInt(-scale - exponent);
+  return { amount: divideRounded(rescaleAmount(number, exponent), unit), exponent: -scale };
 }
 
 /** Formats `sum / count`, rounded half away from zero, without zeros at the end of the fraction. */

@@ -2,6 +2,7 @@ import { GraphQLBoolean } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
 import { isDate } from '../../base/calendar.js';
 import { parseJson } from '../../base/json.js';
+import { memoize } from '../../base/memoize.js';
 import { bytesType } from './bytes-type.js';
 import { compareTimes, dateTimeScalar, isNodeTime } from './date-time.js';
 import { dateScalar } from './date.js';
@@ -202,11 +203,11 @@ export const getStoredFieldType = (field: TypedField): FieldType =>
  * Returns the type of a field in GraphQL: the declared type, unless the field is an id, an enum or an integer beyond 32
  * bits.
  */
-export function getFieldType(field: TypedField): FieldType {
+export const getFieldType = memoize((field: TypedField): FieldType => {
   const type = getEnumFieldType(field) ?? getStoredFieldType(field);
   // Clients must be able to filter by a primary key. JSON has no filter operators, so such a key becomes an `ID`.
   const isJsonKey = field.isKey && type.scalar === jsonScalar;
   const isForeignKey = field.references !== null;
   if (field.graphqlName === 'id' || isForeignKey || isJsonKey) return getIdFieldType(field);
   return fitsInt(field) ? type : (type.wide ?? type);
-}
+});

@@ -1,16 +1,13 @@
 import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
 import { ReadNotRepeatableError } from '../../records/model/errors.js';
-import { findSpace, type Space } from '../../records/model/space.js';
-import type { Viewpoint } from '../../records/query/derived-definitions.js';
-import { hasDerivedFields, toDependencyFilter } from '../../records/query/derived-reads.js';
+import { type Space } from '../../records/model/space.js';
+import { toDependencyFilter } from '../../records/query/derived-reads.js';
 import {
   createCompoundFilter,
-  everyRow,
   type FieldConditions,
   intersectFilters,
   listRelationFilters,
-  replaceRelations,
   type RowFilter,
 } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
@@ -29,20 +26,22 @@ export type FilterCheck = SeenRead & { readonly result: number };
 interface FilterScope {
   readonly kind: TaskKind;
   readonly space: Space;
-  readonly viewpoint: Viewpoint;
+  readonly spaces: readonly Space[];
+  /** Adds the rules of related spaces, and those of derived fields. */
+  readonly completeRead: (read: Read) => Read;
 }
 
 /** Returns the read that `createFilterCheck` narrows to some rows, or null if commits have nothing to check. */
 export function planFilterChecks(filter: RowFilter, scope: FilterScope): Read | null {
-  const { kind, space, viewpoint } = scope;
+  const { kind, space, spaces } = scope;
   if (kind.isolation !== 'serializable') return null;
 
-  const reach = new NodeReach(viewpoint.spaces, { isSelectOnly: false });
+  const reach = new NodeReach(spaces, { isSelectOnly: false });
   const checked: RowFilter[] = [];
   for (const condition of splitConditions(filter)) {
-    const dependencies = toDependencyFilter(createCount(condition, scope));
-    if (listRelationFilters(dependencies).length === 0) continue;
-    if (reach.coversFilter(space, condition)) checked.push(condition);
+    const count = createCount(condition, scope);
+    if (listRelationFilters(toDependencyFilter(count)).length === 0) continue;
+    if (reach.coversFilter(space, count.filter)) checked.push(condition);
     else warnOfUncheckedFilter(kind, 'shard');
   }
   return checked.length === 0 ? null : createCount(intersectFilters(checked), scope);
@@ -64,27 +63,8 @@ function splitConditions({ $and = [], $related = [], ...others }: RowFilter): re
   ];
 }
 
-function createCount(filter: RowFilter, { space, viewpoint }: FilterScope): Read {
-  const { spaces } = viewpoint;
-  const rule = space.hasRules ? everyRow : undefined;
-  const read: Read = {
-    kind: 'count',
-    space,
-    filter: allowRelatedRows(filter, spaces),
-    rule,
-    mode: leaderMode,
-  };
-  return hasDerivedFields(read, spaces) ? { ...read, viewpoint } : read;
-}
-
-/** Nodes refuse a relation without `access` if its space has rules. */
-function allowRelatedRows(filter: RowFilter, spaces: readonly Space[]): RowFilter {
-  return replaceRelations(filter, (related) => {
-    const allowed = { ...related, filter: allowRelatedRows(related.filter, spaces) };
-    if (findSpace(related.space, spaces).hasRules) allowed.access = everyRow;
-    return createCompoundFilter({ $related: [allowed] });
-  });
-}
+const createCount = (filter: RowFilter, { space, completeRead }: FilterScope): Read =>
+  completeRead({ kind: 'count', space, filter, mode: leaderMode });
 
 type Obstacle = ReadNotRepeatableError['reason'];
 

@@ -50,6 +50,10 @@ export class Position {
     return new Position({ ...stored, space: space.name }, counts);
   }
 
+  get counts(): RowCounts {
+    return this.#counts;
+  }
+
   get isAtEnd(): boolean {
     return this.after === this.last && this.open.size === 0;
   }

@@ -12,7 +12,7 @@ import { type AttemptContext, commitTask, type TaskWork } from '../task-call.js'
 
 type NextProgress = Omit<TaskProgress, 'version'>;
 /** Says why nothing was applied. */
-type Refusal = { readonly error: unknown };
+export type Refusal = { readonly error: unknown };
 
 interface ForwardedBatch {
   readonly attempt: number;

@@ -54,9 +54,12 @@ export async function callForRow(
     givenRow = use.observedRows[0] ?? row;
   }
 
-  const buildInput = (store: Store) => {
+  const buildInput = async (store: Store) => {
     const convert = createRowConverter(space, { store, derived });
-    return { row: convert(givenRow), args };
+    const shownRow = store.hasFieldRules(space)
+      ? await store.reveal(space, store.mask(space, givenRow))
+      : givenRow;
+    return { row: convert(shownRow), args };
   };
   const work = await callTask(context, { buildInput, run, log });
   if (plannedCheck === null) return work;

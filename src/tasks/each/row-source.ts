@@ -11,7 +11,6 @@ import {
 } from '../../records/model/errors.js';
 import { Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
-import type { Viewpoint } from '../../records/query/derived-definitions.js';
 import { createIdFilter, everyRow, intersectFilters, type RowFilter } from '../../records/query/filter.js';
 import type { Input } from '../../records/query/inputs.js';
 import {
@@ -25,8 +24,9 @@ import { hasDerivedFields } from '../../records/query/derived-reads.js';
 import { listNeededFields } from '../../records/store/tested-fields.js';
 import { leaderMode, repeatableMode } from '../../records/query/read-mode.js';
 import { createFirstRowsRead, type Read } from '../../records/query/read.js';
+import { unmaskRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
-import type { AttemptContext } from '../task-call.js';
+import { openTaskStore, type AttemptContext } from '../task-call.js';
 import { planFilterChecks } from './filter-checks.js';
 
 /** The primary key of a row as JSON. The gateway cannot order such keys: only the nodes know their collations. */
@@ -34,6 +34,7 @@ export type RowKey = string;
 
 export interface KeyedRow {
   readonly key: RowKey;
+  /** As it is stored. The function gets a copy without hidden fields. */
   readonly row: Row;
 }
 
@@ -61,13 +62,6 @@ const isTooExpensive = (error: unknown): boolean =>
   error instanceof ScanUnfinishedError ||
   error instanceof TooManyRelatedRowsError;
 
-/** No rule applies to a task. */
-const createTaskViewpoint = (spaces: readonly Space[]): Viewpoint => ({
-  spaces,
-  getRuleFilter: () => everyRow,
-  maskField: (_space, field) => field,
-});
-
 /** Reads the rows of a task with `each` from the leaders. All methods reject like `Store.read`. */
 export class RowSource {
   readonly space: Space;
@@ -80,6 +74,8 @@ export class RowSource {
   readonly #fields: Projection;
   readonly #context: AttemptContext;
   readonly #filter: RowFilter;
+  /** Only completes reads, so its deadline does not matter. */
+  readonly #ruleStore: Store;
   #pageRows = maxPageRows;
   /** True if matching rows are so rare that a page can exceed the limit of examined rows. */
   #needsWindows = false;
@@ -96,9 +92,11 @@ export class RowSource {
     this.derived = derived;
     this.#fields = projectWithDerived(space, derived);
     this.#context = context;
+    this.#ruleStore = this.#openStore();
     this.#filter = parsePassedFilter(space, given, context.spaces);
-    const viewpoint = createTaskViewpoint(context.spaces);
-    this.plannedCheck = planFilterChecks(this.#filter, { kind: context.kind, space, viewpoint });
+    const { kind, spaces } = context;
+    const completeRead = (read: Read) => this.#addRules(read);
+    this.plannedCheck = planFilterChecks(this.#filter, { kind, space, spaces, completeRead });
     const hasDerived = hasDerivedFields(
       { kind: 'count', space, filter: this.#filter, mode: leaderMode },
       context.spaces,
@@ -108,15 +106,21 @@ export class RowSource {
 
   /** Adds the rule and the derived fields to a read that passes no store, such as the read by which a commit verifies a row. */
   completeRead(read: Read): Read {
+    return this.#addRules(this.#fields === undefined ? read : { ...read, fields: this.#fields });
+  }
+
+  /** Leaves out the read rule of the space itself, which the write of a row tests anyway. */
+  #addRules(read: Read): Read {
+    const completed = this.#ruleStore.completeRead(read);
     // Nodes refuse a page without a rule if its space has rules.
-    const withRule = this.space.hasRules ? { ...read, rule: everyRow } : read;
-    if (this.#fields === undefined) return withRule;
-    return { ...withRule, fields: this.#fields, viewpoint: createTaskViewpoint(this.#context.spaces) };
+    return this.space.hasRules
+      ? Object.assign({}, completed, { rule: everyRow, dependencies: [] })
+      : completed;
   }
 
   /** Resolves to the highest key of the space, or to null if it has no rows. */
   async findLastKey(): Promise<RowKey | null> {
-    const [row] = await this.#readRows({ fields: this.space.key, descending: true });
+    const [row] = await this.#readKeys({ descending: true });
     return row === undefined ? null : this.#formatKey(row);
   }
 
@@ -172,31 +176,31 @@ export class RowSource {
 
   /** Shortens a range to its first `windowRows` rows, matching or not. */
   async #findWindow(range: KeyRange): Promise<KeyRange> {
-    const rows = await this.#readRows({
-      ...this.#toBounds(range),
-      fields: this.space.key,
-      limit: windowRows,
-    });
+    const rows = await this.#readKeys({ ...this.#toBounds(range), limit: windowRows });
     const lastRow = rows[windowRows - 1];
     return lastRow === undefined ? range : { after: range.after, last: this.#formatKey(lastRow) };
   }
 
   async #readRows(parts: Partial<Read<'page'>>): Promise<readonly Row[]> {
-    const needsDigests = this.#context.kind.isolation === 'serializable' && parts.fields === undefined;
-    const mode = needsDigests ? repeatableMode : leaderMode;
-    const firstRow = createFirstRowsRead({ space: this.space, filter: everyRow, mode }, 1);
-    const page = await this.#openStore().read<'page'>({
-      ...firstRow,
-      fields: this.#fields,
-      omitsPosition: true,
-      ...parts,
-    });
+    const mode = this.#context.kind.isolation === 'serializable' ? repeatableMode : leaderMode;
+    const rows = await this.#readPage(this.#openStore(), { mode, fields: this.#fields, ...parts });
+    return rows.map(unmaskRow);
+  }
+
+  /** These keys only bound other reads. Under a caller's rule, finding one could take a scan. */
+  #readKeys(parts: Partial<Read<'page'>>): Promise<readonly Row[]> {
+    const { openStore, clock, requestTimeoutMs } = this.#context;
+    return this.#readPage(openStore(clock.now() + requestTimeoutMs), { fields: this.space.key, ...parts });
+  }
+
+  async #readPage(store: Store, parts: Partial<Read<'page'>>): Promise<readonly Row[]> {
+    const firstRow = createFirstRowsRead({ space: this.space, filter: everyRow, mode: leaderMode }, 1);
+    const page = await store.read<'page'>({ ...firstRow, omitsPosition: true, ...parts });
     return page.rows;
   }
 
   #openStore(): Store {
-    const { openStore, clock, requestTimeoutMs } = this.#context;
-    return openStore(clock.now() + requestTimeoutMs);
+    return openTaskStore(this.#context, this.#context.requestTimeoutMs);
   }
 
   #toBounds({ after, last }: KeyRange) {

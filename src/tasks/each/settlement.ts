@@ -7,7 +7,7 @@ import { AttemptAbortedError, decideRowRetryTime, describeFailure } from '../fai
 import type { AttemptContext } from '../task-call.js';
 import { Batch, groupByShard, joinWork, maxBatchBytes, type RowWork } from './batch.js';
 import type { Position } from './position.js';
-import type { ProgressWriter } from './progress-writer.js';
+import type { ProgressWriter, Refusal } from './progress-writer.js';
 import { deriveRowTaskId } from './row-call.js';
 import type { KeyedRow, RowKey, RowSource } from './row-source.js';
 
@@ -32,6 +32,8 @@ interface FailedRow extends KeyedRow {
 
 /** A row with more conflicts is set aside, so that the other rows go on. */
 const maxConflicts = 10;
+
+const isRefusedByRule = (error: unknown): boolean => /(^|_)FORBIDDEN$/.test(describeFailure(error).code);
 
 /** Commits the writes of rows in batches, and sets failed rows aside. traversal.ts explains the states of a row. */
 export class Settlement {
@@ -108,21 +110,33 @@ export class Settlement {
     while (this.#failed.length > 0) await this.#setAside(this.#failed.splice(0, rowsPerCall));
   }
 
-  /** Halves a refused batch until the refusal is that of one row. That needs no further call of the function. */
+  /**
+   * Halves a refused batch until the refusal is that of one row, which needs no further call of the function. The size doubles again
+   * only after a success, so a run of refused rows costs one commit each.
+   */
   async #commit(rows: readonly RowWork[]): Promise<void> {
-    const { context, source, position, writer } = this.#scope;
-    const [first] = rows;
-    if (first === undefined) return;
+    let remaining = rows;
+    let size = rows.length;
+    while (remaining[0] !== undefined) {
+      const part = remaining.slice(0, size);
+      const refusal = await this.#commitPart(part);
+      if (refusal !== null && part.length > 1) {
+        size = Math.ceil(part.length / 2);
+        continue;
+      }
+      if (refusal === null) size *= 2;
+      else await this.#handleRefusal({ ...remaining[0], ...refusal });
+      remaining = remaining.slice(part.length);
+    }
+  }
 
+  async #commitPart(rows: readonly RowWork[]): Promise<Refusal | null> {
+    const { context, source, position, writer } = this.#scope;
     const settled = { done: rows.map(({ key }) => key) };
     const work = joinWork(rows, { kind: context.kind, source, spaces: context.spaces });
     const refusal = await writer.commit(work, position.encodeWith(settled));
-    if (refusal === null) return position.settle(settled);
-    if (rows.length === 1) return this.#handleRefusal({ ...first, ...refusal });
-
-    const middle = Math.ceil(rows.length / 2);
-    await this.#commit(rows.slice(0, middle));
-    await this.#commit(rows.slice(middle));
+    if (refusal === null) position.settle(settled);
+    return refusal;
   }
 
   async #handleRefusal(row: FailedRow): Promise<void> {
@@ -130,7 +144,8 @@ export class Settlement {
     // The following rows would meet the same full queue, so the whole task waits.
     if (row.error instanceof TaskQueueFullError) throw row.error;
 
-    const isGone = row.error instanceof RecordError && (await source.readRow(row.key)) === null;
+    const canBeGone = row.error instanceof RecordError && !isRefusedByRule(row.error);
+    const isGone = canBeGone && (await source.readRow(row.key)) === null;
     if (isGone) position.open.delete(row.key);
     else this.#noteFailure(row);
   }
@@ -147,6 +162,11 @@ export class Settlement {
     const settled: Record<RowFailure['outcome'], RowKey[]> = { failed: [], retried: [] };
     const tasks = [];
     for (const { key, row, error } of rows) {
+      // No operator can help with a row that the caller may not write, and any user could fill the queue with such tasks.
+      if (context.caller !== undefined && isRefusedByRule(error)) {
+        settled.failed.push(key);
+        continue;
+      }
       const id = deriveRowTaskId(context.task.id, key);
       const retryForMs = decideRowRetryTime(error, context.kind);
       const outcome = retryForMs === 0 ? 'failed' : 'retried';

@@ -2,6 +2,7 @@ import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promi
 import { readRowId } from '../../records/model/row.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead, type Read } from '../../records/query/read.js';
+import type { RowCounts } from '../../records/query/tasks.js';
 import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { createTimeoutError, isInterruption } from '../failures.js';
 import type { TaskWork } from '../task-call.js';
@@ -24,22 +25,32 @@ import { WrittenRows } from './written-rows.js';
  * The writes of many rows share a commit: a batch. If a read can depend on the batch, the batch commits first. So each row sees the
  * writes of the rows before it, with any isolation, and no row has seen writes that the leader later refuses.
  *
- * An attempt works for a slice of time, and then yields: the task waits again, and any gateway continues it.
+ * An attempt works for a slice of time, and then yields: the task waits again, and any gateway continues it. `onDone` has an
+ * attempt of its own, which commits like that of an ordinary task.
  */
 
 /** Limits how long a pause, a release or a stopping gateway waits, and how many outside effects a crash repeats. */
 const sliceMs = 1_000;
 
-/** Makes one attempt at a task with `each`. Rejects if the attempt has failed, but not if single rows have. */
-export async function traverse(scope: Omit<TraversalScope, 'position' | 'writer'>): Promise<void> {
+/**
+ * Makes one attempt at a task with `each`. Rejects if the attempt has failed, but not if single rows have. Resolves to the final counts if
+ * this attempt must call `onDone` and complete the task, and otherwise to null.
+ */
+export async function traverse(
+  scope: Omit<TraversalScope, 'position' | 'writer'>,
+): Promise<RowCounts | null> {
   const { context, source } = scope;
   const writer = new ProgressWriter(context);
   const stored = await writer.recover();
   const position = stored === undefined ? await Position.findStart(source) : Position.parse(stored, source);
+  const hasOnDone = context.kind.onDone !== undefined;
+  if (hasOnDone && stored !== undefined && position.isAtEnd) return position.counts;
   if (stored === undefined) await writer.advance(position.encodeWith({}));
 
   await new Slice({ ...scope, position, writer }).run();
-  await writer.advance(position.encodeWith({}), { next: position.isAtEnd ? 'complete' : 'yield' });
+  const next = position.isAtEnd && !hasOnDone ? 'complete' : 'yield';
+  await writer.advance(position.encodeWith({}), { next });
+  return null;
 }
 
 class Slice {

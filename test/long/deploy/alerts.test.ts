@@ -142,6 +142,7 @@ test('declarations that differ for more than 5 minutes are reported', async () =
   await expectAlerts([{ ...healthy, [ofOtherShard]: 1 }], alerts);
   await expectAlerts([{ ...healthy, 'node_info{node="older"}': 1 }], alerts);
   await expectAlerts([healthy, { ...healthy, other_declarations: 1 }], alerts);
+  await expectAlerts([{ ...healthy, other_declarations: 1, release_preparing: 1 }], []);
   await expectAlerts([{ ...healthy, [ofOtherShard]: '_x7 1x3', other_declarations: '0x6 1x3' }], []);
 });
 

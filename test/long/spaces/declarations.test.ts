@@ -351,7 +351,7 @@ const declarations: readonly Story[] = [
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, inverse_row, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, pattern, permission, read, references, renamed_from, same, scale, transitions, tree, trim, type, unique, values, write',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, inverse_row, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, ordered, pattern, permission, read, references, renamed_from, same, scale, transitions, tree, trim, type, unique, values, write',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
     ],
   ],

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { parse } from 'yaml';
@@ -10,6 +10,7 @@ import { Launched, Place } from './launched.js';
 
 const program = [process.execPath, bundledProgram];
 const startCommand = /^(.*)npx employee-gateway start$/m;
+const installCommand = /^npm install (\S+)$/m;
 
 const folderOf = (example: string) => join(packageRoot, 'examples', example);
 const readTypes = (folder: string) => readFile(join(folder, 'operations/spaces.d.ts'), 'utf8');
@@ -36,12 +37,17 @@ export class ExampleProject {
     this.#gateway = gateway;
   }
 
-  static async start(example: string): Promise<ExampleProject> {
+  /** `settings` are added to `.env`. A package that the README installs is taken from this checkout. */
+  static async start(example: string, settings: readonly string[] = []): Promise<ExampleProject> {
     const [setup = ''] = await readCodeBlocks(example);
     const place = await Place.create();
     await mkdir(join(place.directory, 'node_modules'));
     await symlink(packageRoot, join(place.directory, 'node_modules/employee-gateway'));
-    execFileSync('sh', ['-ec', setup.replace(startCommand, '')], { cwd: place.directory });
+    const script = setup
+      .replace(startCommand, '')
+      .replace(installCommand, 'ln -s "$$0/node_modules/$1" node_modules');
+    execFileSync('sh', ['-ec', script, packageRoot], { cwd: place.directory });
+    if (settings.length > 0) await appendFile(join(place.directory, '.env'), settings.join('\n'));
 
     const config = await readFile(place.configPath, 'utf8');
     const withFreePorts = config.replaceAll(/:330(\d)/g, (_, number) => `:${place.ports[number - 1]}`);

@@ -4,6 +4,7 @@ import { BackupLease, LostLeaseError } from '../../../src/admin/backup/backup-le
 import { systemClock } from '../../../src/base/clock.js';
 import { OperatorError } from '../../../src/base/errors.js';
 import { NodeSteps, type EvaluateOnNode } from '../../../src/admin/node-steps.js';
+import { reportPlanProgress } from '../../../src/admin/release/plan-progress.js';
 import { Release } from '../../../src/admin/release/release.js';
 import { getFirstShard } from '../../../src/shards/shards.js';
 import { NodeError, type NodeErrorCode } from '../../../src/tarantool/errors.js';
@@ -250,4 +251,25 @@ describe('a backup', () => {
   ] as const)('starts over if the leader %s', async ([, readSecond]) => {
     await expect(readFile(readSecond)).rejects.toThrow(LostLeaseError);
   });
+});
+
+test('a long plan reports the rows that the leader has read since its first poll, until the plan ends', async () => {
+  const counts = [500, 12_500];
+  const idle = {
+    hash,
+    is_ensured: true,
+    is_changing: false,
+    stage: 3,
+    remaining: [],
+    problems: [],
+    obstacles: [],
+  };
+  const { nodes } = setUp(async () =>
+    reply({ result: { ...idle, position: { id: 1, lsn: 1 }, processed_rows: counts.shift() } }),
+  );
+  let onProgress!: (text: string) => void;
+  const planning = new Promise<string>((resolve) => {
+    onProgress = resolve;
+  });
+  expect(await reportPlanProgress(planning, { nodes, onProgress })).toBe('12,000 rows read');
 });

@@ -86,6 +86,27 @@ test('the additions of version 0.7.0 are found in the file and in the code', () 
   ]);
 });
 
+test('the additions of version 0.8.0 are found in the file and in the code', () => {
+  const derived = { a: { average: 'x.y', scale: 1 }, b: { divide: [1, 2] }, c: { count: 'x' } };
+  const { spaces } = parseDeclaration({ rooms: { fields: [{ name: 'id', type: 'unsigned' }] } });
+  const args = Object.fromEntries(
+    spaces.map((space) => ['filter', { kind: 'filter', space, spaces } as const]),
+  );
+  const keys = listNewerKeys({
+    ...declaring({ fields: [{ ordered: true }], derived }),
+    operations: [{ place: 'a', name: 'find', root: 'Query', args, rows: { all: spaces } }],
+    tasks: [{ place: 'a', name: 'tag', as: 'task', onDone: () => {}, touch: false }],
+  });
+  expect(keys.filter(({ version }) => version === '0.8.0').map(({ place }) => place)).toEqual([
+    ...['fields[0].ordered', 'derived.a.average', 'derived.a.scale', 'derived.b.divide'].map(
+      (key) => `spaces.rooms.${key}`,
+    ),
+    ...['find has t.filter', 'find has a list in rows', 'tag has as', 'tag has onDone', 'tag has touch'].map(
+      (use) => `a: ${use}`,
+    ),
+  ]);
+});
+
 test('a refusal names only what the oldest version does not know', () => {
   const project = { ...declaring({ checks: {} }), readOwnWrites: true };
   const checkBeside = (packageVersion: string) => () =>

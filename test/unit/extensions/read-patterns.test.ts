@@ -1,13 +1,22 @@
-import { beforeEach, expect, test } from 'vitest';
+import { assert, beforeEach, expect, test } from 'vitest';
 import { formatId, parseId } from '../../../src/records/model/ids.js';
+import { parseRows } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
-import { collectArgumentValues, ReadPatterns } from '../../../src/records/query/read-patterns.js';
+import { OperandSources } from '../../../src/records/query/operand-sources.js';
+import {
+  buildRead,
+  toPredictableRead,
+  type PredictableRead,
+} from '../../../src/records/query/predictable-reads.js';
+import { leaderMode } from '../../../src/records/query/read-mode.js';
+import { ReadPatterns } from '../../../src/records/query/read-patterns.js';
+import { createFirstRowsRead, createRowRead } from '../../../src/records/query/read.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { declare } from '../../support/spaces.js';
 
 const spaces = declare({
   employees: { fields: fieldsOf('id:unsigned name:string') },
-  stocks: { key: ['shop', 'item'], fields: fieldsOf('shop:unsigned item:string') },
+  stocks: { key: ['shop', 'item'], fields: fieldsOf('shop:unsigned item:string keeper:unsigned') },
 });
 
 let patterns: ReadPatterns;
@@ -15,18 +24,39 @@ beforeEach(() => {
   patterns = new ReadPatterns();
 });
 
-/** Each of `reads` is a space and an id. */
-function learn(args: object, reads: readonly string[]): void {
-  const rows = reads.map((read) => {
-    const [name = '', id = ''] = read.split(' ');
-    const space = findSpace(name, spaces);
-    return { space, id: parseId(space, id, 'id') };
-  });
-  patterns.learn(collectArgumentValues(args), rows);
+/** `read` is a space and an id, or `stocks of SHOP` for a page. */
+function parseRead(read: string): PredictableRead {
+  const [name = '', id = '', shop] = read.split(' ');
+  const space = findSpace(name, spaces);
+  const parsed =
+    shop === undefined
+      ? createRowRead(space, parseId(space, id, 'id'), leaderMode)
+      : createFirstRowsRead({ space, filter: { shop: { eq: Number(shop) } }, mode: leaderMode }, 10);
+  const predictable = toPredictableRead(parsed);
+  assert(predictable !== null);
+  return predictable;
 }
 
-const predict = (args: object) =>
-  patterns.predict(collectArgumentValues(args)).map(({ space, id }) => `${space.name} ${formatId(id)}`);
+/** `stocks` are the stocks that the run has read. */
+function collectValues(args: object, stocks: readonly unknown[][]): OperandSources {
+  const values = new OperandSources(args);
+  const space = findSpace('stocks', spaces);
+  values.addRows(space, parseRows(space, stocks));
+  return values;
+}
+
+function learn(args: object, reads: readonly string[], stocks: readonly unknown[][] = []): void {
+  patterns.learn(collectValues(args, stocks), reads.map(parseRead));
+}
+
+function predict(args: object, stocks: readonly unknown[][] = []): readonly string[] {
+  return patterns.predict(collectValues(args, stocks)).flatMap(({ example, operands }) => {
+    const read = buildRead(example, operands);
+    if (read === null) return [];
+    if (read.kind === 'row') return `${read.space.name} ${formatId(read.id)}`;
+    return `${read.space.name} of ${formatId(read.filter['shop']?.['eq'])}`;
+  });
+}
 
 const runs = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
@@ -42,6 +72,33 @@ test('learns constants, arguments, and keys that combine an argument with the it
   expect(
     predict({ amount: 2, shop: 3, order: { by: '4', lines: [{ item: 'x' }, { item: 'y:z' }] } }),
   ).toEqual(['employees 500', 'employees 4', 'stocks 3:x', 'stocks 3:y%3Az']);
+});
+
+test('learns a page of an argument, and the row to which each of its rows refers', () => {
+  for (const shop of runs) {
+    const stocks = [
+      [shop, 'a', 20 + shop],
+      [shop, 'b', 40 + shop],
+    ];
+    learn({ shop }, [`stocks of ${shop}`, `employees ${20 + shop}`, `employees ${40 + shop}`], stocks);
+  }
+  expect(predict({ shop: 77 })).toEqual(['stocks of 77']);
+  expect(
+    predict({ shop: 77 }, [
+      [77, 'x', 5],
+      [77, 'y', 6],
+      [77, 'z', 7],
+    ]),
+  ).toEqual(['stocks of 77', 'employees 5', 'employees 6', 'employees 7']);
+});
+
+test('predicts a new id only while each run needs one in the same space', () => {
+  const space = findSpace('employees', spaces);
+  const predictions = [space, space, space, space, null].map((needed) => {
+    patterns.learnNewId(needed);
+    return patterns.predictNewId();
+  });
+  expect(predictions).toEqual([null, null, null, space, null]);
 });
 
 test('learns nothing beyond a read that it cannot predict', () => {
@@ -65,7 +122,7 @@ test.each([null, 'no id', -1, 0.5, [], { id: 1 }])('predicts nothing for the id 
 test('visits a limited part of the arguments', () => {
   const endless: unknown[] = [1];
   endless.push(endless, endless);
-  expect(collectArgumentValues({ endless }).get('.endless')?.length).toBeLessThan(1_000);
+  expect(new OperandSources({ endless }).listValues({ path: '.endless' }).length).toBeLessThan(1_000);
 });
 
 test('calls no getter', () => {
@@ -75,5 +132,5 @@ test('calls no getter', () => {
       throw new Error('Invalid');
     },
   };
-  expect([...collectArgumentValues({ row })]).toEqual([['.row.id', ['1']]]);
+  expect(new OperandSources({ row }).findSources('1', [])).toEqual([{ path: '.row.id' }, { constant: '1' }]);
 });

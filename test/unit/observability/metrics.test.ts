@@ -141,7 +141,7 @@ describe('metrics of the cluster', () => {
   });
 
   test('have the package and the declaration of each reachable node, and count the others of gateways', async () => {
-    expect(await read()).toMatchObject({ other_declarations: 0 });
+    expect(await read()).toMatchObject({ other_declarations: 0, release_preparing: 0 });
     const declaration = {
       hash: 'a',
       ageSeconds: 1,
@@ -150,10 +150,14 @@ describe('metrics of the cluster', () => {
       needsOutline: false,
     };
     replicaSet.observeNode('instance001', {}, { packageVersion: '0.5.0', declaration });
-    replicaSet.observeNode('instance002', {}, { declaration: { ...declaration, ofGateways: ['b'] } });
+    replicaSet.observeNode(
+      'instance002',
+      {},
+      { declaration: { ...declaration, ofGateways: ['b', 'd'], ofCommands: ['d'], isPreparing: true } },
+    );
     replicaSet.observeNode('instance003', { reach: 'unreachable' });
     const lines = await read();
-    expect(lines).toMatchObject({ other_declarations: 2 });
+    expect(lines).toMatchObject({ other_declarations: 2, release_preparing: 1 });
     expect(Object.keys(lines).filter((line) => line.startsWith('node_info'))).toEqual([
       'node_info{node="instance001",version="0.5.0",declaration="a"}',
       'node_info{node="instance002",version="",declaration="a"}',

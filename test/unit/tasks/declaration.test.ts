@@ -79,7 +79,7 @@ const valid = { id: 7, at: new Date(0), total: '1.50', data: { a: [1] }, to: [{ 
 
 test('a task gets its arguments as a mutation would', () => {
   const kind = declare({ args });
-  const tasks = new EnqueuedTasks(kind);
+  const tasks = new EnqueuedTasks(kind, () => null);
   tasks.add(kind, valid, { at: '2030-01-01T01:00:00+01:00' });
   const [task] = tasks.finish();
   expect(task?.dueAtMs).toBe(Date.parse('2030-01-01T00:00Z'));
@@ -103,5 +103,5 @@ test.each([
   [{ ...valid, note: 'x'.repeat(600_000) }, {}, 'bytes of arguments'],
 ])('enqueue refuses mistake %#', (given, options, message) => {
   const kind = declare({ args });
-  expect(() => new EnqueuedTasks(kind).add(kind, given, options)).toThrow(message);
+  expect(() => new EnqueuedTasks(kind, () => null).add(kind, given, options)).toThrow(message);
 });

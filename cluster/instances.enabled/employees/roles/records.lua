@@ -6,6 +6,7 @@ local batches = require('records.read.batches')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local change_log = require('records.changes.log')
 local clock_survey = require('replicaset.clock_survey')
+local checkpoint = require('records.rebuild.checkpoint')
 local copier = require('records.rebuild.copier')
 local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
@@ -126,6 +127,7 @@ local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 local SWEEPERS = {
     outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes, agreement = agreement,
     word_backlog = word_backlog, row_versions = row_versions, task_cleanup = task_cleanup, expiry = expiry, rebuild = copier,
+    rebuild_checkpoint = checkpoint,
     declarations = {idle_pause = 0.1, sweep = function()
         agreement.publish()
         spaces.follow_stored()

@@ -1,5 +1,6 @@
 import { memoize } from '../../../base/memoize.js';
 import { describeFieldConstraints } from '../../model/constraint-texts.js';
+import { isTakenFromParent } from '../../model/constraints.js';
 import { startsAtNow } from '../../model/initial-values.js';
 import { listDeclaredFieldPermissions, listPermissionsToReveal } from '../../model/permissions.js';
 import {
@@ -65,15 +66,17 @@ export function listNewValuePermissions(field: SpaceField): readonly string[] {
 }
 
 /** Prints the definition of a field in the input of a new row. */
-export function printNewRowField(space: Space, field: SpaceField): string {
+export function printNewRowField(space: Space, field: SpaceField, parentReference?: SpaceField): string {
+  const isInherited = isTakenFromParent(space, field, parentReference);
   const description = printDescription(
     canBeGenerated(space, field) ? describeGeneratedId(field) : describeInputLimits(field),
     ...describeFieldConstraints(space, field),
     field.preset === null ? null : `The default is the claim \`${field.preset}\` of the token.`,
     startsAtNow(field) ? "The default is the current time, by the leader's clock." : null,
     field.initial === null ? null : 'Gets its default if omitted. Null is stored as null.',
+    isInherited ? 'The default is the value of the parent.' : null,
   );
-  const nonNullMarker = isRequired(space, field) ? '!' : '';
+  const nonNullMarker = isRequired(space, field) && !isInherited ? '!' : '';
   return `${description} ${printNameAndType(field)}${nonNullMarker}`;
 }
 

@@ -88,7 +88,7 @@ function defineNewChildInput(childList: ChildRelation, api: FeatureContext): rea
   const input = allocateNewChildType(childList, api);
   const fields = listInputFields(space).filter((field) => field !== reference);
   const definition = {
-    typeDefs: `input ${input} { ${printLines(fields, (field) => printNewRowField(space, field))} }`,
+    typeDefs: `input ${input} { ${printLines(fields, (field) => printNewRowField(space, field, reference))} }`,
     members: buildInputMembers(input, { space, fields }, buildNewRowSpec(space)),
   };
 

@@ -1,5 +1,5 @@
 import { sharesBuckets } from '../../model/colocation.js';
-import { findOwnConstraint } from '../../model/constraints.js';
+import { findOwnConstraint, isTakenFromParent } from '../../model/constraints.js';
 import { toCanonicalIdKey, type Id } from '../../model/ids.js';
 import { readRowId, Row } from '../../model/row.js';
 import {
@@ -15,6 +15,7 @@ import { everyRow, withEqualCondition, type RowFilter } from '../../query/filter
 import { leaderMode } from '../../query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type RowReadable } from '../../query/read.js';
 import { getStepRowId, getNewValue, type FieldValues, type WriteStep } from '../../query/write.js';
+import type { StoredValue } from '../../values/stored-value.js';
 import { computeBucket, findBucketForRow, findBucketForStep } from './row-buckets.js';
 
 /*
@@ -92,7 +93,7 @@ async function readFinding(
 
   const [bucket, references, hasReferringRows] = await Promise.all([
     findStoredBucket(step, scope),
-    readReferencedRows(step, scope),
+    readReferencedRows(step, steps, scope),
     Promise.all(referrers.map(checkReferrer)),
   ]);
 
@@ -122,22 +123,55 @@ async function findStoredBucket(
   return computeBucket(space.shardingKey, values, bucketCount);
 }
 
+const inherits = (step: WriteStep, field: SpaceField): boolean =>
+  step.kind === 'add' &&
+  getNewValue(step, field) === null &&
+  isTakenFromParent(step.space, field, step.parent?.field);
+
+/** Finds the value that a step stores in a field, or takes from its parent. Null if only the node will know it. */
+async function findNewValue(
+  field: SpaceField,
+  { step, steps }: { readonly step: WriteStep; readonly steps: readonly WriteStep[] },
+  scope: LookupScope,
+): Promise<StoredValue> {
+  const parent = step.parent && steps[steps.indexOf(step) - step.parent.distance];
+  if (parent === undefined || !inherits(step, field)) return getNewValue(step, field);
+
+  const parentField = findField(field.name, parent.space);
+  if (!('id' in parent)) return findNewValue(parentField, { step: parent, steps }, scope);
+  // The field is immutable, so its value still holds when the write runs.
+  const read = {
+    ...createRowRead(parent.space, parent.id, leaderMode),
+    rule: scope.visible[parent.space.name],
+  };
+  const storedParent = await scope.store.read(read);
+  return storedParent && Row.idPart(storedParent, parentField);
+}
+
 /** Reads the rows to which a step writes references, unless they are in its own bucket. A hidden row counts as missing. */
 async function readReferencedRows(
   step: WriteStep,
-  { spaces, store, visible, bucketCount }: LookupScope,
+  steps: readonly WriteStep[],
+  scope: LookupScope,
 ): Promise<Pick<StepFinding, 'missing' | 'targets'>> {
+  const { spaces, store, visible, bucketCount } = scope;
   const stepBucket = findBucketForStep(step, bucketCount);
   const missing: string[] = [];
   const targets: Record<string, FieldValues> = {};
 
   const lookUp = async (field: SpaceField): Promise<void> => {
-    const id = getNewValue(step, field);
-    if (field.references === null || id === null) return;
+    if (field.references === null) return;
+    const isInherited = inherits(step, field);
+    const id = await findNewValue(field, { step, steps }, scope);
+    if (id === null) {
+      if (isInherited) missing.push(field.name);
+      return;
+    }
 
     const target = findSpace(field.references, spaces);
-    // The node checks a reference within the same bucket itself.
-    if (stepBucket !== null && stepBucket === findBucketForRow(target, id, bucketCount)) return;
+    // The node checks a given reference within the same bucket itself.
+    const isInSameBucket = stepBucket !== null && stepBucket === findBucketForRow(target, id, bucketCount);
+    if (isInSameBucket && !isInherited) return;
 
     const row = await store.read({ ...createRowRead(target, id, leaderMode), rule: visible[target.name] });
     const same = findOwnConstraint(step.space, field, 'same');

@@ -27,6 +27,8 @@ export class NewIds {
   readonly #sources: IdSources;
   /** The indexes of the steps that still lack their generated id. */
   readonly #waiting = new Set<number>();
+  /** An id that was asked for before the code has added its row. Null stands for a call that has failed. */
+  #earlyId: { readonly space: Space; readonly drawing: Promise<DrawnIds | null> } | null = null;
 
   constructor(pending: PendingSteps, sources: IdSources) {
     this.#pending = pending;
@@ -64,6 +66,11 @@ export class NewIds {
     this.#waiting.delete(index);
   }
 
+  /** Starts to draw the id for the next new row, which is expected in this space. A wrong guess leaves a gap in the ids. */
+  drawEarly(space: Space): void {
+    this.#earlyId = { space, drawing: this.#sources.drawOnLeader([space]).catch(() => null) };
+  }
+
   /** Draws all missing ids. Calls must not overlap. */
   async drawAll(): Promise<void> {
     while (this.#waiting.size > 0) {
@@ -82,7 +89,10 @@ export class NewIds {
   async #drawNumbers(): Promise<void> {
     const indexes = [...this.#waiting];
     const spaces = indexes.map((index) => this.#pending.at(index).space);
-    this.accept(indexes, await this.#sources.drawOnLeader(spaces));
+    const early = this.#earlyId;
+    this.#earlyId = null;
+    const drawnEarly = spaces.length === 1 && early?.space === spaces[0] ? await early?.drawing : null;
+    this.accept(indexes, drawnEarly ?? (await this.#sources.drawOnLeader(spaces)));
   }
 
   /** Lists the steps that lack their ids, if the call that applies the `sent` steps can draw all these ids. Otherwise lists none. */

@@ -1,75 +1,109 @@
-import type { Row } from '../../model/row.js';
-import { everyRow } from '../../query/filter.js';
-import { repeatableMode } from '../../query/read-mode.js';
-import { createRowRead, type Read, type ReadLog } from '../../query/read.js';
-import {
-  collectArgumentValues,
-  toAddressKey,
-  type ArgumentValues,
-  type ReadPatterns,
-  type RowAddress,
-} from '../../query/read-patterns.js';
+import { Row } from '../../model/row.js';
+import type { Space } from '../../model/space.js';
+import { OperandSources } from '../../query/operand-sources.js';
+import { buildRead, toPredictableRead, type PredictableRead } from '../../query/predictable-reads.js';
+import type { Prediction, ReadPatterns } from '../../query/read-patterns.js';
+import { readCosts, type Read, type ReadKind, type ReadLog, type ReadResults } from '../../query/read.js';
 
-/** Limits the wasted reads if the code takes another way this time. */
-const maxRows = 100;
+/** Limits the wasted reads if the code takes another way this time: 100 rows and 10 pages, for example. */
+const maxCostPerFetch = 200;
+/** Code with more reads is no longer followed, so that a long loop does not pay for predictions. */
+const maxLeadingReads = 300;
+
+type Result = ReadResults[ReadKind];
 
 interface ReadAheadOptions {
   readonly log: ReadLog;
   readonly args: object;
   readonly patterns: ReadPatterns | null;
-  readonly readRow: (read: Read<'row'>) => Promise<Row | null>;
+  readonly readStored: (read: Read) => Promise<Result>;
+  /** Starts to draw the id of a row that the code will probably add. */
+  readonly drawId: (space: Space) => void;
 }
 
-const isPlainRowRead = (read: Read): read is Read<'row'> =>
-  read.kind === 'row' && (read.rule ?? everyRow) === everyRow && read.viewpoint === undefined;
+/** Lists the rows that the code gets. The last row of a full page only shows that another page follows. */
+function listRows(read: Read, result: Result): readonly Row[] {
+  if (result instanceof Row) return [result];
+  const isPage = read.kind === 'page' && typeof result === 'object' && result !== null && 'rows' in result;
+  return isPage ? result.rows.slice(0, read.limit - 1) : [];
+}
 
 /**
- * Serves the leading reads of a serializable run with one round trip: its reads by id, until it waits for anything else. That saves
+ * Serves the leading reads of a serializable run with few round trips: its predictable reads, until it waits for anything else. That saves
  * calls, and shortens the time in which another write can refuse the run. Code that has waited for anything else reads its rows anew.
  *
+ * When the code makes an expected read, all reads that are expected by then are fetched with it. Their rows can predict further reads.
  * A repeated run is expected to read what the refused run did, and a first run what the patterns of its operation predict.
+ *
+ * Other calls wait for a run that has a turn, so such a run also draws its first id with its first reads.
  */
 export class ReadAhead {
   readonly #options: ReadAheadOptions;
-  readonly #leadingReads: Read<'row'>[] = [];
-  readonly #rows = new Map<string, Row | null>();
-  #argumentValues: ArgumentValues | undefined;
+  readonly #values: OperandSources;
+  readonly #leadingReads = new Map<Read, PredictableRead>();
+  /** The keys of the reads that were fetched, and the results that the code has not taken yet. */
+  readonly #fetchedKeys = new Set<string>();
+  readonly #results = new Map<string, Result>();
+  #takenCount = 0;
   #fetching: Promise<void> | undefined;
+  /** False after a read that was not expected. */
+  #isPredictable = true;
+  /** The space of the first id that the code has waited for, directly after its leading reads. */
+  #spaceOfNewId: Space | null = null;
   #readsInFlight = 0;
   #isIdleCheckScheduled = false;
   #hasEnded = false;
 
   constructor(options: ReadAheadOptions) {
     this.#options = options;
+    this.#values = new OperandSources(options.args);
   }
 
-  /** Must enclose each read of the code. Settles like `serve`, which can call `take`. */
+  /** Must enclose each read of the code. Settles like `serve`, which must get stored rows from `takeOrRead`. */
   track<T>(read: Read, serve: () => Promise<T>): Promise<T> {
-    return this.#hasEnded || !isPlainRowRead(read) ? serve() : this.#serveLeadingRead(read, serve);
+    const isFollowed = !this.#hasEnded && this.#leadingReads.size < maxLeadingReads;
+    const leading = isFollowed ? toPredictableRead(read) : null;
+    return leading === null ? serve() : this.#serveLeadingRead(leading, serve);
   }
 
-  /** Returns the stored row, or undefined if the caller must read it. */
-  take(read: Read): Row | null | undefined {
-    if (this.#rows.size === 0 || !isPlainRowRead(read)) return undefined;
-    const key = toAddressKey(read);
-    const row = this.#rows.get(key);
-    // Code that polls a row must see it change.
-    this.#rows.delete(key);
-    return row;
+  /** Returns the fetched result of a read, or else settles like `readNow`. */
+  takeOrRead(read: Read, readNow: () => Promise<Result>): Promise<Result> {
+    const key = this.#leadingReads.get(read)?.key;
+    if (key === undefined) return readNow();
+    const fetched = this.#results.get(key);
+    if (fetched !== undefined) {
+      // Code that polls a row must see it change.
+      this.#results.delete(key);
+      this.#takenCount += 1;
+      return Promise.resolve(fetched);
+    }
+
+    return readNow().then((result) => {
+      this.#values.addRows(read.space, listRows(read, result));
+      return result;
+    });
+  }
+
+  /** Notes that the code waits for the id of a new row. */
+  noteNewId(space: Space): void {
+    if (!this.#hasEnded) this.#spaceOfNewId ??= space;
   }
 
   /** Lets the patterns learn from this run. A failed run has ended early, and would mislead them. */
   noteSuccess(): void {
     const { patterns } = this.#options;
-    if (patterns === null || (patterns.isEmpty && this.#leadingReads.length < 2)) return;
-    patterns.learn(this.#collectValues(), this.#leadingReads);
+    if (patterns === null || (patterns.isEmpty && this.#leadingReads.size < 2)) return;
+    patterns.learnNewId(this.#spaceOfNewId);
+    const wasAsExpected = this.#isPredictable && this.#takenCount === this.#fetchedKeys.size;
+    if (!wasAsExpected || this.#takenCount === 0)
+      patterns.learn(this.#values, [...this.#leadingReads.values()]);
   }
 
-  async #serveLeadingRead<T>(read: Read<'row'>, serve: () => Promise<T>): Promise<T> {
-    this.#leadingReads.push(read);
+  async #serveLeadingRead<T>(leading: PredictableRead, serve: () => Promise<T>): Promise<T> {
+    this.#leadingReads.set(leading.read, leading);
     this.#readsInFlight += 1;
     try {
-      this.#fetching ??= this.#fetch(read);
+      if (this.#isPredictable && !this.#fetchedKeys.has(leading.key)) this.#fetchIfExpected(leading.key);
       await this.#fetching;
       return await serve();
     } finally {
@@ -83,36 +117,59 @@ export class ReadAhead {
     this.#isIdleCheckScheduled = false;
     if (this.#readsInFlight > 0) return;
     this.#hasEnded = true;
-    this.#rows.clear();
+    this.#results.clear();
+  }
+
+  #fetchIfExpected(wantedKey: string): void {
+    const reads = new Map<string, Read>();
+    let cost = 0;
+    for (const { example, operands, key } of this.#listExpectedReads()) {
+      if (this.#fetchedKeys.has(key) || reads.has(key)) continue;
+      cost += readCosts[example.read.kind];
+      if (cost > maxCostPerFetch) break;
+      const read = buildRead(example, operands);
+      if (read !== null) reads.set(key, read);
+    }
+    this.#isPredictable = reads.has(wantedKey);
+    if (!this.#isPredictable) return;
+
+    for (const key of reads.keys()) this.#fetchedKeys.add(key);
+    this.#fetching = this.#fetch(reads, this.#fetching);
   }
 
   /** Rejects only if the wait for a turn does. */
-  async #fetch(firstRead: Read<'row'>): Promise<void> {
-    const { log, readRow } = this.#options;
-    const reads = new Map<string, Read<'row'>>();
-    for (const row of this.#listExpectedRows().slice(0, maxRows))
-      reads.set(toAddressKey(row), createRowRead(row.space, row.id, repeatableMode));
-    if (reads.size < 2 || !reads.has(toAddressKey(firstRead))) return;
-
-    // A row that was read before its turn would be outdated.
-    for (const read of reads.values()) await log.before(read);
-    const reading = Array.from(reads, async ([key, read]) => this.#rows.set(key, await readRow(read)));
-    await Promise.allSettled(reading);
-  }
-
-  #listExpectedRows(): readonly RowAddress[] {
-    const { log, patterns } = this.#options;
-    const refusedRows: RowAddress[] = [];
-    for (const { read } of log.refusedReads ?? []) {
-      if (!isPlainRowRead(read)) break;
-      refusedRows.push(read);
+  async #fetch(reads: ReadonlyMap<string, Read>, earlierFetch: Promise<void> | undefined): Promise<void> {
+    const { log, patterns, readStored, drawId } = this.#options;
+    await earlierFetch;
+    let hasTurn = false;
+    for (const read of reads.values()) {
+      const turn = log.before(read);
+      if (turn === undefined) continue;
+      // A row that was read before its turn would be outdated.
+      await turn;
+      hasTurn = true;
     }
-    if (refusedRows.length > 0 || patterns === null || patterns.isEmpty) return refusedRows;
-    return patterns.predict(this.#collectValues());
+    const spaceOfNewId = patterns?.predictNewId() ?? null;
+    if (hasTurn && earlierFetch === undefined && spaceOfNewId !== null) drawId(spaceOfNewId);
+
+    const outcomes = await Promise.allSettled(Array.from(reads.values(), readStored));
+    for (const [index, [key, read]] of [...reads].entries()) {
+      const outcome = outcomes[index];
+      if (outcome?.status !== 'fulfilled') continue;
+      this.#results.set(key, outcome.value);
+      this.#values.addRows(read.space, listRows(read, outcome.value));
+    }
   }
 
-  #collectValues(): ArgumentValues {
-    this.#argumentValues ??= collectArgumentValues(this.#options.args);
-    return this.#argumentValues;
+  #listExpectedReads(): readonly Prediction[] {
+    const { log, patterns } = this.#options;
+    const refused: Prediction[] = [];
+    for (const { read } of log.refusedReads ?? []) {
+      const example = toPredictableRead(read);
+      if (example === null) break;
+      refused.push({ example, operands: example.operands, key: example.key });
+    }
+    if (refused.length > 0 || patterns === null) return refused;
+    return patterns.predict(this.#values);
   }
 }

@@ -2,7 +2,7 @@ import { ReadNotRepeatableError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import { listPermissionsToReveal, toReadPermission, type Permissions } from '../../model/permissions.js';
 import { readRowId, Row } from '../../model/row.js';
-import type { Space } from '../../model/space.js';
+import { hasSerialIds, type Space } from '../../model/space.js';
 import { buildDerivedKeys } from '../../protocol/reads.js';
 import { digestReadResult, parseRowsAndRecordDigests } from '../../protocol/repeated-reads.js';
 import { FieldUse, type FieldSet } from '../../query/field-use.js';
@@ -59,6 +59,8 @@ export interface TransactionOptions extends Required<StepLocator> {
   readonly readPatterns: ReadPatterns;
   readonly isSerializable: boolean;
   readonly readsOwnWrites: boolean;
+  /** True if updates leave the fields with `on_update` unchanged. */
+  readonly keepsTimes?: boolean;
   readonly start: GrowingWrite['start'];
   /** Called if code that does not see its own writes reads rows that it has written. */
   readonly onStaleRead: (space: Space) => void;
@@ -69,20 +71,6 @@ interface TransactionScope {
   readonly access: Access | null;
   readonly permissions: Permissions;
   readonly operation: StoreOperation;
-}
-
-function createReadAhead(
-  { log, args, readPatterns }: TransactionOptions,
-  { services, operation }: TransactionScope,
-): ReadAhead {
-  return new ReadAhead({
-    log,
-    args,
-    // A wrong prediction would make the code wait for a shard that it does not need.
-    patterns: services.shardedWrites ? null : readPatterns,
-    // With the copy, a row that is read twice counts once for the limit of bytes.
-    readRow: (read) => services.reader.read<'row'>(read, { ...operation }),
-  });
 }
 
 export class StoreTransaction {
@@ -102,7 +90,7 @@ export class StoreTransaction {
     const { shardedWrites, spaces } = scope.services;
     this.#options = options;
     this.#scope = scope;
-    this.#readAhead = options.isSerializable ? createReadAhead(options, scope) : null;
+    this.#readAhead = options.isSerializable ? this.#createReadAhead() : null;
     this.#pending = new PendingSteps(spaces);
     this.drawRandomId = shardedWrites?.createIdDrawer(this.#placement) ?? ((_space, draw) => draw());
     this.#dryRuns = new DryRuns(this.#pending, {
@@ -111,6 +99,20 @@ export class StoreTransaction {
       presetOf: (field) => scope.access?.getPreset(field, field.graphqlName) ?? null,
       drawRandomId: this.drawRandomId,
       onFailure: (error) => this.fail(error),
+    });
+  }
+
+  #createReadAhead(): ReadAhead {
+    const { log, args, readPatterns } = this.#options;
+    const { services, operation } = this.#scope;
+    return new ReadAhead({
+      log,
+      args,
+      // A wrong prediction would make the code wait for a shard that it does not need.
+      patterns: services.shardedWrites ? null : readPatterns,
+      // With the copy, a row that is read twice counts once for the limit of bytes.
+      readStored: (read) => services.reader.read(read, { ...operation }),
+      drawId: (space) => this.#dryRuns.newIds.drawEarly(space),
     });
   }
 
@@ -150,8 +152,12 @@ export class StoreTransaction {
     const step = this.#pending.at(index);
     const isUpsert = isUpsertBySecondaryKey(step);
     const foundId = isUpsert ? await this.#findUpsertedRow(step, index) : null;
-    if (foundId !== null) newIds.cancel(index);
-    else if (newIds.findId(step) === null) await this.#dryRuns.drawIds();
+    if (foundId !== null) {
+      newIds.cancel(index);
+    } else if (newIds.findId(step) === null) {
+      if (hasSerialIds(step.space)) this.#readAhead?.noteNewId(step.space);
+      await this.#dryRuns.drawIds();
+    }
 
     const id = foundId ?? newIds.findId(this.#pending.at(index));
     if (isUpsert && id !== null) this.#pending.noteRow(index, id);
@@ -246,7 +252,7 @@ export class StoreTransaction {
     const { space, id, rule = everyRow } = read;
     const choice = this.#pending.chooseForRow(space, id, stepCount);
     if (choice === null && !this.#pending.canChangeRelatedRows(read, stepCount))
-      return this.#logIfSerializable({ read, stepCount }, await this.#readStoredRow(read));
+      return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
 
     if (choice !== null && rule === everyRow) return this.#readInDryRun({ read, stepCount }, () => choice);
 
@@ -299,17 +305,12 @@ export class StoreTransaction {
     return rows.filter((row) => row !== null);
   }
 
-  #readStoredRow(read: Read<'row'>): Promise<Row | null> {
-    const row = this.#readAhead?.take(read);
-    return row === undefined ? this.#readStored(read) : Promise.resolve(row);
-  }
-
-  #readStored<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]> {
+  #readStored<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
+  #readStored(read: Read): Promise<ReadResults[ReadKind]> {
     const { services, operation } = this.#scope;
-    return services.reader.read<Kind>(
-      this.#options.isSerializable ? { ...read, mode: repeatableMode } : read,
-      operation,
-    );
+    const sent = this.#options.isSerializable ? { ...read, mode: repeatableMode } : read;
+    const readNow = () => services.reader.read(sent, operation);
+    return this.#readAhead?.takeOrRead(read, readNow) ?? readNow();
   }
 
   #logIfSerializable<Result extends ReadResults['row' | 'page' | 'count']>(
@@ -378,13 +379,14 @@ export class StoreTransaction {
 
   #sendDryRun({ hasAllSteps, ...parts }: DryRun) {
     const { services, access, permissions, operation } = this.#scope;
-    const { spaces, inputAt, onRefusal } = this.#options;
+    const { spaces, inputAt, onRefusal, keepsTimes = false } = this.#options;
     const write: DryRunWrite = {
       mode: 'dryRun',
       ...parts,
       origin: { kind: 'operation', name: '', args: {}, hasFailed: false },
       spaces,
       inputAt,
+      keepsTimes,
       ...(hasAllSteps && { onRefusal }),
       bucket: services.shardedWrites?.chooseBucket(this.#placement),
     };

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { asObject } from '../../../../src/base/json.js';
 import { OperationError } from '../../../../src/extensions/api.js';
+import { NewIds } from '../../../../src/records/store/transaction/new-ids.js';
 import { Replays } from '../../../../src/records/store/transaction/replays.js';
 import { ClusterUnavailableError } from '../../../../src/replicaset/errors.js';
 import { Router } from '../../../../src/replicaset/router.js';
@@ -83,6 +84,19 @@ const countView: Script<'notes'> = async ({ notes }) => {
   return (await notes.get(id))?.['views'];
 };
 
+/** Reads the note with the id of each of the reader's clubs. Removes one just before its read. */
+const countNotesOfClubs =
+  (removedId?: number): Script<SpaceName> =>
+  async ({ notes, memberships }) => {
+    let count = 0;
+    for (const membership of await memberships.find({ filter: { login: { eq: 'reader' } } })) {
+      const id = Number(membership['clubId']);
+      if (id === removedId) await notes.remove(id);
+      if ((await notes.get(id)) !== null) count += 1;
+    }
+    return count;
+  };
+
 describe('custom code', alsoOnTarantool2, () => {
   const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces, read_own_writes: true }) });
   let gateway: GatewayWithTokens;
@@ -144,16 +158,17 @@ describe('custom code', alsoOnTarantool2, () => {
     expect(await run((db) => db.notes.find({ filter: { search: 'zebra' } }))).toEqual([seen]);
   });
 
+  async function callWithIds(ids: readonly number[], script: Script<SpaceName>): Promise<unknown> {
+    const { data } = await ann.post(
+      `mutation { withIds(ids: [${ids.join()}], script: "${registerScript(script)}") }`,
+    );
+    return data?.['withIds'];
+  }
+
   test('reads ahead the rows that its arguments name, but anew after a wait for anything else', async () => {
     const ids = [await addNote('a'), await addNote('b'), await addNote('c')];
-    const call = async (script: Script<'notes'>) => {
-      const { data } = await ann.post(
-        `mutation { withIds(ids: [${ids.join()}], script: "${registerScript(script)}") }`,
-      );
-      return data?.['withIds'];
-    };
     const readTexts = (between?: () => Promise<unknown>) =>
-      call(async ({ notes }) => {
+      callWithIds(ids, async ({ notes }) => {
         const texts = [];
         for (const id of ids) {
           texts.push((await notes.get(id))?.['text']);
@@ -177,6 +192,40 @@ describe('custom code', alsoOnTarantool2, () => {
       return change;
     });
     expect([texts, waitCount]).toEqual([['a', 'b', 'c', 'new'], ids.length]);
+  });
+
+  test('reads ahead the rows to which a found row refers, and still shows the writes to them', async () => {
+    const ids = [await addNote('x'), await addNote('y'), await addNote('z')];
+    await run(async ({ clubs, memberships }) => {
+      for (const id of ids) await memberships.add({ clubId: await clubs.add({ id }), login: 'reader' });
+    });
+    for (let round = 0; round < 6; round += 1) await callWithIds([], countNotesOfClubs());
+
+    using read = vi.spyOn(Router.prototype, 'read');
+    expect(await callWithIds([], countNotesOfClubs())).toBe(3);
+    expect(read.mock.calls.filter(([, [request]]) => 'ids' in asObject(request))).toHaveLength(1);
+    expect(await callWithIds([], countNotesOfClubs(ids[1]))).toBe(2);
+  });
+
+  test('gives the calls on a hot row their new ids in the order of their commits', async () => {
+    const [counterId, otherId] = [await addNote('hot'), await addNote('other')];
+    const addNumbered = () =>
+      callWithIds([counterId, otherId], async ({ notes }) => {
+        const views = Number((await notes.get(counterId))?.['views']);
+        await notes.get(otherId);
+        await notes.update(counterId, { views: views + 1 });
+        return notes.add({ text: 'numbered', views });
+      });
+    for (let round = 0; round < 5; round += 1) await addNumbered();
+    using drawEarly = vi.spyOn(NewIds.prototype, 'drawEarly');
+    await Promise.all(listNumbers(20).map(addNumbered));
+
+    expect(drawEarly).toHaveBeenCalled();
+    const numbers = await run(async ({ notes }) => {
+      const rows = await notes.find({ filter: { text: { eq: 'numbered' } }, orderBy: 'id' });
+      return rows.map(({ views }) => views);
+    });
+    expect(numbers).toEqual(Array.from({ length: 25 }, (_, index) => index));
   });
 
   const readTraces = () =>

@@ -12,6 +12,9 @@ import { books, rowCount, useRebuiltProject } from './rebuilt-project.js';
 
 const ids = Array.from({ length: rowCount }, (_, index) => String(index + 1));
 
+const withSizes = (values: readonly string[]) =>
+  books({ code: { index: true }, size: { values, ordered: true } }, 'text:any? size:string?');
+
 describe('across the swap of a rebuild', needs('Tarantool 3'), () => {
   const project = useRebuiltProject({ names: ['a1'] });
   const { beginRelease, lua, readId, release, send } = project;
@@ -39,7 +42,7 @@ describe('across the swap of a rebuild', needs('Tarantool 3'), () => {
     expect(nextPage).toEqual({ books: { nodes: [{ id: '3' }] } });
   });
 
-  test('the command export continues too', async () => {
+  test('the command export continues too, and does not hold up the release', async () => {
     const environment = { ...process.env, CLUSTER_CONFIG: project.cluster().definition.path };
     const command = spawn(process.execPath, [bundledProgram, 'export', 'books'], { env: environment });
     onTestFinished(() => void command.kill('SIGKILL'));
@@ -48,14 +51,25 @@ describe('across the swap of a rebuild', needs('Tarantool 3'), () => {
     await once(command.stdout, 'readable');
 
     const formerId = await readId();
-    const { complete } = await beginRelease(books({ code: { index: true } }, 'text:any?'));
-    const completed = complete();
-    await waitFor('the space is replaced', async () => (await readId()) !== formerId, patience);
+    const { complete } = await beginRelease(
+      books({ title: { index: true }, code: { index: true } }, 'text:any?'),
+    );
+    expect(await complete()).not.toContain('Waiting for the end of a command');
+    expect(await readId()).not.toBe(formerId);
 
     const [, ...lines] = (await text(command.stdout)).trimEnd().split('\r\n');
     expect(lines.map((line) => line.split(',')[0])).toEqual(ids);
     expect(await exited).toEqual([0, null]);
-    await completed;
+  });
+
+  test('an export that sorts by an ordered enum ends if a release changes that order', async () => {
+    await release(withSizes(['S', 'L']));
+    const response = await fetch(
+      new URL('/export/books.csv?order-by={"field":"SIZE"}', project.gateway().url),
+    );
+    expect(response.status).toBe(200);
+    await release(withSizes(['L', 'S']));
+    await expect(response.text()).rejects.toThrow('terminated');
   });
 
   test('64 clients increment one row exactly, and a live query shows the result', async () => {

@@ -1,10 +1,11 @@
 // @module-tag before-release: in the gate, the generated lives and chaos kill the leader in each phase of a rebuild.
 import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { WallClocks } from '../../../../tools/testkit/wall-clocks.js';
 import { needs } from '../../../support/needs.js';
 import { waitForLinks } from '../../../support/replication.js';
 import { patience } from '../project.js';
-import { books, useRebuiltProject } from './rebuilt-project.js';
+import { books, rowCount, useRebuiltProject } from './rebuilt-project.js';
 
 /** Adds a value to the first row of the copy alone, which a new copy would lack. */
 const markCopy = `box.space['records.rebuild']:update(1, {{'=', 'code', 'marked'}})`;
@@ -76,5 +77,30 @@ describe('a rebuild on three nodes', needs('Tarantool 3'), () => {
     const { output } = await plan(books({ code: { index: true } }));
     expect(output).toContain('a node is older than version 0.8; upgrade it first');
     expect(output).toMatch(/build the index code +writes wait/);
+  });
+});
+
+describe('a rebuild on nodes with wrong clocks', needs('Tarantool 3', 'faketime'), () => {
+  const { beginRelease, cluster, lua, readRows, send } = useRebuiltProject({ hasOwnClocks: true });
+
+  async function setLeaderClock(aheadSeconds: number): Promise<void> {
+    new WallClocks(cluster().directory).set(await cluster().waitForLeader(), aheadSeconds);
+    await waitFor('the clock has stepped', async () => {
+      const leadSeconds = Number(await lua(`return require('clock').time()`)) - Date.now() / 1000;
+      return Math.abs(leadSeconds - aheadSeconds) < 60;
+    });
+  }
+
+  test.each([
+    { field: 'title', aheadSeconds: 86_400 },
+    { field: 'pages', aheadSeconds: -86_400 },
+  ])('continues if the clock of the leader steps by $aheadSeconds s', async ({ field, aheadSeconds }) => {
+    const { complete } = await beginRelease(books({ [field]: { index: true } }));
+    await setLeaderClock(aheadSeconds);
+    await send(`mutation { updateBook(input: { id: 1, code: "${field}" }) { bookmark } }`);
+    const rows = await readRows();
+    await complete();
+    expect(await readRows()).toBe(rows);
+    expect(await lua('return box.space.books.index[...]:len()', field)).toBe(rowCount);
   });
 });

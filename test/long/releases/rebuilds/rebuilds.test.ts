@@ -37,7 +37,9 @@ describe('a rebuild', needs('Tarantool 3'), () => {
       `box.session.su('other', box.atomic, function() box.space.books:delete(2) box.space.books:delete(2400) end)`,
     );
     await lua('box.begin() box.space.books:delete(3) box.rollback()');
-    expect((await command('check')).output).toMatch(/a1 is rebuilding books: \d\d? %/);
+    const { output: findings } = await command('check');
+    expect(findings).toMatch(/a1 is rebuilding books: \d\d? %/);
+    expect(findings).toMatch(/ok +release +the nodes are preparing a release/);
     const readBookkeeping = () =>
       lua(`local words = require('records.catalog.word_indexes').all().books[1]
         return {words.space.id, words.name, require('records.changes.recorder').last_number('books')}`);
@@ -64,11 +66,11 @@ describe('a rebuild', needs('Tarantool 3'), () => {
   test('lets clients write duplicates of a new unique key, and reports them', async () => {
     const { resume } = await beginRelease(books({ pages: { unique: true } }));
     await lua(
-      `box.atomic(function() for id = 5, 150 do box.space.books:update(id, {{'=', 'pages', 1}}) end end)`,
+      `box.atomic(function() for id = 1001, 1300 do box.space.books:update(id, {{'=', 'pages', 9000 + id % 20}}) end end)`,
     );
     const rows = await readRows();
 
-    expect((await resume()).output).toContain('pages is unique, but');
+    expect((await resume()).output).toMatch(/pages is unique, but .* \(21 groups in all\)$/m);
 
     expect(await readRows()).toBe(rows);
     expect(await lua(`return box.space._schema:count('records_failed_builds')`)).toBe(0);
@@ -90,6 +92,24 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     await release(books({ code: { unique: true } }, 'note:boolean?'));
     await update('id: 1, note: true, pages: 1');
     expect(await readId()).not.toBe(formerId);
+  });
+
+  test('ends with a snapshot if it is large, so that a restart does not repeat it', async () => {
+    const checkpoint = `require('records.rebuild.checkpoint')`;
+    const minRows = await lua(`return ${checkpoint}.MIN_ROWS`);
+    await lua(`${checkpoint}.MIN_ROWS = 1`);
+    const { complete } = await beginRelease(books({ code: { unique: true }, pages: { index: true } }));
+    await waitFor('the node has noticed the copy', () => lua(`return ${checkpoint}.is_due()`), patience);
+    await lua(`${checkpoint}.MIN_ROWS = ...`, minRows);
+    const lastCopiedAt = await lua(
+      `return box.info.signature + box.space.books:len() - box.space[...]:len()`,
+      copyName,
+    );
+
+    await complete();
+
+    const snapshotAt = await lua('return table.remove(box.info.gc().checkpoints).signature');
+    expect(snapshotAt).toBeGreaterThan(Number(lastCopiedAt));
   });
 
   test('does not fail a write that has waited since before the swap', async () => {

@@ -271,6 +271,14 @@ describe('the check of the release', () => {
     ]);
   });
 
+  test('accepts the former declaration of gateways for as long as a node prepares a release', () => {
+    const called = {
+      [first]: declaring({ ofGateways: ['b'], isPreparing: true }),
+      [third]: declaring({ ofGateways: ['b'] }),
+    };
+    expect(problemsOf(facts(called))).toEqual([]);
+  });
+
   test('only warns of another version of the package', () => {
     expect(problemsOf(facts({ [first]: { status: { packageVersion: '0.5.1' } } }))).toEqual([
       expect.stringMatching(/^release: warning: the packages differ: 0.5.1 on instance001; 0.5.0 on /),

@@ -20,6 +20,7 @@ local FIELD_KEYS = {
     name = 'any', on_remove = 'string', on_update = 'any', pattern = 'string', permission = 'string', read = 'any',
     references = 'string', renamed_from = 'string', same = 'list', transitions = 'any', trim = 'boolean', type = 'any',
     unique = 'boolean', values = 'list', write = 'any', inverse_row = 'string', tree = 'boolean', scale = 'number',
+    ordered = 'boolean',
 }
 local SERIAL_KEYS = {description = 'string', generated = 'boolean', name = 'any', renamed_from = 'string', type = 'any'}
 local PRIMARY_KEY_KEYS = {
@@ -263,6 +264,7 @@ function declared_field.parse(given, place, report)
     report(path .. '.multiline', given.multiline and given.type ~= 'string' and 'is for strings only')
     report(path .. '.trim', given.trim ~= nil and given.type ~= 'string' and 'is for strings only')
     report(path .. '.scale', given.scale and problem_with_scale(given))
+    report(path .. '.ordered', given.ordered and given.values == nil and 'is for a field with values only')
     report(path .. '.lowercase', given.lowercase and problem_with_lowercase(field, space))
     report(path .. '.pattern', given.pattern and problem_with_pattern(field, given.pattern))
     report(path .. '.collation', field.collation and problem_with_collation(field))

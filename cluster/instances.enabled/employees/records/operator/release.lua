@@ -4,6 +4,7 @@
 local agreement = require('records.schema.agreement')
 local alterations = require('records.schema.alterations')
 local binding = require('records.catalog.binding')
+local checkpoint = require('records.rebuild.checkpoint')
 local entries = require('records.declaration.entries')
 local expiry_plan = require('records.operator.expiry_plan')
 local failures = require('records.rebuild.failures')
@@ -12,6 +13,7 @@ local layout = require('records.catalog.layout')
 local make_plan = require('records.operator.plan')
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
+local preparation = require('records.schema.preparation')
 local problems = require('records.declaration.problems')
 local rebuild = require('records.rebuild.rebuild')
 local rebuild_progress = require('records.rebuild.progress')
@@ -22,7 +24,6 @@ local spaces = require('records.catalog.spaces')
 local steps = require('records.operator.steps')
 local stored = require('records.releases.stored')
 local value_pages = require('records.storage.value_pages')
-local word_backlog = require('records.storage.word_backlog')
 
 local TIMEOUT_SECONDS = 20
 
@@ -108,12 +109,6 @@ local function list_obstacles()
     return problems.texts(obstacles)
 end
 
--- True if the leader has made all additions to the schema that it can make. The full-text indexes must be filled too, because gateways
--- begin to search as soon as they have the new declaration.
-local function is_ensured()
-    return schema.is_ensured() and not word_backlog.is_filling()
-end
-
 -- Returns how far this leader has applied its file. src/admin/steps/step-results.ts describes the keys.
 release.progress = steps.on_leader(function()
     local running_rebuild = rebuild_progress.report()
@@ -122,10 +117,10 @@ release.progress = steps.on_leader(function()
         agreement.condition:signal()
     end
     -- A command ignores the steps until `is_ensured`, and each change of the schema would make this list rebuild all catalogs.
-    local waiting_expiries = is_ensured() and expiry_plan.list_waiting() or {}
+    local waiting_expiries = preparation.is_done() and expiry_plan.list_waiting() or {}
     return {
         hash = own_file.hash,
-        is_ensured = is_ensured(),
+        is_ensured = preparation.is_done(),
         is_changing = schema.is_changing(),
         stage = agreement.stage(),
         remaining = fun.chain(schema.remaining(), waiting_expiries):totable(),
@@ -134,6 +129,7 @@ release.progress = steps.on_leader(function()
         position = get_wal_position(),
         processed_rows = row_progress.get(),
         rebuild = running_rebuild,
+        is_snapshot_due = checkpoint.is_due(),
     }
 end)
 
@@ -175,7 +171,7 @@ end)
 
 -- Waits until the declared spaces are ready, and returns the WAL position of this leader. `employee-gateway/testing` calls it.
 release.wait_for_schema = steps.on_leader(function()
-    steps.wait_until(is_ensured, TIMEOUT_SECONDS, 'changing the spaces takes more than %d s')
+    steps.wait_until(preparation.is_done, TIMEOUT_SECONDS, 'changing the spaces takes more than %d s')
 
     local obstacles = list_obstacles()
     if #obstacles > 0 then

@@ -183,7 +183,7 @@ local function compile_term(term, field, space)
     return function() return constant end
 end
 
--- The result is null if any operand is null.
+-- The result is null if any operand is null, or a divisor is 0.
 local function define_arithmetic(field, definition, space)
     local scope = space.catalog
     set_type(field, definition.type)
@@ -199,6 +199,8 @@ local function define_arithmetic(field, definition, space)
             local value = terms[i](row)
             if rawequal(result, nil) or rawequal(value, nil) then
                 return nil
+            elseif definition.kind == 'divide' and value == 0 then
+                return nil
             end
             result = arithmetic.apply(field, definition.kind, result, value) or arithmetic.refuse(space, field, row)
         end
@@ -209,5 +211,34 @@ end
 derivations.add = define_arithmetic
 derivations.subtract = define_arithmetic
 derivations.multiply = define_arithmetic
+derivations.divide = define_arithmetic
+
+-- A decimal with at most `scale` decimal places.
+function derivations.round(field, definition, space)
+    local operand = find_operand(space, definition.field)
+    set_type(field, definition.type)
+    function field.derivation.compute(row)
+        local value = row_values.read_number(space, operand, row)
+        if rawequal(value, nil) then
+            return nil
+        end
+        return arithmetic.round(value, definition.scale)
+    end
+end
+
+-- The position of a string in a list, from 1. Null if the list lacks the string.
+function derivations.rank(field, definition, space)
+    local scope = space.catalog
+    local operand = find_operand(space, definition.field)
+    set_type(field, definition.type)
+    local ranks = {}
+    for rank, value in ipairs(definition.values) do
+        ranks[value] = rank
+    end
+    function field.derivation.compute(row)
+        scope.meter:pause()
+        return ranks[row_values.read_valid(space, operand, row)]
+    end
+end
 
 return derivations

@@ -6,7 +6,9 @@ local validation = require('records.values.validation')
 
 local derived_fields = {}
 
-local DEFINITION_KEYS = validation.set({'space', 'name', 'kind', 'type', 'field', 'relation', 'take', 'rule', 'keys', 'collation', 'terms'})
+local DEFINITION_KEYS = validation.set({
+    'space', 'name', 'kind', 'type', 'field', 'relation', 'take', 'rule', 'keys', 'collation', 'terms', 'scale', 'values',
+})
 
 ---@class DerivedScope
 ---@field catalog table

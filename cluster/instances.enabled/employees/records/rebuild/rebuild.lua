@@ -7,7 +7,8 @@
 --   canceled   A pass has not ordered the same changes, or the copy can have missed a write. The copy is dropped.
 --   failed     The copy is dropped, and the changes are refused until the next release (failures.lua).
 --
--- The copy and its state are replicated, so the next leader continues. There is one copy at a time.
+-- The copy and its state are replicated, so the next leader continues. There is one copy at a time. When a large copy is
+-- swapped or dropped, each node writes a snapshot (checkpoint.lua).
 local buckets = require('records.catalog.buckets')
 local copier = require('records.rebuild.copier')
 local copy = require('records.rebuild.copy')

@@ -17,15 +17,20 @@ local MAX_VERSION_BYTES = 40
 -- Only gateways of this version send a hash without a version.
 local UNREPORTED_VERSION = '0.5.0'
 
--- {hash of a declaration -> {called_at, outline}}. All gateways with the same declaration share one entry.
+-- {hash of a declaration -> {called_at, outline}}. All gateways with the same declaration share one entry, as do commands such as `export`.
+-- An entry of this table or the next also has `command_polled_at` and `gateway_polled_at`, after such a poll.
 local callers = {}
 -- {variant -> {hash, called_at}} of the polls of gateways since version 0.8.0.
 local variant_callers = {}
 -- {version and host -> {host, version, called_at}} of the gateways with another version than this node.
 local other_version_callers = {}
 
+local function is_recent(time)
+    return time ~= nil and fiber.clock() < time + QUIET_SECONDS
+end
+
 local function has_called_recently(caller)
-    return fiber.clock() < caller.called_at + QUIET_SECONDS
+    return is_recent(caller.called_at)
 end
 
 local function evict_oldest_if_full(entries)
@@ -94,11 +99,22 @@ end
 local function note_variant(variant, hash)
     if variant_callers[variant] == nil then
         evict_oldest_if_full(variant_callers)
+        variant_callers[variant] = {}
     end
-    variant_callers[variant] = {hash = hash, called_at = fiber.clock()}
+    local caller = variant_callers[variant]
+    caller.hash, caller.called_at = hash, fiber.clock()
 end
 
--- Records a status poll, whose optional argument is {hash, variant, version, outline}. Returns true if the next poll needs the outline.
+local function note_kind_of_caller(caller, poll)
+    if poll.is_command == true then
+        caller.command_polled_at = fiber.clock()
+    else
+        caller.gateway_polled_at = fiber.clock()
+    end
+end
+
+-- Records a status poll, whose optional argument is {hash, variant, version, outline, is_command}. Returns true if the next poll needs
+-- the outline.
 function gateways.note_poll(poll)
     if type(poll) ~= 'table' then
         return false
@@ -110,8 +126,10 @@ function gateways.note_poll(poll)
     end
     if type(poll.variant) == 'string' then
         note_variant(poll.variant, poll.hash)
+        note_kind_of_caller(variant_callers[poll.variant], poll)
     end
     local outline = gateways.note_call(tostring(poll.hash), poll.outline)
+    note_kind_of_caller(callers[tostring(poll.hash)], poll)
     return outline == nil and poll.hash ~= own_file.hash and not stored.has(poll.hash)
 end
 
@@ -131,6 +149,21 @@ function gateways.others()
     end
     table.sort(hashes)
     return hashes
+end
+
+-- Returns the hashes and variants that only commands use now, or nil if there are none. A command keeps its declaration until it ends.
+---@return string[]?
+function gateways.of_commands()
+    local names
+    for _, entries in ipairs({callers, variant_callers}) do
+        for name, caller in pairs(entries) do
+            if is_recent(caller.command_polled_at) and not is_recent(caller.gateway_polled_at) then
+                names = names or {}
+                table.insert(names, name)
+            end
+        end
+    end
+    return names
 end
 
 -- True if a gateway with the declaration of this node has polled it recently.

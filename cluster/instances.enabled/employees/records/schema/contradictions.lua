@@ -15,6 +15,8 @@ local values = require('records.values.values')
 local contradictions = {}
 
 local MAX_GROUPS = 5
+-- Leaves room for the rest of a message, which declaration/problems.lua would otherwise cut off.
+local MAX_GROUPS_BYTES = 250
 
 local function name_rows(space, rows, count)
     local ids = {}
@@ -164,6 +166,9 @@ function contradictions.in_unique(space, fields, index)
         pace()
     end
     end_group()
+    while #named > 1 and #table.concat(named) > MAX_GROUPS_BYTES do
+        table.remove(named)
+    end
     named[1] = named[1] and ('%s is unique, but %s have equal values'):format(indexes.names_of(fields, ' with '), named[1])
     return named[1] and table.concat(named, '; so do ') .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
 end

@@ -5,6 +5,7 @@ local binding = require('records.catalog.binding')
 local formats = require('records.catalog.formats')
 local garbage = require('records.storage.garbage')
 local msgpack = require('msgpack')
+local row_progress = require('records.storage.row_progress')
 local types = require('records.values.types')
 local values = require('records.values.values')
 
@@ -97,6 +98,7 @@ function value_pages.read(request)
         end
 
         row_count = row_count + 1
+        row_progress.add(1)
         if row_count == MAX_ROWS or bytes >= MAX_BYTES then
             page.next = encode_cursor(key_fields, row)
             break

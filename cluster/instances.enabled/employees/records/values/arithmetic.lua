@@ -16,6 +16,7 @@ local OPERATORS = {
     add = function(a, b) return a + b end,
     subtract = function(a, b) return a - b end,
     multiply = function(a, b) return a * b end,
+    divide = function(a, b) return a / b end,
 }
 
 local function to_decimal(value)
@@ -75,9 +76,21 @@ function APPLY.float(operator, a, b)
 end
 
 --- Returns the result of an operation as a value of the type of `field`. Returns nil if that type cannot have the result.
----@param operation 'add'|'subtract'|'multiply'
+---@param operation 'add'|'subtract'|'multiply'|'divide' The result of a division is no integer.
 function arithmetic.apply(field, operation, a, b)
     return (APPLY[field.type.number_kind](OPERATORS[operation], a, b))
+end
+
+--- Rounds a number half away from zero, and returns a decimal.
+---@param scale integer
+function arithmetic.round(value, scale)
+    local exact = to_decimal(value)
+    if decimal.scale(exact) <= scale then
+        return exact
+    end
+    local rounded = decimal.round(exact, scale)
+    -- A small negative number would become -0.
+    return rounded == 0 and decimal.abs(rounded) or rounded
 end
 
 --- Raises the reply for a row whose derived field has no result. The caller must be allowed to see that row.

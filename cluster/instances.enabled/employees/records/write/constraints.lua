@@ -132,13 +132,26 @@ function constraints.check_references(space, row, previous, known, guard)
     return rejection
 end
 
--- Returns one rejection for all duplicates, and for a value that an index cannot have; or nil.
-function constraints.check_indexes(space, row, previous, guard)
+-- True if a key has a new reference to a row that is hidden from the caller. check_references() then rejects the row, and a duplicate
+-- in that key must not be reported: it would reveal a child of the hidden row.
+function constraints.refers_to_hidden_row(space, key_fields, row, previous, write)
+    for _, field in ipairs(write.guard and key_fields or NONE) do
+        local is_checked = field.references ~= nil and is_new_reference(field, row, previous)
+        if is_checked and is_dangling(space, field, row, write.known, write.guard) then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns one rejection for all duplicates, and for a value that an index cannot have; or nil. `write` is nil without rules.
+function constraints.check_indexes(space, row, previous, write)
+    local guard = write and write.guard
     local obstacle = time_hints.obstacle(space, row)
     local rejection = obstacle and rejections.invalid(obstacle)
     for _, unique in ipairs(space.unique_keys) do
         local other = constraints.find_duplicate(space, unique, row, previous)
-        if other ~= nil then
+        if other ~= nil and not (guard and constraints.refers_to_hidden_row(space, unique.fields, row, previous, write)) then
             local duplicate = rejections.of_row(space, '_EXISTS', {field = unique.name})
             if guard == nil or guard:shows_other(space.name, other) then
                 duplicate.id = wire.id(space.key, other)
@@ -151,7 +164,7 @@ end
 
 -- Makes both checks, and tests the declared constraints. `write` is the state of the row's write, with `known` and `guard`.
 function constraints.check(space, row, previous, write)
-    local duplicate = constraints.check_indexes(space, row, previous, write.guard)
+    local duplicate = constraints.check_indexes(space, row, previous, write)
     local missing
     if row_constraints.can_change(space.reference_fields, previous, write) then
         missing = constraints.check_references(space, row, previous, write.known, write.guard)

@@ -99,11 +99,13 @@ local function plan_removal(space, rows, spent)
 end
 
 -- Returns the constraint that forbids the change, or nil if the reference was cleared.
-local function clear_reference(space, planned_row, field, authors_of_write)
+local function clear_reference(space, planned_row, field, removal)
     -- The row is read again, because another of its references can have been cleared since it was planned.
     local row = indexes.get(space.name, space.key_definition:extract_key(planned_row))
-    local changes = stamps.advance(space, row, {[field.number] = box.NULL})
-    changes = authors.stamp(space, changes, authors_of_write)
+    local changes = {[field.number] = box.NULL}
+    if not removal.keeps_times then
+        changes = authors.stamp(space, stamps.advance(space, row, changes), removal.authors)
+    end
     local changed = spaces.change(row, changes)
     local obstacle = row_constraints.find_obstacle_to_clearing(space, changed, row)
     if obstacle == nil then
@@ -152,8 +154,8 @@ end
 -- Removes or updates all dependents of `rows`, but does not remove `rows` themselves. Returns the removed dependents for
 -- find_used(), or nil and a rejection. `progress.spent` adds up the dependents of all steps of a write. Raises the errors of
 -- triggers.
----@param authors_of_write Authors|nil
-function dependents.release(space, rows, progress, authors_of_write)
+---@param removal {authors: Authors?, keeps_times: boolean?}
+function dependents.release(space, rows, progress, removal)
     progress.spent = progress.spent or {rows = 0, bytes = 0}
     local plan = plan_removal(space, rows, progress.spent)
     if progress.spent.rows > MAX_ROWS then
@@ -165,7 +167,7 @@ function dependents.release(space, rows, progress, authors_of_write)
     for _, change in ipairs(plan.set_null) do
         yield_points.pass()
         if not is_marked_removed(plan, change.space, change.row) then
-            local obstacle = clear_reference(change.space, change.row, change.field, authors_of_write)
+            local obstacle = clear_reference(change.space, change.row, change.field, removal)
             if obstacle ~= nil then
                 local details = {space = change.space.declared_name, constraint = obstacle.name, place = change.place}
                 details.id = wire.id(space.key, rows[change.place + 1])

@@ -11,6 +11,7 @@
 -- A rule can have relations: conditions on related rows. They are evaluated before the first change, so that writing one row of a list
 -- cannot permit the next row. A meter (read/meters.lua) caches their results, and limits the number of related rows that are read.
 local buckets = require('records.catalog.buckets')
+local children = require('records.write.children')
 local constraints = require('records.write.constraints')
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
@@ -283,10 +284,14 @@ local function register_rule(shared, space, given_filter)
     return rule
 end
 
+local function find_read_filter(declared, read_filters)
+    return read_filters[declared.declared_name] or read_filters[declared.renamed_from]
+end
+
 -- Adds the read rule of a space to `shared`, once. Refuses the request if the space has rules, but is not in `read_filters`.
 local function register_read_rule(shared, catalog, space_name, read_filters)
     local declared = catalog.declared[space_name] or {}
-    local given_filter = read_filters[declared.declared_name] or read_filters[declared.renamed_from]
+    local given_filter = find_read_filter(declared, read_filters)
     filter.require_access(declared, given_filter)
     if given_filter == nil or shared.read_rules[space_name] ~= nil then
         return
@@ -296,6 +301,19 @@ local function register_read_rule(shared, catalog, space_name, read_filters)
     local is_on_this_shard = declared.sharding_key ~= nil or buckets.is_home()
     if is_on_this_shard then
         shared.read_rules[space_name] = register_rule(shared, catalog:find_stored(space_name), given_filter)
+    end
+end
+
+-- Adds the read rule for a reference that a child takes from its parent. A gateway before 0.8.0 does not send that rule. Its write
+-- must still succeed if the parent's value is null, so any other value counts as missing.
+local function register_inherited_reference(shared, target, field, read_filters)
+    local catalog = target.space.catalog
+    local declared = catalog.declared[field.references] or {}
+    if declared.has_rules and find_read_filter(declared, read_filters) == nil then
+        target.write.known = target.write.known or {}
+        target.write.known[field] = false
+    else
+        register_read_rule(shared, catalog, field.references, read_filters)
     end
 end
 
@@ -337,6 +355,11 @@ function guards.parse(access, targets)
         register_read_rule(shared, space.catalog, space.name, access_or_empty.read)
         for _, field in ipairs(list_given_references(target)) do
             register_read_rule(shared, space.catalog, field.references, access_or_empty.read)
+        end
+        for _, pair in ipairs(children.list_inherited(space, target.values, target.write.reference)) do
+            if pair.own.references ~= nil then
+                register_inherited_reference(shared, target, pair.own, access_or_empty.read)
+            end
         end
         if access ~= nil then
             target.write.guard = new_guard(shared, space, access, i)

@@ -2,6 +2,7 @@
 -- of the index.
 local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
+local children = require('records.write.children')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
@@ -43,7 +44,8 @@ local function check_key(space, row, reference)
     end
     for _, field in ipairs(space.key) do
         local value = row[field.number]
-        local is_completed = field == reference or field.type_name == 'uuid' or field.number == space.bucket_number
+        local is_from_parent = field == reference or children.inherits(space, row, reference, field)
+        local is_completed = is_from_parent or field.type_name == 'uuid' or field.number == space.bucket_number
         if value == nil and not is_completed and not has_sequence(space, field) then
             validation.lack(missing_key(space, field))
         elseif value ~= nil and has_sequence(space, field) then
@@ -83,7 +85,10 @@ local function check_unused(space, row, write)
     elseif #space.key > 1 or id ~= nil and indexes.has_id(space.name, id) then
         other = find_same(space, row)
     end
-    return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
+    if other == nil or constraints.refers_to_hidden_row(space, space.key, row, nil, write) then
+        return nil
+    end
+    return rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)})
 end
 
 -- Does not read `_sequence`, which is in memtx: the transaction can be in vinyl.
@@ -208,7 +213,8 @@ local add = {arguments = validation.set({'rows'})}
 -- trial also takes incomplete rows: an import leaves out the values that it could not read.
 local function find_invalid(space, problems, row_values, reference, is_trial)
     for number, problem in pairs(problems) do
-        local is_completed = number == (space.bucket_field or {}).number or number == (reference or {}).number
+        local is_inherited = children.inherits(space, row_values, reference, space.fields[number])
+        local is_completed = is_inherited or number == (space.bucket_field or {}).number or number == (reference or {}).number
         if not is_completed and not (is_trial and row_values[number] == nil) then
             return number, problem
         end

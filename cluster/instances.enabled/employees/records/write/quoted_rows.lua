@@ -53,10 +53,10 @@ function quoted_rows.extract_id(space, sent_row)
 end
 
 ---@param quoted QuotedRows
----@param rows table[] The row of each target, as in a reply.
-function quoted_rows.add_written(quoted, targets, rows)
+---@param ids any[] The id of each target's row, as in a reply.
+function quoted_rows.add_written(quoted, targets, ids)
     for i, target in ipairs(targets) do
-        add_id(quoted, target.space, quoted_rows.extract_id(target.space, rows[i]))
+        add_id(quoted, target.space, ids[i])
     end
 end
 

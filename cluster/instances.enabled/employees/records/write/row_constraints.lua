@@ -104,6 +104,17 @@ function row_constraints.find_obstacle_to_clearing(space, row, previous)
     return nil
 end
 
+--- Returns the fields that `same` pairs with those of the row to which a reference leads.
+---@return {own: table, target: table}[]
+function row_constraints.list_shared_fields(space, reference)
+    for _, constraint in ipairs(row_constraints.list(space)) do
+        if constraint.reference == reference then
+            return constraint.pairs_of_fields
+        end
+    end
+    return NONE
+end
+
 --- Converts what a gateway has read of a row on another shard into a row for `same`. Returns true if the gateway has sent nothing.
 ---@param given table? {name of a field -> value}
 function row_constraints.parse_target(space, reference, given)

@@ -228,9 +228,12 @@ local function remove_row(space, write)
     return delete_row(space, write)
 end
 
-local function apply_to_one(change, space, write)
+local function apply_to_one(change, space, write, progress)
     local row, rejection = rejections.catch(change, space, write)
-    return rejection or {status = 'ok', rows = wire.rows(space, {row})}
+    if rejection ~= nil then
+        return rejection
+    end
+    return {status = 'ok', rows = progress.omits_rows and {row} or wire.rows(space, {row})}
 end
 
 -- Like dependents.release(), unless one of the rows cannot be removed.
@@ -244,7 +247,7 @@ local function release(space, writes, progress)
         return nil, first
     end
     local function release_rows()
-        return dependents.release(space, rows, progress, writes[1].authors)
+        return dependents.release(space, rows, progress, writes[1])
     end
     local removed, rejection = rejections.catch(release_rows, space, writes[1])
     return removed, rejections.join(nil, rejection, 0)
@@ -273,7 +276,7 @@ local update = {
     targets = function(space, write, list)
         table.insert(list, {space = space, write = write, key = write.key, values = write.changes})
     end,
-    apply = function(space, write) return apply_to_one(update_row, space, write) end,
+    apply = function(space, write, progress) return apply_to_one(update_row, space, write, progress) end,
 }
 
 local remove = {
@@ -283,7 +286,7 @@ local remove = {
         table.insert(list, {space = space, write = write, key = write.key, values = {}, is_removed = true})
     end,
     apply = function(space, write, progress)
-        return space.has_dependents and remove_many(space, {write}, progress) or apply_to_one(remove_row, space, write)
+        return space.has_dependents and remove_many(space, {write}, progress) or apply_to_one(remove_row, space, write, progress)
     end,
 }
 

@@ -3,6 +3,7 @@
 -- `write` is the step's own table for the row, which prepare() completes. A gateway sends one finding for each target, about
 -- the rows of all shards: {bucket, missing, targets, is_referenced, referrer}, as src/records/store/sharded/findings.ts describes it.
 local buckets = require('records.catalog.buckets')
+local children = require('records.write.children')
 local indexes = require('records.catalog.indexes')
 local row_constraints = require('records.write.row_constraints')
 local uuid = require('uuid')
@@ -28,11 +29,30 @@ function targets.locate(target, finding)
     return row and buckets.of_row(space, row) or finding.bucket
 end
 
+-- True if the write stores a value in a reference field, or takes one from the parent of the row.
+local function writes_reference(target, field)
+    if field.references == nil then
+        return false
+    end
+    return target.values[field.number] ~= nil or children.inherits(target.space, target.values, target.write.reference, field)
+end
+
+-- True if the bucket of a new child is known only when its parent is.
+local function follows_parent(target)
+    local space, reference = target.space, target.write.reference
+    for _, pair in ipairs(children.list_inherited(space, target.values, reference)) do
+        if buckets.depends_on(space, pair.own) then
+            return true
+        end
+    end
+    return reference ~= nil and buckets.depends_on(space, reference)
+end
+
 -- True if the write depends on rows that other shards can have.
 function targets.involves_shards(target)
-    local space, values = target.space, target.values
+    local space = target.space
     for _, field in ipairs(space.fields) do
-        if field.references ~= nil and values[field.number] ~= nil and space.catalog.declared[field.references].sharding_key ~= nil then
+        if writes_reference(target, field) and space.catalog.declared[field.references].sharding_key ~= nil then
             return true
         end
     end
@@ -48,7 +68,7 @@ end
 local function settle_references(target, finding, hold)
     local values, known, is_missing = target.values, target.write.known or {}, validation.set(finding.missing)
     for _, field in ipairs(target.space.fields) do
-        if field.references ~= nil and values[field.number] ~= nil then
+        if writes_reference(target, field) then
             local bucket = buckets.of_key(target.space.catalog.declared[field.references], {values[field.number]})
             -- A missing row whose bucket is not known can be one that the same write adds.
             local is_local = bucket == nil and is_missing[field.name] or bucket ~= nil and hold(bucket)
@@ -71,8 +91,7 @@ end
 -- Completes a target for the transaction. `hold(bucket)` is true if the bucket stays here until the write has ended.
 function targets.prepare(target, finding, hold)
     local space, write = target.space, target.write
-    local follows_parent = write.reference ~= nil and buckets.depends_on(space, write.reference)
-    if target.is_new and not space.has_serial_ids and not follows_parent and buckets.of_values(space, target.values) == nil then
+    if target.is_new and not space.has_serial_ids and not follows_parent(target) and buckets.of_values(space, target.values) == nil then
         draw_uuid(space, target.values, hold)
     end
     if finding.missing ~= nil then

@@ -8,7 +8,9 @@ local outcomes = require('records.storage.outcomes')
 local quoted_rows = require('records.write.quoted_rows')
 local stamps = require('records.values.stamps')
 local steps = require('records.write.steps')
+local tuple_fields = require('records.values.tuple_fields')
 local validation = require('records.values.validation')
+local wire = require('records.values.wire')
 local yield_points = require('records.values.yield_points')
 
 local transactions = {}
@@ -64,9 +66,27 @@ local function apply_step(transaction, position, progress)
     return steps.apply_next(transaction.batch.steps[position], progress)
 end
 
-local function apply_all(transaction, verify_reads)
+-- True if the written rows would not fit into a reply. They are converted only if their tuples are too large.
+local function are_too_large(targets, tuples)
+    local bytes = 0
+    for _, tuple in ipairs(tuples) do
+        bytes = bytes + tuple_fields.measure(tuple)
+    end
+    if bytes <= outcomes.MAX_BYTES then
+        return false
+    end
+
     local rows = {}
-    local progress = {}
+    for i, tuple in ipairs(tuples) do
+        rows[i] = wire.rows(targets[i].space, {tuple})[1]
+    end
+    return #msgpack.encode(rows) > outcomes.MAX_BYTES
+end
+
+local function apply_all(transaction, verify_reads)
+    local tuples = {}
+    local ids = {}
+    local progress = {omits_rows = true}
     for position = 1, #transaction.targets do
         yield_points.pass()
         local reply = apply_step(transaction, position, progress)
@@ -74,20 +94,22 @@ local function apply_all(transaction, verify_reads)
             reply.place = position - 1
             return reply
         end
-        rows[position] = reply.rows[1]
+        tuples[position] = reply.rows[1]
+        ids[position] = wire.id(transaction.targets[position].space.key, tuples[position])
+        progress[position] = ids[position]
 
         local rejection = verify_reads and verify_reads(position)
         if rejection ~= nil then
             return rejection
         end
     end
-    if #msgpack.encode(rows) > outcomes.MAX_BYTES then
+    if are_too_large(transaction.targets, tuples) then
         return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES}
     end
-    return {status = 'ok', rows = rows}
+    return {status = 'ok', ids = ids}
 end
 
---- Applies the steps in the open transaction. Replies with the row of each step, or with the first rejection.
+--- Applies the steps in the open transaction. Replies with the id of each step's row, or with the first rejection.
 ---@param transaction CodeTransaction
 ---@param verify_reads ReadVerifier?
 function transactions.apply_steps(transaction, verify_reads)
@@ -108,7 +130,7 @@ function transactions.apply(transaction, verify_reads)
     local outcome = {status = 'ok', rows = {}, result = given.result}
     if given.read_rows ~= nil then
         outcome.quoted_rows = quoted_rows.collect(given.read_rows, transaction.catalog)
-        quoted_rows.add_written(outcome.quoted_rows, transaction.targets, reply.rows)
+        quoted_rows.add_written(outcome.quoted_rows, transaction.targets, reply.ids)
     end
     if given.has_failed then
         box.rollback_to_savepoint(before)

@@ -14,6 +14,7 @@ local guards = require('records.write.guards')
 local leadership = require('replicaset.leadership')
 local modes = require('records.write.modes')
 local open_runs = require('records.write.open_runs')
+local outcomes = require('records.storage.outcomes')
 local ownership = require('records.catalog.ownership')
 local placement = require('records.write.placement')
 local readiness = require('replicaset.readiness')
@@ -36,8 +37,6 @@ local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
     'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks', 'response', 'transaction', 'dry_run', 'authors',
 })
--- Bytes.
-local MAX_KEY_BYTES = 128
 -- Seconds for which a dry run can wait for other writes. A late one does no harm, so it needs no deadline from the gateway.
 local DRY_RUN_TIMEOUT = 5
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
@@ -119,8 +118,8 @@ local function serve(request, options, hash, author, extras)
         return refusal
     end
     local key = request.request_id
-    if type(key) ~= 'string' or #key < 1 or #key > MAX_KEY_BYTES then
-        return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(MAX_KEY_BYTES))
+    if type(key) ~= 'string' or #key < 1 or #key > outcomes.MAX_KEY_BYTES then
+        return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(outcomes.MAX_KEY_BYTES))
     end
     if #step.parsed > MANY_ROWS then
         fiber.yield()
