@@ -146,6 +146,18 @@ test('a role that is stopped without a shutdown ends the recording', async () =>
   await followNotes();
 });
 
+test('no cursor precedes a reset that is being committed', async () => {
+  const live = await followNotes();
+  const isBeforeReset = await run(`
+    local log, recorder = require('records.changes.log'), require('records.changes.recorder')
+    log.invalidate('notes')
+    require('fiber').create(recorder.mark_spaces)
+    return (recorder.last_number('notes') or math.huge) < log.reset_number('notes')`);
+  expect(isBeforeReset).toBe(false);
+  await live.expectFailure('CURSOR_EXPIRED');
+  await followNotes();
+});
+
 test('subscriptions go on when a field is appended, and older entries have its default', async () => {
   const live = await followNotes();
   await cluster().reconfigure((config) => {

@@ -11,7 +11,8 @@
 --   'link', target, bucket    a bucket has moved: read the log of target = {shard, number} too, and up to that number first
 --   'reset'                   earlier entries do not lead to the rows that the space has now
 --
--- While a space is recorded, _schema has the number of its last reset. Removing that row needs no memory.
+-- While a space is recorded, _schema has the number of its last reset. Removing that row needs no memory. Unlike the entries, the rows
+-- of _schema are visible before they are confirmed.
 local ffi = require('ffi')
 local fiber = require('fiber')
 local internal_spaces = require('records.storage.internal_spaces')
@@ -238,14 +239,11 @@ function log.erasures()
     return row and row[2]
 end
 
-local function count_erasure()
-    box.space._schema:replace({ERASURES, (log.erasures() or 0) + 1})
-end
-
--- Makes gateways drop their copies of entries, after log.erase_field().
+-- Makes gateways drop their copies of entries. Call it when log.erase() or log.erase_field() is committed, or a gateway could read the
+-- former entries again. Call it even if no entry has changed: an earlier leader can have failed before its announcement.
 function log.announce_erasure()
     box.begin({is_sync = true})
-    count_erasure()
+    box.space._schema:replace({ERASURES, (log.erasures() or 0) + 1})
     leadership.commit()
 end
 
@@ -300,7 +298,6 @@ function log.erase(change)
         log.index():delete({part[1], part[2]})
     end
     box.space[log.NAME]:replace({change[1], change[2], change[3], 'erased'})
-    count_erasure()
 end
 
 return log

@@ -247,8 +247,13 @@ end
 
 -- The newest position of a space, {number, at}; nil if it is not recorded, or not yet.
 function recorder.position(name)
-    local last = recorder.is_recorded(name) and log.reset_number(name) and log.last(name)
-    return last and {last[2], last[3]} or nil
+    local reset_number = recorder.is_recorded(name) and log.reset_number(name)
+    local last = reset_number and log.last(name)
+    -- While a reset is being committed, its number is visible before its entry. An earlier position would expire at once.
+    if not last or last[2] < reset_number then
+        return nil
+    end
+    return {last[2], last[3]}
 end
 
 -- The number of the newest position of a space, or nil.

@@ -24,7 +24,7 @@ local function erase_changes(space, is_erased)
         return 0
     end
 
-    return batches.change_rows(log_index, space.name, function(entry)
+    local count = batches.change_rows(log_index, space.name, function(entry)
         if entry[ENTRY_KIND] ~= 'change' then
             return false
         end
@@ -37,6 +37,8 @@ local function erase_changes(space, is_erased)
         end
         return false
     end)
+    log.announce_erasure()
+    return count
 end
 
 -- True if `list`, or a list at any depth in it, is an erased row. A reply encodes a row as a list of values, and can nest lists of rows.

@@ -19,8 +19,6 @@ local function erase_in_log(space, number)
     batches.change_rows(log.index(), space.name, function(entry)
         return entry[ENTRY_KIND] == 'change' and log.erase_field(entry, number)
     end)
-    -- Tells gateways to drop their cached entries. That is needed even if no entry has changed now: an earlier leader can have erased
-    -- the values, and failed before it told the gateways.
     log.announce_erasure()
 end
 

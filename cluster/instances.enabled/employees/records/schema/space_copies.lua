@@ -24,6 +24,7 @@ local function erase_in_log(name)
             log.erase(entry)
         end
     end)
+    log.announce_erasure()
 end
 
 ---@param row_spaces RowSpaces?
