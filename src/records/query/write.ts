@@ -119,7 +119,7 @@ export interface OpenRunPlace {
   readonly id: string;
   readonly from: number;
   readonly to: number;
-  /** For each id that the call draws, the step of the call that gets it. */
+  /** For the first ids that the call draws, the steps of the call that get them. */
   readonly id_places?: readonly number[];
 }
 

@@ -142,25 +142,26 @@ export class DryRuns {
     return followsAllSteps ? reply : null;
   }
 
-  /** A run that is already open can draw ids in the same call. Resolves to null if the call is refused, or has used an unusable id. */
+  /**
+   * A run that is already open can draw ids in the same call: for its steps, and for the row that a loop will add next. Resolves to null
+   * if the call is refused, or has used an unusable id.
+   */
   async #sendToOpenRun(
     indexes: readonly number[],
     { reads, openRun }: Required<Pick<DryRun, 'reads' | 'openRun'>>,
   ): Promise<DryRunReply | null> {
-    const lacking = openRun.from > 0 ? this.newIds.listDrawableWith(indexes) : [];
-    if (lacking.length === 0) {
-      if (openRun.to > 0) await this.newIds.drawAll();
-      const reply = await this.#send(indexes, { reads, openRun });
-      return reply instanceof Error ? null : reply;
-    }
+    const isOpen = openRun.from > 0;
+    const lacking = isOpen ? this.newIds.listDrawableWith(indexes) : [];
+    if (lacking.length === 0 && openRun.to > 0) await this.newIds.drawAll();
+    const expectedSpace = isOpen ? this.newIds.takeExpectedSpace() : null;
+    const newIds = lacking.map((index) => this.#pending.at(index).space).concat(expectedSpace ?? []);
+    const idPlaces = newIds.length > 0 && { id_places: lacking.map((index) => indexes.indexOf(index)) };
 
-    const reply = await this.#send(indexes, {
-      reads,
-      openRun: { id_places: lacking.map((index) => indexes.indexOf(index)), ...openRun },
-      newIds: lacking.map((index) => this.#pending.at(index).space),
-    });
+    const reply = await this.#send(indexes, { reads, openRun: { ...idPlaces, ...openRun }, newIds });
     if (reply instanceof Error) return null;
-    this.newIds.accept(lacking, { ids: reply.new_ids, issuer: reply.issuer });
+    const { new_ids: ids, issuer } = reply;
+    if (lacking.length > 0) this.newIds.accept(lacking, { ids, issuer });
+    if (expectedSpace !== null) this.newIds.keepEarly(expectedSpace, { ids: ids.slice(-1), issuer });
     return lacking.every((index) => this.newIds.issuers.has(index)) ? reply : null;
   }
 

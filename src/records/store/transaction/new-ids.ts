@@ -19,6 +19,8 @@ interface IdSources {
   readonly drawOnLeader: (spaces: readonly Space[]) => Promise<DrawnIds>;
 }
 
+const isDrawableInOpenRun = (space: Space): boolean => hasSerialIds(space) && space.shardingKey === null;
+
 /** Gives pending rows their ids before the commit, so that the ids are the same in each dry run and in the commit. */
 export class NewIds {
   /** The issuer of each id that the leader has drawn, by the index of its step. */
@@ -29,6 +31,8 @@ export class NewIds {
   readonly #waiting = new Set<number>();
   /** An id that was asked for before the code has added its row. Null stands for a call that has failed. */
   #earlyId: { readonly space: Space; readonly drawing: Promise<DrawnIds | null> } | null = null;
+  /** The space of the last id that was drawn alone, until `takeExpectedSpace`. */
+  #spaceOfLastId: Space | null = null;
 
   constructor(pending: PendingSteps, sources: IdSources) {
     this.#pending = pending;
@@ -71,6 +75,18 @@ export class NewIds {
     this.#earlyId = { space, drawing: this.#sources.drawOnLeader([space]).catch(() => null) };
   }
 
+  /** Returns the space in which a loop has waited for an id since the last call, and will probably do so again. Null if there is none. */
+  takeExpectedSpace(): Space | null {
+    const space = this.#spaceOfLastId;
+    this.#spaceOfLastId = null;
+    return space !== null && isDrawableInOpenRun(space) ? space : null;
+  }
+
+  /** Like `drawEarly`, for an id that another call has drawn. */
+  keepEarly(space: Space, drawn: DrawnIds): void {
+    this.#earlyId = { space, drawing: Promise.resolve(drawn) };
+  }
+
   /** Draws all missing ids. Calls must not overlap. */
   async drawAll(): Promise<void> {
     while (this.#waiting.size > 0) {
@@ -90,8 +106,9 @@ export class NewIds {
     const indexes = [...this.#waiting];
     const spaces = indexes.map((index) => this.#pending.at(index).space);
     const early = this.#earlyId;
-    this.#earlyId = null;
-    const drawnEarly = spaces.length === 1 && early?.space === spaces[0] ? await early?.drawing : null;
+    const [onlySpace = null] = spaces.length === 1 ? spaces : [];
+    const drawnEarly = early?.space === onlySpace ? await early.drawing : null;
+    this.#spaceOfLastId = onlySpace;
     this.accept(indexes, drawnEarly ?? (await this.#sources.drawOnLeader(spaces)));
   }
 
@@ -100,13 +117,15 @@ export class NewIds {
     const waiting = [...this.#waiting];
     const areDrawable = waiting.every((index) => {
       const { kind, space } = this.#pending.at(index);
-      return kind === 'add' && hasSerialIds(space) && space.shardingKey === null && sent.includes(index);
+      return kind === 'add' && isDrawableInOpenRun(space) && sent.includes(index);
     });
     return areDrawable ? waiting : [];
   }
 
   /** Gives drawn ids to these steps. A step whose id is unusable gets no issuer, and goes on waiting. */
   accept(indexes: readonly number[], { ids, issuer }: DrawnIds): void {
+    // A later row must not get a lower id.
+    this.#earlyId = null;
     for (const [position, index] of indexes.entries()) {
       const { space } = this.#pending.at(index);
       const id = toIdPart(space.key[0], ids[position]);

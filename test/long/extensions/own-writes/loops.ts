@@ -15,6 +15,19 @@ export const countStepsInLua = `
   end
   return steps.applied_count`;
 
+/** Returns the number of calls for dry runs that a node has got since the first call. */
+export const countDryRunsInLua = `
+  local dry_runs = require('records.write.dry_runs')
+  if dry_runs.call_count == nil then
+    local roll_back_after = dry_runs.roll_back_after
+    dry_runs.call_count = 0
+    dry_runs.roll_back_after = function(...)
+      dry_runs.call_count = dry_runs.call_count + 1
+      return roll_back_after(...)
+    end
+  end
+  return dry_runs.call_count`;
+
 export const countOpenRunsInLua = `
   local count = 0
   for _, info in pairs(require('fiber').info({backtrace = false})) do

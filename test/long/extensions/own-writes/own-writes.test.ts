@@ -12,7 +12,14 @@ import { useCluster, withSettings } from '../../../support/cluster.js';
 import { existing, fieldsOf } from '../../../support/existing-spaces.js';
 import { insertRows } from '../../../support/insert-rows.js';
 import { alsoOnTarantool2, needs } from '../../../support/needs.js';
-import { appendRows, countOpenRunsInLua, countStepsInLua, listNumbers, roundsToOpen } from './loops.js';
+import {
+  appendRows,
+  countDryRunsInLua,
+  countOpenRunsInLua,
+  countStepsInLua,
+  listNumbers,
+  roundsToOpen,
+} from './loops.js';
 import {
   buildOperations,
   registerScript,
@@ -463,6 +470,24 @@ describe('custom code', alsoOnTarantool2, () => {
       expect(results).toEqual(listNumbers(rounds));
       expect((await countSteps()) - before).toBeLessThan(maxStepsPerRound * rounds);
       expect(await lua(countOpenRunsInLua)).toBe(0);
+    });
+
+    test('draws the id of the next row with the read, and keeps the ids in the order of the rows', async () => {
+      const clubId = await addClub();
+      const before = Number(await lua(countDryRunsInLua));
+      await run(async ({ cards }) => {
+        await appendRows(cards, { clubId }, rounds);
+        // The first read draws an id that no row gets, because the next row gets its id with the second read.
+        await cards.count({ clubId: { eq: clubId } });
+        void cards.add({ clubId, number: rounds + 1 });
+        await appendRows(cards, { clubId }, 1);
+      });
+      expect(Number(await lua(countDryRunsInLua)) - before).toBeLessThan(1.5 * rounds);
+      const numbers = await run(async ({ cards }) => {
+        const rows = await cards.find({ filter: { clubId: { eq: clubId } } });
+        return rows.map((row) => row['number']);
+      });
+      expect(numbers).toEqual(listNumbers(rounds + 2));
     });
 
     test('removes rows with chosen ids and cascades in a task', async () => {

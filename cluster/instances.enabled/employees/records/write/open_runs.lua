@@ -25,7 +25,7 @@ local LIFE_SECONDS = 10
 ---@field id string Random, and known only to one attempt of one caller.
 ---@field from integer The number of steps before those of this call. 0 opens the run.
 ---@field to integer The number of steps after this call.
----@field id_places integer[]? For each of `dry_run.new_ids`, the step of this call that gets the id, from 0.
+---@field id_places integer[]? For the first of `dry_run.new_ids`, the steps of this call that get these ids, from 0.
 
 --- Runs in the transaction. Returns the results of pcall(), and the rows that it has used. Without that number, the run is closed.
 ---@alias OpenRunWork fun(): boolean, any, integer?
