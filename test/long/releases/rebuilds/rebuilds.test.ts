@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { follow } from '../../../support/changes.js';
 import { needs } from '../../../support/needs.js';
@@ -92,6 +92,33 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     await release(books({ code: { unique: true } }, 'note:boolean?'));
     await update('id: 1, note: true, pages: 1');
     expect(await readId()).not.toBe(formerId);
+  });
+
+  test('does not postpone its snapshot for as long as clients free memory', async () => {
+    const checkpoint = `require('records.rebuild.checkpoint')`;
+    await lua(`local checkpoint, info = ${checkpoint}, box.slab.info
+      local limits = {checkpoint.MIN_ROWS, checkpoint.MAX_FREEING_SECONDS}
+      rawset(_G, 'stop_freeing', function()
+        box.slab.info = info
+        checkpoint.MIN_ROWS, checkpoint.MAX_FREEING_SECONDS = unpack(limits)
+      end)
+      checkpoint.MIN_ROWS, checkpoint.MAX_FREEING_SECONDS = 1, 1
+      local extra_bytes = 2 ^ 40
+      function box.slab.info()
+        local result = info()
+        if require('fiber').name():find('rebuild_checkpoint') then
+          extra_bytes = extra_bytes - 2 ^ 24
+          result.items_used = extra_bytes
+        end
+        return result
+      end`);
+    onTestFinished(async () => void (await lua('stop_freeing()')));
+    const { complete } = await beginRelease(books({ code: { unique: true }, title: { index: true } }));
+    await waitFor('the node has noticed the copy', () => lua(`return ${checkpoint}.is_due()`), patience);
+
+    await complete();
+
+    expect(await lua(`return ${checkpoint}.is_due()`)).toBe(false);
   });
 
   test('ends with a snapshot if it is large, so that a restart does not repeat it', async () => {

@@ -8,6 +8,8 @@ local checkpoint = {
     idle_pause = 0.5,
     -- A node replays a smaller copy in a few seconds.
     MIN_ROWS = 200000,
+    -- Clients that keep removing rows free memory too, and must not postpone the snapshot for longer.
+    MAX_FREEING_SECONDS = 120,
 }
 
 -- Between two sweeps, Tarantool frees far more than this of a dropped space.
@@ -16,6 +18,8 @@ local MIN_FREED_BYTES = 2 ^ 20
 local is_due = false
 -- The memory of all rows at the previous sweep that could have written the snapshot.
 local last_row_bytes = math.huge
+-- The last sweep that could not have written the snapshot.
+local blocked_at = 0
 
 --- True from the middle of a large rebuild until its snapshot is written, or has failed.
 ---@return boolean
@@ -39,6 +43,7 @@ function checkpoint.sweep()
     end
     if not is_due or copy.find() ~= nil or box.info.gc().checkpoint_is_in_progress then
         last_row_bytes = math.huge
+        blocked_at = fiber.clock()
         return false
     end
 
@@ -46,7 +51,7 @@ function checkpoint.sweep()
     local row_bytes = tonumber(box.slab.info().items_used) or 0
     local is_freeing = last_row_bytes - row_bytes >= MIN_FREED_BYTES
     last_row_bytes = row_bytes
-    if not is_freeing then
+    if not is_freeing or fiber.clock() > blocked_at + checkpoint.MAX_FREEING_SECONDS then
         write_snapshot()
         is_due = false
     end
