@@ -26,13 +26,16 @@ const samplingMs = 1_000;
 const minShrinkShare = 0.03;
 /** A pause of the garbage collector can spoil one sample, but not two. */
 const maxMsWithoutShrinking = 2.5 * samplingMs;
-/** A few megabytes. */
-const maxFailedKeys = 50_000;
+
+/** The idempotency keys of the requests that have given up in a queue. Their retries are a part of the backlog, and must not overtake. */
+export interface FailedKeys {
+  add(key: string): void;
+  /** Never rejects. */
+  has(key: string): Promise<boolean>;
+}
 
 /** Decides which requests overtake the backlog of one queue. */
 export class FastLane {
-  /** The idempotency keys of the requests that have given up. Their retries are still a part of the backlog. */
-  readonly #failedKeys = new Set<string>();
   #opensAt = Infinity;
   /** The number of requests that have overtaken beyond their share, and when it was last 0. */
   #excess = 0;
@@ -51,15 +54,14 @@ export class FastLane {
     return this.isOpen(now) && now - this.#lastEnteredAt < samplingMs;
   }
 
-  /** Returns true if a request that arrives now overtakes the backlog. Closes the lane if the backlog starves. */
-  tryEnter(key: string | null, now: number): boolean {
+  /** Returns true if a new request overtakes the backlog. Closes the lane if the backlog starves. */
+  tryEnter(now: number): boolean {
     if (!this.isOpen(now)) return false;
     if (this.#isBacklogStarved(now)) {
       this.#excess = 0;
       this.#opensAt = now + closedMs;
       return false;
     }
-    if (key !== null && this.#failedKeys.has(key)) return false;
     this.#excess += 1;
     this.#lastEnteredAt = now;
     return true;
@@ -88,10 +90,10 @@ export class FastLane {
     if (length < lengthToBeat) this.#shortest = { length, at: now };
   }
 
-  /** Notes that a request has run out of time. The backlog then cannot be served in order either. */
-  noteFailure(key: string | null, now: number): void {
+  /** Notes that a request has run out of time. The backlog then cannot be served in order either, so the failure counts for its share. */
+  noteFailure(now: number): void {
     if (this.#opensAt === Infinity) this.#opensAt = now;
-    if (key !== null && this.#failedKeys.size < maxFailedKeys) this.#failedKeys.add(key);
+    this.noteBacklogMove(now);
   }
 
   /** A backlog can shrink without its share: its head can be in a later queue, and its retries can pass for new requests. */

@@ -92,14 +92,13 @@ export async function commitCall<Value, Outcome>(
   const canConflict = isolation === 'serializable' || readOwnWrites === true;
   if (!canConflict) return (await run(createReadLog())).commit();
 
-  const { contention, clock, deadlineAt, tracker, store } = context;
+  const { contention, clock, deadlineAt, tracker } = context;
   return runSerializable(run, {
     name,
     idempotencyKey,
     contention,
     clock,
     deadlineAt,
-    addBacklogKey: () => store.addBacklogKey(idempotencyKey),
     onConflict: (conflict) => tracker.reportConflict(conflict),
   });
 }

@@ -14,7 +14,7 @@ import { GroupBudget } from '../records/store/group-budget.js';
 import { createStores } from '../records/store/store.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { createBucketRouter } from '../shards/bucket-router.js';
-import { getFirstShard, type Shards } from '../shards/shards.js';
+import { getCommonFailedKeys, getFirstShard, type Shards } from '../shards/shards.js';
 import { DeniedFields, type FieldAuthContext } from './authorization/field-authorization.js';
 import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
@@ -104,7 +104,7 @@ export function createContextFactory(
   );
   const leadership = createLeadershipFeed(shards, clock);
   const extendIdentity = createIdentityExtender(options);
-  const contention = new Contention();
+  const contention = new Contention(getCommonFailedKeys(shards));
 
   // This function runs for every operation, so it avoids object spreads, which V8 does not optimize.
   return (source) => {

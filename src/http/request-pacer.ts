@@ -3,23 +3,27 @@ import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import { isIdempotencyKey } from '../records/query/idempotency-keys.js';
-import type { ReplicaSet } from '../replicaset/replica-set.js';
-import { busyLeaderWrites } from '../replicaset/router.js';
+import type { ReplicaSetLoad } from '../replicaset/replica-set.js';
 import { Throttle } from '../replicaset/throttle.js';
+import { getCommonFailedKeys, type Shards } from '../shards/shards.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
 
 /** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
 const startsPerIteration = 32;
 /** A request needs several iterations, so they must be short while it overtakes a backlog. */
-const startsPerShortIteration = 16;
+const shortIteration = { maxMs: 4, maxStarts: 8 };
+/** Enough requests in flight to keep the leader of one shard busy. Further requests mostly add to the latency. */
+const busyLeaderRequests = 12;
 /** How often a backlog that waits for busy leaders is tried again. About the time of a commit. */
 const backlogPollMs = 2;
-/** A flood of connections delays the next requests by this time at most. */
-const maxAcceptingMs = 40;
+/** A flood of connections delays the next requests by this time at most, or by the duration of the last iteration if that is longer. */
+const acceptingMs = 40;
 /** More than a gateway serves within the longest wait. */
 const maxWaitingRequests = 100_000;
 /** A short request timeout must not make a harmless burst fail. */
 const minWaitLimitMs = 10_000;
+/** Without jitter, the requests of a surge would expire and return together, again and again. Our client waits 5 s longer. */
+const maxJitterMs = 4_000;
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -31,7 +35,7 @@ declare module 'fastify' {
 interface PacerOptions {
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
-  readonly shards: { readonly all: readonly { readonly replicaSet: Pick<ReplicaSet, 'pendingWrites'> }[] };
+  readonly shards: Pick<Shards<ReplicaSetLoad>, 'all'>;
 }
 
 /**
@@ -43,6 +47,8 @@ export class RequestPacer {
   readonly #throttle: Throttle;
   /** Shared, because thousands of requests can expire in a second, and each new error would record a stack trace. */
   readonly #overloadedError = createOverloadedError();
+  /** How many requests start in an iteration that is to stay short. Follows the cost of the requests. */
+  #startsPerShortIteration = 1;
   #isReleaseScheduled = false;
   #hasNewConnection = false;
   #pollTimer: NodeJS.Timeout | undefined;
@@ -51,9 +57,10 @@ export class RequestPacer {
     this.#options = options;
     this.#throttle = new Throttle({
       clock: options.clock,
+      failedKeys: getCommonFailedKeys(options.shards),
       slots: startsPerIteration,
       hasSpareCapacity: () => this.#hasSpareCapacity(),
-      countPassed: () => this.#countPendingWrites(),
+      countPassed: () => this.#countPendingRequests(),
     });
   }
 
@@ -71,7 +78,7 @@ export class RequestPacer {
   ): Promise<void> {
     const { clock, requestTimeoutMs } = this.#options;
     const queuedAt = clock.now();
-    const deadlineAt = queuedAt + Math.max(requestTimeoutMs, minWaitLimitMs);
+    const deadlineAt = queuedAt + Math.max(requestTimeoutMs, minWaitLimitMs) + Math.random() * maxJitterMs;
     const signal = new ClientAbortSignal();
     response.once('close', () => signal.abort());
     const result = await this.#throttle.acquire({ key: findIdempotencyKey(request), deadlineAt, signal });
@@ -90,19 +97,36 @@ export class RequestPacer {
 
   /** A backlog that started faster than the leaders commit would move to their queues, and get before the new requests. */
   #hasSpareCapacity(): boolean {
-    if (this.#throttle.usedSlots >= startsPerShortIteration) return false;
-    return this.#countPendingWrites() < busyLeaderWrites * this.#options.shards.all.length;
+    if (this.#throttle.usedSlots >= this.#startsPerShortIteration) return false;
+    return this.#countPendingRequests() < busyLeaderRequests * this.#options.shards.all.length;
   }
 
-  #countPendingWrites(): number {
+  #countPendingRequests(): number {
     const { shards } = this.#options;
-    return shards.all.reduce((sum, { replicaSet }) => sum + (replicaSet.pendingWrites ?? 0), 0);
+    return shards.all.reduce((sum, { replicaSet }) => sum + replicaSet.pendingRequests, 0);
   }
 
   #scheduleRelease(): void {
     if (this.#isReleaseScheduled) return;
     this.#isReleaseScheduled = true;
-    setImmediate(() => this.#releaseAfterConnections(this.#options.clock.now() + maxAcceptingMs));
+    const { clock } = this.#options;
+    const scheduledAt = clock.now();
+    setImmediate(() => {
+      const now = clock.now();
+      const iterationMs = now - scheduledAt;
+      this.#adaptShortIterations(iterationMs);
+      this.#releaseAfterConnections(now + Math.max(acceptingMs, iterationMs));
+    });
+  }
+
+  /** Additive increase, multiplicative decrease. Only an iteration that has used its starts shows that there is time for more. */
+  #adaptShortIterations(iterationMs: number): void {
+    const starts = this.#startsPerShortIteration;
+    if (iterationMs > shortIteration.maxMs) {
+      this.#startsPerShortIteration = Math.floor(starts / 2);
+    } else if (this.#throttle.usedSlots >= starts) {
+      this.#startsPerShortIteration = Math.min(starts + 1, shortIteration.maxStarts);
+    }
   }
 
   #releaseAfterConnections(latestAt: number): void {

@@ -10,6 +10,7 @@ import type {
   ListenOptions,
   ReadTarget,
   ReplicaSet,
+  ReplicaSetLoad,
   ReplicaSetObserver,
   ReplicaSetAdmin,
 } from './replica-set.js';
@@ -29,7 +30,7 @@ interface ReplicaSetOptions extends NodeConnectionsOptions {
 }
 
 /** A replica set with its connections. Before `start()` there is no leader, so requests wait. */
-export interface OpenReplicaSet extends ReplicaSet, ReplicaSetObserver, ReplicaSetAdmin {
+export interface OpenReplicaSet extends ReplicaSet, ReplicaSetLoad, ReplicaSetObserver, ReplicaSetAdmin {
   readonly counts: { readonly requests: RequestCounts; readonly buffer: BufferCounts };
   readonly onCall: Router['onCall'];
   readonly onWait: Router['onWait'];
@@ -112,9 +113,10 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
     get cutOffSince() {
       return tracker.cutOffSince;
     },
-    get pendingWrites() {
-      return router.pendingWrites;
+    get pendingRequests() {
+      return router.pendingRequests;
     },
+    failedKeys: router.failedKeys,
     get counts() {
       return { requests: router.counts, buffer: buffer.counts };
     },

@@ -1,4 +1,5 @@
 /** The interfaces through which the rest of the gateway calls, observes and administers one Tarantool replica set. */
+import type { FailedKeys } from '../base/fast-lane.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { FailedAttempts } from './errors.js';
 import type { LeadershipEvent, ReplicaSetView } from './view.js';
@@ -61,9 +62,14 @@ export interface ReplicaSet {
    * monotonic clock.
    */
   write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply>;
+}
 
-  /** The number of writes that are in flight, or wait because too many are. */
-  readonly pendingWrites?: number;
+/** What the queues before a replica set need to end an overload. */
+export interface ReplicaSetLoad {
+  /** The number of reads and writes that wait or are in flight, without background reads. */
+  readonly pendingRequests: number;
+  /** Shared by all gateways. */
+  readonly failedKeys: FailedKeys;
 }
 
 export interface ReplicaSetAdmin {

@@ -19,6 +19,7 @@
  * A read can carry a bookmark. A follower that lacks this write fails the call with `BEHIND`, and the next attempt goes to the leader.
  */
 import type { Clock } from '../base/clock.js';
+import type { FailedKeys } from '../base/fast-lane.js';
 import { replaceBigInt } from '../base/json.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
 import { NodeError } from '../tarantool/errors.js';
@@ -26,7 +27,14 @@ import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
 import { OutOfMemoryError, OverloadedError, UnknownNodeError } from './errors.js';
-import type { ReplicaSetReadOptions, ReadTarget, ReplicaSet, RetriedWriteOptions } from './replica-set.js';
+import { LeaderFailedKeys } from './failed-keys.js';
+import type {
+  ReplicaSetReadOptions,
+  ReadTarget,
+  ReplicaSet,
+  ReplicaSetLoad,
+  RetriedWriteOptions,
+} from './replica-set.js';
 import {
   recordFailedAttempt,
   createCancelledFailure,
@@ -84,11 +92,12 @@ const maxRequestsInFlight = 10_000;
  */
 const writeSlots = 256;
 /** Enough writes in flight to keep a leader busy. Further writes mostly add to the latency. */
-export const busyLeaderWrites = 64;
+const busyLeaderWrites = 64;
 /** The part of its time that a write may wait for a slot. If it were sent just before its deadline, its outcome would be unknown. */
 const maxThrottledShare = 0.9;
 
-export class Router implements ReplicaSet {
+export class Router implements ReplicaSet, ReplicaSetLoad {
+  readonly failedKeys: FailedKeys;
   readonly #deps: RouterDeps;
   readonly #counters = new RequestCounters();
   readonly #writeThrottle: Throttle;
@@ -96,20 +105,27 @@ export class Router implements ReplicaSet {
   readonly #waitListeners = new Set<(wait: FinishedWait) => void>();
   /** The number of calls that any replica could serve, for round-robin. */
   #replicaTurn = 0;
+  #pendingRequests = 0;
   #isStopped = false;
 
   constructor(deps: RouterDeps) {
     this.#deps = deps;
+    this.failedKeys = new LeaderFailedKeys({
+      clock: deps.clock,
+      getView: () => deps.tracker.view,
+      read: (fn, args, options) => this.read(fn, args, options),
+    });
     this.#writeThrottle = new Throttle({
       clock: deps.clock,
+      failedKeys: this.failedKeys,
       slots: writeSlots,
       hasSpareCapacity: () => this.#writeThrottle.usedSlots < busyLeaderWrites,
       countPassed: () => this.#writeThrottle.usedSlots,
     });
   }
 
-  get pendingWrites(): number {
-    return this.#writeThrottle.usedSlots + this.#writeThrottle.waitingCount;
+  get pendingRequests(): number {
+    return this.#pendingRequests;
   }
 
   get counts(): RequestCounts {
@@ -152,6 +168,7 @@ export class Router implements ReplicaSet {
 
   async #runAndCount(request: RoutedRequest, onRetried?: RetriedWriteOptions['onRetried']): Promise<Reply> {
     this.#counters.start();
+    if (!request.isBackground) this.#pendingRequests += 1;
     try {
       const reply = await this.#attemptUntilAnswered(request);
       this.#counters.end('completed');
@@ -164,6 +181,8 @@ export class Router implements ReplicaSet {
       }
       this.#counters.end('failed');
       throw error;
+    } finally {
+      if (!request.isBackground) this.#pendingRequests -= 1;
     }
   }
 

@@ -1,15 +1,18 @@
 import type { Clock } from '../base/clock.js';
-import { FastLane } from '../base/fast-lane.js';
+import { type FailedKeys, FastLane } from '../base/fast-lane.js';
 import { DeadlineSet } from '../tarantool/deadline-set.js';
 import type { SwapRemoveMember } from '../tarantool/swap-remove-set.js';
 import type { CancelSignal } from './replica-set.js';
 
-/** The rest of a waiter's time is a reserve for a backlog that shrinks more slowly than it did. */
-const plannedWaitShare = 0.9;
+/** The rest of a waiter's time is a reserve: an overtaken backlog is served in smaller batches, and so shrinks more slowly than before. */
+const plannedWaitShare = 0.6;
+/** A client that leaves after this wait has probably timed out, and retries. */
+const minWaitToGiveUpMs = 1_000;
 
 interface ThrottleOptions {
   readonly clock: Clock;
   readonly slots: number;
+  readonly failedKeys: FailedKeys;
   /** While requests overtake the backlog, the backlog gets a slot only if this returns true. */
   readonly hasSpareCapacity: () => boolean;
   /** Returns the number of requests that have passed this queue and are unfinished. A backlog that only moves on has not shrunk. */
@@ -27,6 +30,7 @@ export interface ThrottledRequest {
 type ThrottleResult = 'acquired' | 'expired' | 'cancelled';
 
 interface Waiter extends ThrottledRequest, SwapRemoveMember {
+  readonly queuedAt: number;
   readonly resolve: (result: ThrottleResult) => void;
   readonly onAbort: () => void;
 }
@@ -75,19 +79,28 @@ export class Throttle {
     return new Promise((resolve) => {
       const onAbort = (): void => this.#endWait(waiter, 'cancelled');
       // The deadline set assigns `index`.
-      const waiter: Waiter = { key, deadlineAt, signal, resolve, onAbort, index: -1 };
-      const overtakes = this.#fastLane.tryEnter(key, now);
-      const queue = overtakes ? this.#overtaking : this.#backlog;
-      queue.add(waiter);
+      const waiter: Waiter = { key, deadlineAt, signal, queuedAt: now, resolve, onAbort, index: -1 };
+      this.#backlog.add(waiter);
       this.#deadlines.add(waiter);
       signal?.addEventListener('abort', onAbort);
-      this.#grantSlots();
+      if (this.#fastLane.isOpen(now)) void this.#overtakeUnlessRetry(waiter);
+      else this.#grantSlots();
     });
   }
 
   release(count = 1): void {
     this.#usedSlots -= count;
     if (this.waitingCount > 0) this.#grantSlots();
+  }
+
+  async #overtakeUnlessRetry(waiter: Waiter): Promise<void> {
+    const { clock, failedKeys } = this.#options;
+    const isRetry = waiter.key !== null && (await failedKeys.has(waiter.key));
+    if (!isRetry && this.#backlog.has(waiter) && this.#fastLane.tryEnter(clock.now())) {
+      this.#backlog.delete(waiter);
+      this.#overtaking.add(waiter);
+    }
+    this.#grantSlots();
   }
 
   #grantSlots(): void {
@@ -114,7 +127,15 @@ export class Throttle {
     if (this.waitingCount === 0) this.#deadlines.drain();
     waiter.signal?.removeEventListener('abort', waiter.onAbort);
     if (result === 'acquired') this.#usedSlots += 1;
-    if (result === 'expired') this.#fastLane.noteFailure(waiter.key, this.#options.clock.now());
+    else this.#noteFailure(waiter, result);
     waiter.resolve(result);
+  }
+
+  #noteFailure({ key, queuedAt }: Waiter, result: ThrottleResult): void {
+    const { clock, failedKeys } = this.#options;
+    const now = clock.now();
+    if (result === 'cancelled' && now - queuedAt < minWaitToGiveUpMs) return;
+    this.#fastLane.noteFailure(now);
+    if (key !== null) failedKeys.add(key);
   }
 }

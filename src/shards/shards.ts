@@ -1,6 +1,12 @@
-import type { ReplicaSet, ReplicaSetAdmin, ReplicaSetObserver } from '../replicaset/replica-set.js';
+import type { FailedKeys } from '../base/fast-lane.js';
+import type {
+  ReplicaSet,
+  ReplicaSetAdmin,
+  ReplicaSetLoad,
+  ReplicaSetObserver,
+} from '../replicaset/replica-set.js';
 
-type WholeReplicaSet = ReplicaSet & ReplicaSetObserver & ReplicaSetAdmin;
+type WholeReplicaSet = ReplicaSet & ReplicaSetLoad & ReplicaSetObserver & ReplicaSetAdmin;
 
 /** A replica set that stores data. It is the same object for as long as config.yaml has it. */
 export interface Shard<R = WholeReplicaSet> {
@@ -25,6 +31,12 @@ export function getFirstShard<R>(shards: Pick<Shards<R>, 'all'>): Shard<R> {
   const first = shards.all[0];
   if (first === undefined) throw new Error('There is no shard');
   return first;
+}
+
+/** Returns the failed keys of the queues that belong to no shard. The first shard keeps them. */
+export function getCommonFailedKeys(shards: Pick<Shards<ReplicaSetLoad>, 'all'>): FailedKeys {
+  const getKeys = () => getFirstShard(shards).replicaSet.failedKeys;
+  return { add: (key) => getKeys().add(key), has: (key) => getKeys().has(key) };
 }
 
 /** Returns the names of all nodes of a shard, whether or not they are reachable. */

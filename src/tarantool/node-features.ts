@@ -15,6 +15,8 @@ export const nodeFeatures = {
   taskCommands: '0.7.0',
   /** Reads rows by id with their digests from several spaces in one call. */
   rowsOfSeveralSpaces: '0.8.0',
+  /** Remembers the idempotency keys of requests that have given up in a queue. */
+  failedKeys: '0.8.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import type { FailedKeys } from '../../base/fast-lane.js';
 import { OverloadedError } from '../../replicaset/errors.js';
 import { TurnQueue } from './turns.js';
 
@@ -14,9 +15,14 @@ export class Contention {
   /** Tells the leader which calls wait for each other in `turns`. */
   readonly gatewayId = randomUUID();
   readonly turns = new TurnQueue();
+  readonly failedKeys: FailedKeys;
   readonly #durationsByOperation = new Map<string, readonly number[]>();
   #progressAt = -Infinity;
   #waitingCount = 0;
+
+  constructor(failedKeys: FailedKeys) {
+    this.failedKeys = failedKeys;
+  }
 
   /** Settles like `wait`. Rejects with OverloadedError if too many calls wait. */
   async limitWaiting(wait: () => Promise<void>): Promise<void> {

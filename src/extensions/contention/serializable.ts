@@ -59,8 +59,6 @@ interface SerializableOptions {
   readonly contention: Contention;
   readonly clock: Clock;
   readonly deadlineAt: number;
-  /** Like `Store.addBacklogKey`, for the key of this call. */
-  readonly addBacklogKey: () => Promise<boolean>;
   readonly onConflict: (conflict: ObservedConflict) => void;
 }
 
@@ -250,14 +248,14 @@ class SerializableCall<T> {
     if (canOvertake) void this.#overtakeUnlessRetry();
   }
 
-  /** Moves the call before the backlog, unless it has already been in the backlog of any gateway. Never rejects. */
+  /** Moves the call before the backlog, unless it has already given up on any gateway. Never rejects. */
   async #overtakeUnlessRetry(): Promise<void> {
-    const { idempotencyKey, contention, clock, addBacklogKey } = this.#options;
-    const isNew = await addBacklogKey();
+    const { idempotencyKey, contention, clock } = this.#options;
+    const isRetry = await contention.failedKeys.has(idempotencyKey);
     const waiting = this.#turn;
-    if (!isNew || waiting === undefined || !contention.turns.isWaiting(waiting)) return;
+    if (isRetry || waiting === undefined || !contention.turns.isWaiting(waiting)) return;
 
-    this.#isOvertaking = this.#listFastLanes().some((lane) => lane.tryEnter(idempotencyKey, clock.now()));
+    this.#isOvertaking = this.#listFastLanes().some((lane) => lane.tryEnter(clock.now()));
     if (!this.#isOvertaking) return;
     this.#turn = { ...waiting, ticket: toOvertakingTicket(this.#ticket) };
     contention.turns.enqueue(this.#turn, waiting);
@@ -285,9 +283,9 @@ class SerializableCall<T> {
   }
 
   #noteFailure(): void {
-    const { idempotencyKey, clock, addBacklogKey } = this.#options;
-    for (const lane of this.#listFastLanes()) lane.noteFailure(idempotencyKey, clock.now());
-    void addBacklogKey();
+    const { idempotencyKey, contention, clock } = this.#options;
+    for (const lane of this.#listFastLanes()) lane.noteFailure(clock.now());
+    contention.failedKeys.add(idempotencyKey);
     this.#reportConflict('failed');
   }
 

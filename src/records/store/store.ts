@@ -4,7 +4,6 @@ import { toReadPermission } from '../model/permissions.js';
 import { getRowClass, type Row } from '../model/row.js';
 import type { Rule } from '../model/rule.js';
 import type { Space, SpaceField } from '../model/space.js';
-import { addBacklogKey } from '../protocol/backlog-keys.js';
 import type { ChangeLogEntry } from '../protocol/changes.js';
 import { type DerivedDefinition, DerivedDefinitions, type Viewpoint } from '../query/derived-definitions.js';
 import { hasDerivedFields } from '../query/derived-reads.js';
@@ -422,18 +421,6 @@ export class Store {
     } catch {
       // The mutation reports why it has given up.
       return null;
-    }
-  }
-
-  /** Tells the leader that a call has met an overloaded row. Resolves to false if it knew that of an earlier call with this key. */
-  async addBacklogKey(idempotencyKey: string): Promise<boolean> {
-    const { cluster, clock } = this.#services;
-    if (cluster.home.view.leader === null) return true;
-    try {
-      return await addBacklogKey(cluster.home, idempotencyKey, clock.now() + lastProbeMs);
-    } catch {
-      // The gateway then recognizes only the retries of its own calls, as with an older leader.
-      return true;
     }
   }
 

@@ -14,6 +14,7 @@ import type { Shards } from '../../../src/shards/shards.js';
 import type { NodeStatus } from '../../../src/tarantool/node-status.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { spaces } from '../spaces.js';
+import { createFailedKeys } from './fake-failed-keys.js';
 import { FakeRecords, type Row } from './fake-records.js';
 
 export interface RecordedCall {
@@ -34,6 +35,8 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
   records: FakeRecords;
   readonly calls: RecordedCall[] = [];
   readonly history: LeadershipEvent[] = [];
+  readonly pendingRequests = 0;
+  readonly failedKeys = createFailedKeys();
   view: ReplicaSetView;
   cutOffSince: number | null = null;
   /** Awaited before a call is carried out; what it throws is thrown to the caller. */

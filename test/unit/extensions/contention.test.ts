@@ -6,6 +6,7 @@ import { findSpace } from '../../../src/records/model/space.js';
 import { leaderMode } from '../../../src/records/query/read-mode.js';
 import { createRowRead, ReadsChangedError, type ReadLog } from '../../../src/records/query/read.js';
 import { declare } from '../../support/spaces.js';
+import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
 
 /* Calls that contend for one row of counters, in simulated time. */
 
@@ -30,7 +31,7 @@ let conflicts: ObservedConflict[];
 beforeEach(() => {
   vi.useFakeTimers();
   row = [0, 0];
-  contention = new Contention();
+  contention = new Contention(createFailedKeys());
   conflicts = [];
 });
 afterEach(() => {
@@ -71,13 +72,14 @@ async function call(
   await sleep(delayMs);
   const calledAt = clock.now();
   const deadlineAt = calledAt + timeoutMs;
+  const idempotencyKey = crypto.randomUUID();
+  if (isRetry) contention.failedKeys.add(idempotencyKey);
   return runSerializable(run, {
-    idempotencyKey: crypto.randomUUID(),
+    idempotencyKey,
     name,
     contention,
     clock,
     deadlineAt,
-    addBacklogKey: async () => !isRetry,
     onConflict: (conflict) => conflicts.push(conflict),
   }).then(
     () => clock.now() - calledAt,

@@ -4,8 +4,10 @@ import { systemClock } from '../../../src/base/clock.js';
 import { checkKeyAge } from '../../../src/graphql/client-retries.js';
 import { buildOperationSource } from '../../../src/http/operation-request.js';
 import { RequestPacer } from '../../../src/http/request-pacer.js';
+import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
 
-const shards = { all: [{ replicaSet: { pendingWrites: 0 } }] };
+const failedKeys = createFailedKeys();
+const shards = { all: [{ name: 'only', replicaSet: { pendingRequests: 0, failedKeys } }] };
 
 test('a burst starts in several iterations of the event loop, without waiting for responses', async () => {
   const requestCount = 200;
@@ -48,9 +50,13 @@ test('a backlog that is overtaken waits while the leader is busy, and then start
   const app = Fastify();
   onTestFinished(() => app.close());
   let now = 0;
-  const replicaSet = { pendingWrites: 100 };
+  const replicaSet = { pendingRequests: 100, failedKeys };
   const clock = { ...systemClock, now: () => now };
-  const pacer = new RequestPacer({ clock, requestTimeoutMs: 60_000, shards: { all: [{ replicaSet }] } });
+  const pacer = new RequestPacer({
+    clock,
+    requestTimeoutMs: 60_000,
+    shards: { all: [{ name: 'only', replicaSet }] },
+  });
   const backlogCount = 1_000;
   let startedCount = 0;
   app.get('/', { preHandler: pacer.pace }, (_request, reply) => void reply.send(String(++startedCount)));
@@ -69,7 +75,7 @@ test('a backlog that is overtaken waits while the leader is busy, and then start
   expect(firstPosition).toBeLessThan(backlogCount);
   expect(secondPosition).toBe(firstPosition + 1);
 
-  replicaSet.pendingWrites = 0;
+  replicaSet.pendingRequests = 0;
   const responses = await Promise.all(backlog);
   expect(responses.filter(({ statusCode }) => statusCode !== 200)).toEqual([]);
 });

@@ -9,7 +9,10 @@ export const overloadSpaces = {
   sales: { fields: ['id', 'number', 'tax'].map(unsigned) },
 };
 
-/** The pauses stand for calls to another service. */
+/**
+ * The pauses stand for calls to another service. `Atomics.wait` blocks the thread, and stands for computing on a core of the gateway's
+ * own. Real computing would take the cores from the nodes and the clients.
+ */
 export const overloadOperations = `
 import { setTimeout as delay } from 'node:timers/promises';
 import { mutation, route, t, task } from 'employee-gateway';
@@ -33,6 +36,10 @@ const options = { args, writes, returns: t.boolean };
 
 export const sell = mutation(options, ({ number }, db) => addSale(db, number));
 export const sellSlowly = mutation(options, ({ number }, db) => addSale(db, number, 300));
+export const sellAndCompute = mutation(options, ({ number }, db) => {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+  return addSale(db, number);
+});
 export const sellAndCount = mutation(options, ({ number }, db) => countSale(db, number));
 export const receiveSale = route({ method: 'POST', path: '/sales', writes }, async (request, db) =>
   Response.json({ data: { isDone: await addSale(db, await request.json()) } }),
@@ -64,6 +71,7 @@ function readOrWrite(number: number): LoadRequest {
 export const workloadNames = [
   'plain',
   'mutations',
+  'computing',
   'settings',
   'hot-row',
   'shared-row',
@@ -75,6 +83,7 @@ export type WorkloadName = (typeof workloadNames)[number];
 export const workloads: Readonly<Record<WorkloadName, Workload>> = {
   plain: { saturatingClients: 64, createRequest: readOrWrite },
   mutations: { saturatingClients: 64, createRequest: callMutation('sell') },
+  computing: { saturatingClients: 64, createRequest: callMutation('sellAndCompute') },
   settings: { saturatingClients: 512, createRequest: callMutation('sellSlowly') },
   'hot-row': { saturatingClients: 8, gatewayCount: 1, createRequest: callMutation('sellAndCount') },
   'shared-row': { saturatingClients: 8, createRequest: callMutation('sellAndCount') },

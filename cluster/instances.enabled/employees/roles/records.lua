@@ -1,7 +1,6 @@
 -- The declared spaces: their schema, which the leader creates, and the functions that the gateway and the peers call.
 local agreement = require('records.schema.agreement')
 local attempts = require('records.schema.attempts')
-local backlog_keys = require('records.write.backlog_keys')
 local batches = require('records.read.batches')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local change_log = require('records.changes.log')
@@ -13,6 +12,7 @@ local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
 local entries = require('records.declaration.entries')
 local expiry = require('records.expiry.expiry')
+local failed_keys = require('records.write.failed_keys')
 local fiber = require('fiber')
 local globals = require('records.schema.globals')
 local grants = require('replicaset.grants')
@@ -75,8 +75,8 @@ end
 local function write_or_serve_queue(request, ...)
     if task_calls.is_queue_request(request) then
         return task_calls.serve(request)
-    elseif backlog_keys.is_request(request) then
-        return backlog_keys.serve(request)
+    elseif failed_keys.is_request(request) then
+        return failed_keys.serve(request)
     end
     return write.write(request, ...)
 end

@@ -55,11 +55,14 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
   });
 
   test('the leader recognizes the keys of a backlog, and forgets the oldest', async () => {
-    expect(await call({ backlog_key: 'first' })).toEqual({ status: 'ok', is_new: true });
-    expect(await call({ backlog_key: 'first' })).toEqual({ status: 'ok', is_new: false });
-    await cluster().evaluate('only', 'for i = 1, 50000 do records.write({backlog_key = tostring(i)}) end');
-    expect(await call({ backlog_key: '25001' })).toMatchObject({ is_new: false });
-    expect(await call({ backlog_key: 'first' })).toMatchObject({ is_new: true });
-    expect(await call({ backlog_key: 'k'.repeat(129) })).toMatchObject({ code: 'UNSUPPORTED' });
+    const exchange = (add: readonly string[], find: readonly string[]) =>
+      call({ failed_keys: { add, find } });
+    expect(await exchange([], ['first'])).toEqual({ status: 'ok', found: [] });
+    expect(await exchange(['first'], ['first', 'other'])).toEqual({ status: 'ok', found: ['first'] });
+    const addMany =
+      'for i = 1, 100000 do records.write({failed_keys = {add = {tostring(i)}, find = {}}}) end';
+    await cluster().evaluate('only', addMany);
+    expect(await exchange([], ['first', '50001'])).toMatchObject({ found: ['50001'] });
+    expect(await exchange(['k'.repeat(129)], [])).toMatchObject({ code: 'UNSUPPORTED' });
   });
 });

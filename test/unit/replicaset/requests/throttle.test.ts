@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { FailedKeys } from '../../../../src/base/fast-lane.js';
 import { Throttle } from '../../../../src/replicaset/throttle.js';
+import { createFailedKeys } from '../../../support/fakes/fake-failed-keys.js';
 
 /* A resource that serves 20 requests a second, in simulated time. */
 
@@ -9,14 +11,17 @@ const clock = { now: () => Date.now(), date: () => new Date() };
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 let throttle: Throttle;
+let failedKeys: FailedKeys;
 /** The requests that have passed the throttle, and wait elsewhere. */
 let laterQueueLength: number;
 
 beforeEach(() => {
   vi.useFakeTimers();
   laterQueueLength = 0;
+  failedKeys = createFailedKeys();
   throttle = new Throttle({
     clock,
+    failedKeys,
     slots: 2,
     hasSpareCapacity: () => laterQueueLength === 0,
     countPassed: () => laterQueueLength,
@@ -56,13 +61,44 @@ test('ten seconds after a surge, new requests are fast again, although its clien
   expect(throttle.usedSlots).toBe(0);
 });
 
-test('twelve seconds after a surge that makes no request fail, new requests are fast again', async () => {
+test('fifteen seconds after a surge that makes no request fail, new requests are fast again', async () => {
   const surge = arriveEvery(28, 270);
   const steady = arriveEvery(100, 300);
   await vi.runAllTimersAsync();
   expect(Math.max(...(await surge), ...(await steady))).toBeLessThan(timeoutMs + serviceMs);
-  expect(Math.max(...(await steady).slice(196))).toBeLessThanOrEqual(2 * serviceMs);
+  expect(Math.max(...(await steady).slice(225))).toBeLessThanOrEqual(2 * serviceMs);
 });
+
+test('the retry of a request that has failed on another gateway does not overtake', async () => {
+  const backlog = arriveEvery(0, 100);
+  await vi.advanceTimersByTimeAsync(0);
+  void throttle.acquire({ key: null, deadlineAt: clock.now() + 1, signal: null });
+  await vi.advanceTimersByTimeAsync(10);
+
+  failedKeys.add('retry');
+  const served: string[] = [];
+  const attempts = ['retry', 'new'].map(async (key) => (await attempt(key)) && served.push(key));
+  await vi.advanceTimersByTimeAsync(3 * serviceMs);
+  expect(served).toEqual(['new']);
+  await vi.runAllTimersAsync();
+  await Promise.all([backlog, ...attempts]);
+  expect(served).toEqual(['new', 'retry']);
+});
+
+test.each([
+  { patienceMs: 500, hasGivenUp: false },
+  { patienceMs: 2_000, hasGivenUp: true },
+])(
+  'a client that leaves after $patienceMs ms has given up: $hasGivenUp',
+  async ({ patienceMs, hasGivenUp }) => {
+    expect([throttle.tryAcquire(), throttle.tryAcquire()]).toEqual([true, true]);
+    const client = new AbortController();
+    void throttle.acquire({ key: 'left', deadlineAt: clock.now() + timeoutMs, signal: client.signal });
+    await vi.advanceTimersByTimeAsync(patienceMs);
+    client.abort();
+    expect(await failedKeys.has('left')).toBe(hasGivenUp);
+  },
+);
 
 test('new requests stay fast beside a backlog, although they leave it only a sixth of the capacity', async () => {
   const surge = arriveEvery(0, 210);

@@ -1,0 +1,44 @@
+import { expect, test, vi } from 'vitest';
+import { systemClock } from '../../../../src/base/clock.js';
+import { LeaderFailedKeys } from '../../../../src/replicaset/failed-keys.js';
+import type { ReplicaSet } from '../../../../src/replicaset/replica-set.js';
+import { FakeReplicaSet } from '../../../support/fakes/fake-replica-set.js';
+
+function openKeys(read: ReplicaSet['read'], packageVersion = '0.8.0'): LeaderFailedKeys {
+  const { view } = new FakeReplicaSet(systemClock);
+  const nodes = view.nodes.map(({ status, ...node }) =>
+    Object.assign(node, { status: status && { ...status, packageVersion } }),
+  );
+  return new LeaderFailedKeys({ clock: systemClock, getView: () => ({ ...view, nodes }), read });
+}
+
+const createRead = () => vi.fn<ReplicaSet['read']>(async () => ({ status: 'ok', found: ['retry'] }));
+
+test('the keys of one iteration share a call', async () => {
+  const read = createRead();
+  const keys = openKeys(read);
+  keys.add('expired');
+  expect(await Promise.all([keys.has('new'), keys.has('retry')])).toEqual([false, true]);
+  expect(read.mock.calls.map(([, args]) => args)).toEqual([
+    [{ failed_keys: { add: ['expired'], find: ['new', 'retry'] } }],
+  ]);
+});
+
+test('more keys than a node takes are sent in several calls', async () => {
+  const read = createRead();
+  const keys = openKeys(read);
+  for (let number = 0; number < 2_000; number++) keys.add(String(number));
+  expect(await keys.has('retry')).toBe(true);
+  expect(read).toHaveBeenCalledTimes(3);
+});
+
+test('a request counts as new if the leader does not reply', async () => {
+  const keys = openKeys(() => Promise.reject(new Error('No leader')));
+  expect(await keys.has('retry')).toBe(false);
+});
+
+test('an older leader is not asked', async () => {
+  const read = createRead();
+  expect(await openKeys(read, '0.7.0').has('retry')).toBe(false);
+  expect(read).not.toHaveBeenCalled();
+});
