@@ -54,9 +54,9 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
     expect(sold).toBe(results.length);
   });
 
-  test('the leader recognizes the keys of a backlog, and forgets the oldest', async () => {
-    const exchange = (add: readonly string[], find: readonly string[]) =>
-      call({ failed_keys: { add, find } });
+  const exchange = (add: readonly string[], find: readonly string[]) => call({ failed_keys: { add, find } });
+
+  test('the leader recognizes the keys of failed requests, and forgets the oldest', async () => {
     expect(await exchange([], ['first'])).toEqual({ status: 'ok', found: [] });
     expect(await exchange(['first'], ['first', 'other'])).toEqual({ status: 'ok', found: ['first'] });
     const addMany =

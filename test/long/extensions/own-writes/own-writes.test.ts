@@ -473,18 +473,18 @@ describe('custom code', alsoOnTarantool2, () => {
     });
 
     test('draws the id of the next row with the read, and keeps the ids in the order of the rows', async () => {
-      const clubId = await addClub();
+      const club = await addClub();
       const before = Number(await lua(countDryRunsInLua));
       await run(async ({ cards }) => {
-        await appendRows(cards, { clubId }, rounds);
+        await appendRows(cards, { clubId: club }, rounds);
         // The first read draws an id that no row gets, because the next row gets its id with the second read.
-        await cards.count({ clubId: { eq: clubId } });
-        void cards.add({ clubId, number: rounds + 1 });
-        await appendRows(cards, { clubId }, 1);
+        await cards.count({ clubId: { eq: club } });
+        void cards.add({ clubId: club, number: rounds + 1 });
+        await appendRows(cards, { clubId: club }, 1);
       });
       expect(Number(await lua(countDryRunsInLua)) - before).toBeLessThan(1.5 * rounds);
       const numbers = await run(async ({ cards }) => {
-        const rows = await cards.find({ filter: { clubId: { eq: clubId } } });
+        const rows = await cards.find({ filter: { clubId: { eq: club } } });
         return rows.map((row) => row['number']);
       });
       expect(numbers).toEqual(listNumbers(rounds + 2));
