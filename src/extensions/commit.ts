@@ -1,7 +1,8 @@
+import { randomUUID } from 'node:crypto';
 import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../records/model/errors.js';
 import type { Input } from '../records/query/inputs.js';
-import { createReadLog, ReadsChangedError, type ReadLog } from '../records/query/read.js';
-import type { CodeWrite } from '../records/query/write.js';
+import { createReadLog, ReadsChangedError, type ReadLog, type SeenRead } from '../records/query/read.js';
+import type { CodeWrite, LeaderTurn } from '../records/query/write.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -12,7 +13,7 @@ import {
 import { OperationDeadlineError, type CustomCallContext } from './call.js';
 import { type QueuedWork, UnitOfWork } from './database/database.js';
 import type { DatabaseUser } from './declaration.js';
-import { runSerializable, type FinishedRun } from './contention/serializable.js';
+import { runSerializable, type EarlyVerifier, type FinishedRun } from './contention/serializable.js';
 import { keepCaller } from './tasks/kept-caller.js';
 
 /*
@@ -75,17 +76,17 @@ export async function commitCall<Value, Outcome>(
       needsWritePermissions: operation.hasDefaultPermissions === true,
       nowMs: context.clock.date().getTime(),
     });
-  async function run(log: ReadLog): Promise<FinishedRun<Outcome>> {
-    const work = new UnitOfWork(operation, args, {
-      commit: { log, start: { idempotencyKey } },
+  async function run(log: ReadLog, verifyEarly?: EarlyVerifier): Promise<FinishedRun<Outcome>> {
+    const toClaim = (seen: SeenRead) => work.toClaim(seen);
+    const verifyReads = async () =>
+      verifyEarly?.({ toClaim, commit: (turn) => probeReads(call, work, turn) });
+    const work: UnitOfWork = new UnitOfWork(operation, args, {
+      commit: { log, start: { idempotencyKey }, verifyReads },
       getCaller,
       ...context,
     });
     const { result, write } = await runAttempt(call, work);
-    return {
-      toClaim: (seen) => work.toClaim(seen),
-      commit: (turn) => apply({ result, write: { turn, ...write } }),
-    };
+    return { toClaim, commit: (turn) => apply({ result, write: { turn, ...write } }) };
   }
 
   const { name, isolation, readOwnWrites } = operation;
@@ -101,6 +102,20 @@ export async function commitCall<Value, Outcome>(
     deadlineAt,
     onConflict: (conflict) => tracker.reportConflict(conflict),
   });
+}
+
+/** Rejects with ReadsChangedError if the run so far cannot commit any more. Any other problem is left to the commit. */
+async function probeReads(
+  { operation: { name }, args, context }: Omit<WritingCall<unknown>, 'isFailure'>,
+  work: UnitOfWork,
+  turn: LeaderTurn | undefined,
+): Promise<void> {
+  const origin = { kind: 'operation', name, args, hasFailed: true } as const;
+  try {
+    await context.store.write({ mode: 'probe', origin, turn, ...work.discard() }, randomUUID(), name);
+  } catch (error) {
+    if (error instanceof ReadsChangedError) throw error;
+  }
 }
 
 /** Rejects only with a transient error. */

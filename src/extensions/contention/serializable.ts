@@ -26,6 +26,9 @@ import { toOvertakingTicket, type Turn } from './turns.js';
  * 2. Before a commit that would invalidate the turn of another call.
  * 3. Before a read for which other calls of its operation wait one by one, or lately did. It guesses that it will do the same as they.
  *
+ * A loop can get its refusal before it ends, when the leader has lost its open dry run. It would otherwise replay its steps after each
+ * write of another call, and reach its deadline in a run that cannot commit.
+ *
  * A call with a turn sends its claims with its commit, so that the leader can let the gateways take turns too: write/turns.lua.
  */
 
@@ -52,6 +55,11 @@ export interface FinishedRun<T> {
   readonly commit: (turn?: LeaderTurn) => Promise<T>;
 }
 
+/** Takes a run that has not ended, whose `commit` only verifies its reads. Settles like that commit. */
+export type EarlyVerifier = (runSoFar: FinishedRun<void>) => Promise<void>;
+
+type Runner<T> = (log: ReadLog, verifyEarly: EarlyVerifier) => Promise<FinishedRun<T>>;
+
 interface SerializableOptions {
   /** The name of the operation. */
   readonly name: string;
@@ -66,16 +74,13 @@ interface SerializableOptions {
  * Runs and commits code until the leader finds its reads unchanged. Rejects with any other error of a run or a commit, with
  * ConflictError, or with UnconfirmedWriteError.
  */
-export function runSerializable<T>(
-  run: (log: ReadLog) => Promise<FinishedRun<T>>,
-  options: SerializableOptions,
-): Promise<T> {
+export function runSerializable<T>(run: Runner<T>, options: SerializableOptions): Promise<T> {
   return new SerializableCall(run, options).complete();
 }
 
 /** The state of one call, across its attempts. */
 class SerializableCall<T> {
-  readonly #run: (log: ReadLog) => Promise<FinishedRun<T>>;
+  readonly #run: Runner<T>;
   readonly #options: SerializableOptions;
   readonly #ticket: number;
   readonly #calledAt: number;
@@ -92,12 +97,12 @@ class SerializableCall<T> {
   #conflictCount = 0;
   #reads: SeenRead[] = [];
   #previousReads: readonly SeenRead[] = [];
-  #finishedRun: FinishedRun<T> | undefined;
+  #finishedRun: FinishedRun<unknown> | undefined;
   /** True if the call goes before the backlog of an overload. */
   #isOvertaking = false;
   #hasEnded = false;
 
-  constructor(run: (log: ReadLog) => Promise<FinishedRun<T>>, options: SerializableOptions) {
+  constructor(run: Runner<T>, options: SerializableOptions) {
     this.#run = run;
     this.#options = options;
     this.#ticket = options.contention.turns.drawTicket();
@@ -135,17 +140,24 @@ class SerializableCall<T> {
     this.#finishedRun = undefined;
     this.#resumedAt = this.#options.clock.now();
 
-    const finishedRun = await this.#run({
+    const log: ReadLog = {
       reads: this.#reads,
       refusedReads: this.#previousReads,
       before: (read) => this.#queueByGuess(read),
-    });
+    };
+    const finishedRun = await this.#run(log, (runSoFar) => this.#verifyEarly(runSoFar));
     this.#finishedRun = finishedRun;
     const runMs = this.#options.clock.now() - this.#resumedAt;
     if (this.#turn !== undefined || !this.#options.contention.turns.isEmpty) await this.#waitToCommit();
     const result = await finishedRun.commit(this.#createLeaderTurn(runMs));
     this.#noteProgress();
     return result;
+  }
+
+  #verifyEarly(runSoFar: FinishedRun<void>): Promise<void> {
+    this.#finishedRun = runSoFar;
+    const runMs = this.#options.clock.now() - this.#resumedAt;
+    return runSoFar.commit(this.#createLeaderTurn(runMs));
   }
 
   #createLeaderTurn(runMs: number): LeaderTurn | undefined {
@@ -296,12 +308,14 @@ class SerializableCall<T> {
     if (this.#turn !== undefined) contention.noteTurn(name, now - this.#turnBegunAt);
   }
 
-  /** True if the deadline has ended an attempt that got less time than the waits and the attempts before it. */
+  /** True if the deadline has ended a wait for a turn, or an attempt that got less time than the waits and the attempts before it. */
   #isTimeoutByContention(error: unknown): boolean {
     const { contention, clock } = this.#options;
     const isTimeout = this.#getTimeLeftMs() <= 0 && timeoutErrors.some((kind) => error instanceof kind);
     if (!isTimeout || this.#turn === undefined) return false;
     if (error instanceof ClusterUnavailableError && contention.isStalled(clock.now())) return false;
+    // On a busy gateway, the timer of the code can fire before the timer of its wait.
+    if (contention.turns.isWaiting(this.#turn)) return true;
     return clock.now() - this.#resumedAt < this.#resumedAt - this.#calledAt;
   }
 

@@ -38,7 +38,7 @@ export type QueuedWork = ReturnType<StoreTransaction['toWrite']> & { readonly en
 
 interface WorkContext extends DatabaseContext {
   /** Set if the work will be committed. */
-  readonly commit?: Pick<TransactionOptions, 'log' | 'start' | 'keepsTimes'>;
+  readonly commit?: Pick<TransactionOptions, 'log' | 'start' | 'keepsTimes' | 'verifyReads'>;
   /** Returns what a task with `as: 'caller'` keeps. Absent if the code has no caller, or cannot enqueue. */
   readonly getCaller?: () => KeptCaller | null;
 }
@@ -84,6 +84,7 @@ export class UnitOfWork {
       log: commit?.log ?? createReadLog(),
       start: commit?.start ?? { idempotencyKey: randomUUID() },
       keepsTimes: commit?.keepsTimes === true,
+      verifyReads: commit?.verifyReads,
       args,
       readPatterns: getReadPatterns(operation),
       spaces: operation.writes,
@@ -296,7 +297,10 @@ export class UnitOfWork {
     }
     const { steps } = this.#transaction;
     if (steps.length === maxSequenceSteps)
-      throw new WorkLimitError(name, `would change more than ${maxSequenceSteps} rows`);
+      throw new WorkLimitError(
+        name,
+        `would change more than ${maxSequenceSteps} rows, where each write to a row counts`,
+      );
 
     const linkedStep = parent ? linkToParent(step, parent, steps) : step;
     this.#transaction.addStep(linkedStep);

@@ -168,7 +168,7 @@ export const errorCodeGroups = {
     DEADLINE_EXCEEDED: {
       cause:
         'A filter without an index scanned until the deadline, or a [custom operation](own-operations.md#limits) did not return in time.',
-      remedy: 'Index the `fields` of the `space`, or narrow the filter.',
+      remedy: 'Index the `fields` of the `space`, or narrow the filter. Move slow custom code to a task.',
       retryable: false,
     },
     FILTER_TOO_EXPENSIVE: {

@@ -212,7 +212,7 @@ function encodeExtras(write: Write): object {
     ...(verifiesReads && { used_fields: write.reads.map(encodeUsedFields) }),
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
     ...(closedRunId !== undefined && { closes_run: closedRunId }),
-    ...(write.mode === 'code' && write.turn !== undefined && { turn: encodeTurn(write.turn) }),
+    ...('turn' in write && write.turn !== undefined && { turn: encodeTurn(write.turn) }),
     ...(write.mode === 'dryRun' && write.openRun !== undefined && { open_run: write.openRun }),
     ...('keepsTimes' in write && write.keepsTimes && { keeps_times: true }),
     ...(write.mode === 'import' && encodeImportExtras(write)),

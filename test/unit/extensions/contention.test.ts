@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { OperationDeadlineError } from '../../../src/extensions/call.js';
 import { Contention } from '../../../src/extensions/contention/contention.js';
 import { runSerializable } from '../../../src/extensions/contention/serializable.js';
 import type { ObservedConflict } from '../../../src/observability/operation-observer.js';
@@ -153,6 +154,20 @@ test('calls that cannot finish give up their turns, and end as conflicts', async
   expect(row[tax]).toBeGreaterThan(95);
   expect(conflicts).toContainEqual({ name: 'raise', space: 'employees', outcome: 'failed' });
   expect(contention.turns.isEmpty).toBe(true);
+});
+
+test('a call that is timed out during its wait for a turn ends as a conflict', async () => {
+  void callEvery(1, { ...writer, durationMs: 300 });
+  await vi.advanceTimersByTimeAsync(1_000);
+  const deadlineAt = clock.now() + timeoutMs;
+  async function runUntilLateTimer(log: ReadLog): Promise<never> {
+    void log.before(read)?.catch(() => {});
+    vi.setSystemTime(deadlineAt);
+    throw new OperationDeadlineError(writer.name);
+  }
+  const options = { name: writer.name, idempotencyKey: 'late', contention, clock, deadlineAt };
+  const calling = runSerializable(runUntilLateTimer, { ...options, onConflict: () => {} });
+  await expect(calling).rejects.toMatchObject({ code: 'CONFLICT' });
 });
 
 test('ten seconds after a surge on one row, new calls are fast again', async () => {

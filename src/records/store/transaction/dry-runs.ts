@@ -9,7 +9,7 @@ import type { StoredValue } from '../../values/stored-value.js';
 import type { IdDrawer } from '../sharded/sharded-writes.js';
 import { NewIds } from './new-ids.js';
 import { getPresentName, type PendingSteps, type StepChoice } from './pending-steps.js';
-import { Replays } from './replays.js';
+import { type OpenRunState, Replays } from './replays.js';
 
 export interface DryRunScope {
   readonly clock: Pick<Clock, 'now'>;
@@ -19,6 +19,8 @@ export interface DryRunScope {
   readonly drawRandomId: IdDrawer;
   /** Gets each error that can mean that a step was refused. */
   readonly onFailure: (error: unknown) => void;
+  /** Awaited before the steps of a lost open run are replayed. A rejection ends the reads that wait. */
+  readonly onLostRun: () => Promise<void>;
 }
 
 /** Chooses the steps that a read needs. A choice visits all steps of a space, so none is made while a run is open. */
@@ -42,6 +44,12 @@ const createExistingSpaceError = (name: string): Error =>
 
 const listIndexes = (from: number, to: number): readonly number[] =>
   Array.from({ length: to - from }, (_, offset) => from + offset);
+
+function getOpenRunState(reply: DryRunReply | null): OpenRunState {
+  if (reply === null) return 'closed';
+  if (reply.is_open === undefined) return 'unsupported';
+  return reply.is_open ? 'open' : 'closed';
+}
 
 /** Makes the dry runs of one transaction. They run one at a time, so that each has the time and the ids of those before it. */
 export class DryRuns {
@@ -132,14 +140,13 @@ export class DryRuns {
 
     const indexes = listIndexes(openRun.from, stepCount).filter((index) => !omitted.has(index));
     const reply = await this.#sendToOpenRun(indexes, { reads, openRun });
-    if (reply === null) {
-      this.#replays.noteOpenRun(openRun, 'closed');
-      return null;
-    }
-    if (reply.is_open === undefined) this.#replays.noteOpenRun(openRun, 'unsupported');
-    else this.#replays.noteOpenRun(openRun, reply.is_open ? 'open' : 'closed');
-    const followsAllSteps = reply.is_open === true || openRun.from === 0;
-    return followsAllSteps ? reply : null;
+    const state = getOpenRunState(reply);
+    this.#replays.noteOpenRun(openRun, state);
+    const followsAllSteps = state === 'open' || openRun.from === 0;
+    if (followsAllSteps) return reply;
+    // The listener may apply all steps, which would run the triggers of an existing space.
+    if (omitted.size === 0) await this.#scope.onLostRun();
+    return null;
   }
 
   /**

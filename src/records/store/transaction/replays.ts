@@ -8,6 +8,8 @@ const openingFactor = 2;
 /** Replays explain a timeout only if they have applied each step this often, on average. */
 const minRepetitionsToBlame = 5;
 
+export type OpenRunState = 'open' | 'closed' | 'unsupported';
+
 /** Counts what the dry runs of one transaction replay, and decides when a dry run stays open instead: write/open_runs.lua. */
 export class Replays {
   /** The run that the leader has kept open after its last call. */
@@ -32,7 +34,7 @@ export class Replays {
   }
 
   /** Notes what has become of an open run in a call. */
-  noteOpenRun({ id, to }: OpenRunPlace, state: 'open' | 'closed' | 'unsupported'): void {
+  noteOpenRun({ id, to }: OpenRunPlace, state: OpenRunState): void {
     this.#openRun = state === 'open' ? { id, stepCount: to } : null;
     this.#canStayOpen = state !== 'unsupported';
     this.#stepsSinceOpenRun = 0;

@@ -62,6 +62,8 @@ export interface TransactionOptions extends Required<StepLocator> {
   /** True if updates leave the fields with `on_update` unchanged. */
   readonly keepsTimes?: boolean;
   readonly start: GrowingWrite['start'];
+  /** Called when another transaction can have changed what a loop has read. A rejection fails the transaction. */
+  readonly verifyReads?: (() => Promise<void>) | undefined;
   /** Called if code that does not see its own writes reads rows that it has written. */
   readonly onStaleRead: (space: Space) => void;
 }
@@ -99,7 +101,17 @@ export class StoreTransaction {
       presetOf: (field) => scope.access?.getPreset(field, field.graphqlName) ?? null,
       drawRandomId: this.drawRandomId,
       onFailure: (error) => this.fail(error),
+      onLostRun: () => this.#verifyReads(),
     });
+  }
+
+  async #verifyReads(): Promise<void> {
+    try {
+      await this.#options.verifyReads?.();
+    } catch (error) {
+      this.fail(error);
+      throw error;
+    }
   }
 
   #createReadAhead(): ReadAhead {

@@ -5,7 +5,7 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
-import { alsoOnTarantool2 } from '../../../support/needs.js';
+import { alsoOnTarantool2, needs } from '../../../support/needs.js';
 import { buildOperations, runScript, type Id, type Script } from './scripts.js';
 
 const spaces = { shops: { fields: fieldsOf('id:unsigned sold:unsigned') } };
@@ -17,6 +17,17 @@ const countSale =
     const shop = await shops.get(id);
     await delay(pauseMs);
     await shops.update(id, { sold: Number(shop?.['sold']) + 1 });
+    return true;
+  };
+
+const loopRounds = 300;
+const countSales =
+  (id: number, count: number): Script<'shops'> =>
+  async ({ shops }) => {
+    for (let round = 0; round < count; round += 1) {
+      const shop = await shops.get(id);
+      await shops.update(id, { sold: Number(shop?.['sold']) + 1 });
+    }
     return true;
   };
 
@@ -36,7 +47,8 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
   });
   afterAll(() => Promise.all(gateways.map((gateway) => gateway.stop())));
 
-  test('a busy gateway does not starve a slow call of the other gateway', async () => {
+  /** Runs a script on the other gateway, while eight clients of the busy gateway sell. The script must sell `count` items. */
+  async function expectTurn(createScript: (id: number) => Script<'shops'>, count: number): Promise<void> {
     const id = Number(await runScript<'shops'>(busy, ({ shops }) => shops.add({ sold: 0 })));
     const results: unknown[] = [];
     const ending = new AbortController();
@@ -46,13 +58,20 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
     const selling = Promise.all(Array.from({ length: 8 }, keepSelling));
     await waitFor('the busy gateway has a queue', () => results.length > 8);
 
-    results.push(await runScript(other, countSale(id, 300)));
+    results.push(await runScript(other, createScript(id)));
     ending.abort();
     await selling;
     expect(new Set(results)).toEqual(new Set([true]));
     const sold = await runScript<'shops'>(busy, async ({ shops }) => (await shops.get(id))?.['sold']);
-    expect(sold).toBe(results.length);
-  });
+    expect(sold).toBe(results.length - 1 + count);
+  }
+
+  test('a busy gateway does not starve a slow call of the other gateway', () =>
+    expectTurn((id) => countSale(id, 300), 1));
+
+  test('a busy gateway does not starve a loop of the other gateway', needs('Tarantool 3'), () =>
+    expectTurn((id) => countSales(id, loopRounds), loopRounds),
+  );
 
   const exchange = (add: readonly string[], find: readonly string[]) => call({ failed_keys: { add, find } });
 

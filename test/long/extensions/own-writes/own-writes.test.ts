@@ -541,6 +541,25 @@ describe('custom code', alsoOnTarantool2, () => {
       expect((await countSteps()) - before).toBeLessThan(maxStepsPerRound * rounds);
     });
 
+    test('starts again as soon as another call has changed what it has read, even if it catches errors', async () => {
+      const values = { clubId: await addClub() };
+      const reachedRounds: number[] = [];
+      const result = await run(async ({ cards }) => {
+        const isFirstRun = reachedRounds.length === 0;
+        let number = await appendRows(cards, values, roundsToOpen);
+        if (isFirstRun) await run((db) => appendRows(db.cards, values, 1));
+        let reached = roundsToOpen;
+        try {
+          for (; reached < rounds; reached += 1) number = await appendRows(cards, values, 1);
+        } catch {
+          number = 0;
+        }
+        reachedRounds.push(reached);
+        return number;
+      });
+      expect([result, reachedRounds]).toEqual([rounds + 1, [roundsToOpen, rounds]]);
+    });
+
     test.each([
       [1, 128],
       [1_000, 16],
