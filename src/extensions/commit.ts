@@ -112,6 +112,7 @@ async function probeReads(
 ): Promise<void> {
   const origin = { kind: 'operation', name, args, hasFailed: true } as const;
   try {
+    // Not the key of the call: with shards, the leader can store a rejection of the probe.
     await context.store.write({ mode: 'probe', origin, turn, ...work.discard() }, randomUUID(), name);
   } catch (error) {
     if (error instanceof ReadsChangedError) throw error;

@@ -11,7 +11,7 @@ import { ClientAbortSignal } from './client-abort-signal.js';
 /** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
 const startsPerIteration = 32;
 /** A request needs several iterations, so they must be short while it overtakes a backlog. */
-const shortIteration = { maxMs: 4, maxStarts: 8 };
+const shortIteration = { maxMs: 4, maxStarts: 8, maxRestMs: 10 };
 /** Enough requests in flight to keep the leader of one shard busy. Further requests mostly add to the latency. */
 const busyLeaderRequests = 12;
 /** How often a backlog that waits for busy leaders is tried again. About the time of a commit. */
@@ -49,6 +49,8 @@ export class RequestPacer {
   readonly #overloadedError = createOverloadedError();
   /** How many requests start in an iteration that is to stay short. Follows the cost of the requests. */
   #startsPerShortIteration = 1;
+  /** After a long iteration, an overtaken backlog rests for as long, so that the requests in progress get short iterations. */
+  #restEndsAt = 0;
   #isReleaseScheduled = false;
   #hasNewConnection = false;
   #pollTimer: NodeJS.Timeout | undefined;
@@ -98,6 +100,7 @@ export class RequestPacer {
   /** A backlog that started faster than the leaders commit would move to their queues, and get before the new requests. */
   #hasSpareCapacity(): boolean {
     if (this.#throttle.usedSlots >= this.#startsPerShortIteration) return false;
+    if (this.#options.clock.now() < this.#restEndsAt) return false;
     return this.#countPendingRequests() < busyLeaderRequests * this.#options.shards.all.length;
   }
 
@@ -124,6 +127,7 @@ export class RequestPacer {
     const starts = this.#startsPerShortIteration;
     if (iterationMs > shortIteration.maxMs) {
       this.#startsPerShortIteration = Math.floor(starts / 2);
+      this.#restEndsAt = this.#options.clock.now() + Math.min(iterationMs, shortIteration.maxRestMs);
     } else if (this.#throttle.usedSlots >= starts) {
       this.#startsPerShortIteration = Math.min(starts + 1, shortIteration.maxStarts);
     }

@@ -1,6 +1,6 @@
-import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { Clock } from '../base/clock.js';
 import type { FailedKeys } from '../base/fast-lane.js';
+import { joinWave } from '../base/waves.js';
 import type { ReplicaSet } from './replica-set.js';
 import { hasLeaderFeature, type ReplicaSetView } from './view.js';
 
@@ -23,7 +23,7 @@ interface Batch {
   readonly found: Promise<ReadonlySet<unknown>>;
 }
 
-/** Keeps the failed keys of all gateways on the leader: write/failed_keys.lua. The keys of one event-loop iteration share a call. */
+/** Keeps the failed keys of all gateways on the leader: write/failed_keys.lua. The keys of one wave share a call. */
 export class LeaderFailedKeys implements FailedKeys {
   readonly #source: LeaderSource;
   #unsentBatch: Batch | null = null;
@@ -47,7 +47,7 @@ export class LeaderFailedKeys implements FailedKeys {
     const unsent = this.#unsentBatch;
     if (unsent !== null && unsent.add.length + unsent.find.length < maxKeysPerList) return unsent;
 
-    const found = nextIteration().then(() => this.#send(batch));
+    const found = new Promise<void>(joinWave).then(() => this.#send(batch));
     const batch: Batch = { add: [], find: [], found };
     this.#unsentBatch = batch;
     return batch;

@@ -76,6 +76,9 @@ test('a backlog that is overtaken waits while the leader is busy, and then start
   expect(secondPosition).toBe(firstPosition + 1);
 
   replicaSet.pendingRequests = 0;
+  // A step of the clock counts as a long iteration, after which the backlog rests until the clock goes on.
+  const ticking = setInterval(() => (now += 1), 1);
+  onTestFinished(() => clearInterval(ticking));
   const responses = await Promise.all(backlog);
   expect(responses.filter(({ statusCode }) => statusCode !== 200)).toEqual([]);
 });

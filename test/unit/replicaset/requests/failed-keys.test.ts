@@ -14,7 +14,7 @@ function openKeys(read: ReplicaSet['read'], packageVersion = '0.8.0'): LeaderFai
 
 const createRead = () => vi.fn<ReplicaSet['read']>(async () => ({ status: 'ok', found: ['retry'] }));
 
-test('the keys of one iteration share a call', async () => {
+test('the keys of one wave share a call', async () => {
   const read = createRead();
   const keys = openKeys(read);
   keys.add('expired');
