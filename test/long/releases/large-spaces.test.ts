@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { needs } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
@@ -145,6 +146,16 @@ describe('a large space that is not rebuilt', needs('Tarantool 3'), () => {
     const output = await release(books(later, { note, title: { index: true } }));
     expect(output).toMatch(/store the types of added fields +writes wait/);
     expect(await lua(listTypes)).toEqual(['number', 'string', 'string']);
+  });
+
+  test('changes that follow each other at once leave strict fencing on', async () => {
+    await lua(`for _ = 1, 3 do
+      require('records.storage.write_pause').alter('books', function() box.space.books:alter({is_sync = true}) end)
+    end`);
+    const hasEnded = `return not require('fun').any(function(_, info) return info.name == 'busy_followers' end, require('fiber').info())`;
+    await waitFor('the leader has stopped calling its followers', () => lua(hasEnded));
+
+    expect(await lua('return box.cfg.election_fencing_mode')).toBe('strict');
   });
 
   test('a failed direct build is not repeated before the next release', async () => {

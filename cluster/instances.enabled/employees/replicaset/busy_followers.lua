@@ -20,6 +20,21 @@ local RECONNECT_TIME = 0.25
 
 local busy_followers = {}
 
+-- The commits for which fencing is off. A commit can begin before the fiber of the previous commit has noticed its end.
+local suspension_count = 0
+
+local function suspend_fencing()
+    box.cfg({election_fencing_mode = 'off'})
+    suspension_count = suspension_count + 1
+end
+
+local function resume_fencing()
+    suspension_count = suspension_count - 1
+    if suspension_count == 0 then
+        box.cfg({election_fencing_mode = require('config'):get('replication.election_fencing_mode')})
+    end
+end
+
 -- Calls a function on all peers. Returns true if `accepts(answer)` is true for a majority of the nodes, this one included.
 local function ask_majority(name, argument, accepts)
     local count = 1
@@ -65,7 +80,7 @@ end
 
 local function keep_leading(state)
     local started_at = clock.monotonic()
-    fibers.finally(function() box.cfg({election_fencing_mode = state.fencing_mode}) end, lead_until_committed, state)
+    fibers.finally(resume_fencing, lead_until_committed, state)
     -- A follower that is slower than the majority would depose this leader. It gets as long again.
     local deadline = 2 * clock.monotonic() - started_at
     while leadership.may_write() and not all_follow() and clock.monotonic() < deadline do
@@ -75,8 +90,8 @@ local function keep_leading(state)
 end
 
 local function commit()
-    local state = {has_ended = false, fencing_mode = box.cfg.election_fencing_mode}
-    box.cfg({election_fencing_mode = 'off'})
+    local state = {has_ended = false}
+    suspend_fencing()
     fibers.start('busy_followers', keep_leading, state)
     fibers.finally(function() state.has_ended = true end, box.commit)
 end
