@@ -5,7 +5,7 @@ import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js
 import type { NodeSteps } from '../admin/node-steps.js';
 import { findSchemaBreaks } from '../admin/release/breaks.js';
 import type { ReleasedCode } from '../admin/release/newer-code.js';
-import { reportPlanProgress } from '../admin/release/plan-progress.js';
+import { reportPlanProgress } from '../admin/release/leader-progress.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';

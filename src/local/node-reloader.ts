@@ -5,6 +5,7 @@ import { OperatorError } from '../base/errors.js';
 import { formatQuantity } from '../base/quantities.js';
 import type { ReportProgress } from '../base/terminal.js';
 import { NodeSteps } from '../admin/node-steps.js';
+import { reportPlanProgress, waitForChanges } from '../admin/release/leader-progress.js';
 import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { describeExpiry } from '../admin/release/plan-text.js';
 import { Release } from '../admin/release/release.js';
@@ -12,6 +13,7 @@ import { getUsedMemory, listAllNodes, type ObservedShards } from '../shards/obse
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { createConsoleEvaluator } from './node-console.js';
 import { prefixWithShard, listShardViews } from './shard-reports.js';
+import { printSlowProgress } from './slow-progress.js';
 import { createMessageLocator } from '../config/message-locations.js';
 
 interface NodeReloaderOptions {
@@ -21,8 +23,8 @@ interface NodeReloaderOptions {
   readonly dataDir: string;
   /** Aborted when the process shuts down. */
   readonly signal: AbortSignal;
-  /** Prints how far the rebuild of a large space is. */
-  readonly printProgress: ReportProgress;
+  /** Prints a line about work that takes long. */
+  readonly printProgress: (line: string) => void;
 }
 
 const timeouts = {
@@ -33,8 +35,6 @@ const timeouts = {
   /** The wait until the followers have the changes of their leader. */
   replicationMs: 20_000,
 };
-
-const progressIntervalMs = 3_000;
 
 /** Reloads the gateway. The function must call `reloadNodes`, and switch to the new configuration only after that call has resolved. */
 type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;
@@ -47,7 +47,9 @@ export class NodeReloader {
   /** Runs administrative Lua functions on the nodes. */
   readonly #nodes: NodeSteps;
   readonly #dataDir: string;
-  readonly #printProgress: ReportProgress;
+  readonly #printProgress: (line: string) => void;
+  /** Aborted when the nodes first get another configuration than that of their start. */
+  readonly #firstRelease = new AbortController();
   /** Nodes that have yet to read the applied configuration. */
   #outdatedNodes = new Set<string>();
   /** The config.yaml of the start, or of the last successful `apply`. */
@@ -79,11 +81,7 @@ export class NodeReloader {
     const previousText = await readConfigText(getAppliedConfigPath(this.#dataDir));
     checkReloadable(cluster.path, { previousText, text });
     assertLeaders(this.#nodes.shards);
-    const planOfLeaders = await planRelease(this.#nodes, cluster, {
-      startsNodes: true,
-      applied: this.#appliedCluster,
-    });
-    const plan = locatePlanMessages(planOfLeaders, createMessageLocator(text));
+    const plan = await this.#plan(cluster, text);
 
     let needsRestoreOnFailure = false;
     const release = new Release({
@@ -93,15 +91,17 @@ export class NodeReloader {
       plan,
       beforeReload: async () => {
         needsRestoreOnFailure = true;
+        this.#firstRelease.abort();
         await writeAppliedConfig(this.#dataDir, text);
       },
       timeouts,
     });
     const hasRebuild = plan.steps.some((step) => step.copy_bytes !== undefined);
-    const onProgress = hasRebuild ? this.#watchRebuild(cluster.path, text) : undefined;
+    const prepareNodes = (onProgress: ReportProgress) =>
+      release.begin(hasRebuild ? cancelAtNextSave(onProgress, { path: cluster.path, text }) : onProgress);
     try {
-      await reloadGateway(() => release.begin(onProgress));
-      await release.switchGateways();
+      await reloadGateway(() => this.#showProgress('Preparing the nodes', prepareNodes));
+      await this.#showProgress('Switching the gateway', (onProgress) => release.switchGateways(onProgress));
     } catch (error) {
       if (needsRestoreOnFailure) await this.#restore(previousText);
       throw error;
@@ -111,13 +111,24 @@ export class NodeReloader {
 
     // Some steps can run only after all nodes and gateways have the new configuration.
     const hasFinalSteps = plan.steps.some(({ stage }) => stage === releaseStages.allAgree);
-    const waitingSteps = hasFinalSteps ? (await release.finish()).waiting : [];
+    const finish = () => this.#showProgress('Completing', (onProgress) => release.finish(onProgress));
+    const waitingSteps = hasFinalSteps ? (await finish()).waiting : [];
     const downNodes = release.outdatedNodes.filter((name) => !this.#nodes.isReachable(name));
     return [
       ...listWarnings(plan),
       ...downNodes.map((name) => `${name} is down: it gets this change when it runs again`),
       ...waitingSteps.map((step) => `Not done yet: ${step}`),
     ];
+  }
+
+  /**
+   * Shows the work on rows that the nodes have begun at their start, for a file that was saved while they were stopped, or for an
+   * interrupted release. Resolves when that work ends or a release replaces it. Never rejects: other reports tell of failing nodes.
+   */
+  async showWorkAtStart(): Promise<void> {
+    const nodes = this.#nodes.withSignal(this.#firstRelease.signal);
+    const wait = (onProgress: ReportProgress) => waitForChanges(nodes, onProgress);
+    await this.#showProgress('Preparing the nodes', wait).catch(() => {});
   }
 
   /**
@@ -142,23 +153,16 @@ export class NodeReloader {
     }
   }
 
-  /** Returns a function that prints the progress now and then. It throws once the file has another text, which cancels the rebuild. */
-  #watchRebuild(path: string, text: string): ReportProgress {
-    let printedAt = -Infinity;
-    let currentText = text;
-    return (progress) => {
-      if (currentText !== text)
-        throw new OperatorError('The rebuild is canceled', ['config.yaml was saved again']);
-      // An editor can be replacing the file just now.
-      void readConfigText(path).then(
-        (read) => (currentText = read),
-        () => {},
-      );
+  async #plan(cluster: ClusterDefinition, text: string): Promise<ReleasePlan> {
+    const planning = planRelease(this.#nodes, cluster, { startsNodes: true, applied: this.#appliedCluster });
+    const planOfLeaders = await this.#showProgress('Checking the stored rows', (onProgress) =>
+      reportPlanProgress(planning, { nodes: this.#nodes, onProgress }),
+    );
+    return locatePlanMessages(planOfLeaders, createMessageLocator(text));
+  }
 
-      if (performance.now() - printedAt < progressIntervalMs) return;
-      printedAt = performance.now();
-      this.#printProgress(progress);
-    };
+  #showProgress<T>(label: string, work: (onProgress: ReportProgress) => Promise<T>): Promise<T> {
+    return printSlowProgress(label, work, this.#printProgress);
   }
 
   /** Writes an earlier configuration back, and makes all nodes read it. */
@@ -168,6 +172,24 @@ export class NodeReloader {
     // The caller reports the original failure, which an error here must not hide.
     await this.reloadOutdatedNodes().catch(() => {});
   }
+}
+
+/** Returns a function that reports as `onProgress` does. It throws once the file has another text, which cancels the rebuild. */
+function cancelAtNextSave(
+  onProgress: ReportProgress,
+  { path, text }: { readonly path: string; readonly text: string },
+): ReportProgress {
+  let currentText = text;
+  return (progress) => {
+    if (currentText !== text)
+      throw new OperatorError('The rebuild is canceled', ['config.yaml was saved again']);
+    // An editor can be replacing the file just now.
+    void readConfigText(path).then(
+      (read) => (currentText = read),
+      () => {},
+    );
+    onProgress(progress);
+  };
 }
 
 /** Returns the warnings of a plan, and a line for each change that widens access, changes permissions, or erases data. */

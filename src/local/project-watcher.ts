@@ -60,7 +60,7 @@ export class ProjectWatcher {
       cluster,
       signal,
       dataDir: settings.dataDir,
-      printProgress: (text) => this.#print('yellow', `Preparing the nodes: ${text}`),
+      printProgress: (line) => this.#print('yellow', line),
     });
     // The launcher has already printed these warnings.
     this.#printedWarnings = configuration.warnings.map(omitLine);
@@ -70,6 +70,7 @@ export class ProjectWatcher {
   async run(): Promise<void> {
     this.#printNewWarnings(this.#options.configuration.cluster);
     await this.#reportErasuresAtStart();
+    void this.#nodeReloader.showWorkAtStart();
 
     const initialVersion = await readProjectVersion(this.#options);
     let previousFingerprint = initialVersion.fingerprint;

@@ -1,14 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { OperatorError } from '../../base/errors.js';
-import { formatQuantity } from '../../base/quantities.js';
 import type { ReportProgress } from '../../base/terminal.js';
 import type { DeclarationId } from '../../records/declaration/variant.js';
 import { getUsedMemory, listAllNodes } from '../../shards/observed-shards.js';
-import { describeRebuild } from '../../tarantool/rebuild-progress.js';
 import type { NodeSteps } from '../node-steps.js';
-import type { NodeStepResult } from '../steps/step-table.js';
 import { type CommandWait, describeTimeout, WaitTracker } from '../waits.js';
 import { ConfigRollout, type OutdatedCallers } from './config-rollout.js';
+import { describeWork, hasFailedStep, type LeaderProgress, readLeaderProgress } from './leader-progress.js';
 import { releaseStages, type ReleasePlan } from './plan.js';
 import { ProcessedRows } from './processed-rows.js';
 
@@ -17,11 +15,6 @@ import { ProcessedRows } from './processed-rows.js';
  * some steps run at once, some when all nodes have the file (`nodesAgree`), and the rest when all gateways have it too (`allAgree`).
  * The code here makes nodes and gateways read the file, and polls the progress of the leaders.
  */
-
-type Shard = NodeSteps['shards']['all'][number];
-
-/** How far the leader of a shard has applied its file. */
-type Progress = NodeStepResult<'release.progress'> & { readonly shard: Shard; readonly leader: string };
 
 /** How long one call waits for a follower to catch up. Between the calls, the command checks whether the leader has changed. */
 const positionTimeoutMs = 3_000;
@@ -119,14 +112,14 @@ export class Release {
     };
   }
 
-  #isComplete(progress: Progress): boolean {
+  #isComplete(progress: LeaderProgress): boolean {
     // Operators often restart nodes after a release. Without the snapshot, a node would repeat the rebuild.
     if (progress.is_snapshot_due) return false;
     return !progress.is_changing || this.#isOnlyHeldByCommands(progress);
   }
 
   /** True if the leader has no step left, and only keeps the former declaration for a running command. */
-  #isOnlyHeldByCommands({ stage, remaining }: Progress): boolean {
+  #isOnlyHeldByCommands({ stage, remaining }: LeaderProgress): boolean {
     const { gateways, commands } = this.#rollout.listOutdatedCallers();
     const areStepsDone = stage === releaseStages.nodesAgree && remaining.length === 0;
     return areStepsDone && gateways.length === 0 && commands.length > 0;
@@ -157,10 +150,10 @@ export class Release {
    * Waits until all reachable followers have the writes of their leaders, because a gateway can read from any follower. Resolves to
    * true then, or to false if a leader changes first.
    */
-  async #waitForFollowers(leaders: readonly Progress[], waits: WaitTracker): Promise<boolean> {
+  async #waitForFollowers(leaders: readonly LeaderProgress[], waits: WaitTracker): Promise<boolean> {
     const { nodes, timeouts } = this.#options;
     const initialTerms = new Map(leaders.map(({ shard }) => [shard, shard.replicaSet.view.term]));
-    const isStillLeading = ({ shard, leader }: Progress) => {
+    const isStillLeading = ({ shard, leader }: LeaderProgress) => {
       const { view } = shard.replicaSet;
       return view.term === initialTerms.get(shard) && view.leader === leader;
     };
@@ -187,7 +180,7 @@ export class Release {
   }
 
   /** Resolves to the reachable nodes of a shard that have not replicated up to the position of its leader. */
-  async #findLaggingNodes({ shard, position }: Progress): Promise<readonly string[]> {
+  async #findLaggingNodes({ shard, position }: LeaderProgress): Promise<readonly string[]> {
     const { nodes } = this.#options;
     const lagging: string[] = [];
     for (const { name } of shard.replicaSet.view.nodes) {
@@ -203,27 +196,25 @@ export class Release {
     return lagging;
   }
 
-  async #readProgress(shard: Shard): Promise<Progress> {
-    const { node, result } = await this.#options.nodes.runOnLeader(shard, 'release.progress');
-    return { ...result, shard, leader: node };
-  }
-
   /**
    * Reloads outdated nodes and polls the leaders, until each leader is done, has a failed step, or has waited too long for the nodes
    * and gateways that the stage needs. Resolves to the last progress of each leader.
    */
-  async #waitForStage(stage: number, isDone: (progress: Progress) => boolean): Promise<readonly Progress[]> {
+  async #waitForStage(
+    stage: number,
+    isDone: (progress: LeaderProgress) => boolean,
+  ): Promise<readonly LeaderProgress[]> {
     const { nodes, hash } = this.#options;
     const processedRows = new ProcessedRows();
     const stageWaits = new WaitTracker();
     // `is_ensured` means that the leader has added all spaces, fields and indexes of its file that it can.
-    const hasMadeAdditions = (progress: Progress) => progress.hash === hash && progress.is_ensured;
-    const hasEnded = (progress: Progress) =>
+    const hasMadeAdditions = (progress: LeaderProgress) => progress.hash === hash && progress.is_ensured;
+    const hasEnded = (progress: LeaderProgress) =>
       hasMadeAdditions(progress) && (isDone(progress) || hasFailedStep(progress));
 
     for (;;) {
       await this.#rollout.reloadOutdatedNodes();
-      const leaders = await Promise.all(nodes.shards.all.map((shard) => this.#readProgress(shard)));
+      const leaders = await readLeaderProgress(nodes);
       const unfinished = leaders.filter((progress) => !hasEnded(progress));
       if (unfinished.length === 0) return leaders;
 
@@ -237,7 +228,9 @@ export class Release {
       this.#failIfLeaderDoesNotReload(unfinished, timedOut);
 
       const rowCount = processedRows.record(leaders);
-      this.#reportProgress(leaders, rowCount);
+      const work = describeWork(leaders, rowCount);
+      if (work !== null) this.#onProgress?.(work);
+
       const stageWait = { text: 'the stage', timeoutMs: stageTimeoutMs, progress: rowCount };
       const hasStalled = stageWaits.update([stageWait], performance.now()).length > 0;
       if (hasStalled)
@@ -249,16 +242,7 @@ export class Release {
     }
   }
 
-  #reportProgress(leaders: readonly Progress[], processedRows: number): void {
-    const rebuilds = leaders.flatMap(({ rebuild }) => rebuild ?? []);
-    // Shards work in parallel, so the slowest shard decides the time that is left.
-    const [slowest] = rebuilds.toSorted((a, b) => (b.seconds_left ?? 0) - (a.seconds_left ?? 0));
-    if (slowest !== undefined) this.#onProgress?.(describeRebuild(slowest));
-    else if (leaders.some(isOnlySnapshotLeft)) this.#onProgress?.('writing a snapshot');
-    else if (processedRows > 0) this.#onProgress?.(`${formatQuantity(processedRows, 'row')} processed`);
-  }
-
-  #failIfLeaderDoesNotReload(leaders: readonly Progress[], timedOut: readonly CommandWait[]): void {
+  #failIfLeaderDoesNotReload(leaders: readonly LeaderProgress[], timedOut: readonly CommandWait[]): void {
     const outdated = leaders.find(({ hash }) => hash !== this.#options.hash);
     if (outdated === undefined) return;
 
@@ -269,7 +253,7 @@ export class Release {
   }
 
   /** Returns what a stage waits for: the nodes and gateways without the file, or else the leaders that have yet to notice it. */
-  #listStageWaits(stage: number, blockedLeaders: readonly Progress[]): readonly CommandWait[] {
+  #listStageWaits(stage: number, blockedLeaders: readonly LeaderProgress[]): readonly CommandWait[] {
     const names = listAllNodes(this.#options.nodes.shards).map(({ name }) => name);
     const waits = this.#listNodeWaits(names);
     if (stage === releaseStages.allAgree)
@@ -338,14 +322,10 @@ export class Release {
 /** True for a step that must be done before gateways serve the new file. */
 const isNeededByGateways = (step: { readonly stage: number }) => step.stage <= releaseStages.nodesAgree;
 
-const isReadyForGateways = ({ remaining }: Progress) => !remaining.some(isNeededByGateways);
-
-const isOnlySnapshotLeft = (progress: Progress) => progress.is_snapshot_due && !progress.is_changing;
-
-const hasFailedStep = ({ remaining }: Progress) => remaining.some((step) => step.has_failed);
+const isReadyForGateways = ({ remaining }: LeaderProgress) => !remaining.some(isNeededByGateways);
 
 /** Returns what keeps gateways from serving the new file. After a failed step, any problem of the leader can be the reason. */
-function listObstacles({ remaining, problems, obstacles }: Progress): readonly string[] {
+function listObstacles({ remaining, problems, obstacles }: LeaderProgress): readonly string[] {
   const hasNeededStepFailed = remaining.some((step) => isNeededByGateways(step) && step.has_failed);
   return hasNeededStepFailed ? problems : obstacles;
 }

@@ -27,10 +27,14 @@ export const declareBooks = (place: Place, ...others: readonly object[]): Promis
 
 export const optionalText = (name: string) => ({ name, type: 'string', is_nullable: true, index: true });
 
-/** Resolves to what `start` prints about a save. */
+const progressLines =
+  /^(?:Checking the stored rows|Preparing the nodes|Switching the gateway|Completing): .*\n/gm;
+
+/** Resolves to what `start` prints about a save, without the progress, which depends on the speed of the machine. */
 export async function outputAfter(launched: Launched, save: () => unknown): Promise<string> {
   const { length } = launched.output;
   await save();
   const find = () => /^[^]*(?:Reloaded|Not reloaded)/.exec(launched.output.slice(length))?.[0] ?? null;
-  return waitFor('the save is handled', find, { timeoutMs: 30_000 });
+  const output = await waitFor('the save is handled', find, { timeoutMs: 30_000 });
+  return output.replaceAll(progressLines, '');
 }

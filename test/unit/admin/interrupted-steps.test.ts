@@ -4,7 +4,7 @@ import { BackupLease, LostLeaseError } from '../../../src/admin/backup/backup-le
 import { systemClock } from '../../../src/base/clock.js';
 import { OperatorError } from '../../../src/base/errors.js';
 import { NodeSteps, type EvaluateOnNode } from '../../../src/admin/node-steps.js';
-import { reportPlanProgress } from '../../../src/admin/release/plan-progress.js';
+import { reportPlanProgress } from '../../../src/admin/release/leader-progress.js';
 import { Release } from '../../../src/admin/release/release.js';
 import { getFirstShard } from '../../../src/shards/shards.js';
 import { NodeError, type NodeErrorCode } from '../../../src/tarantool/errors.js';
