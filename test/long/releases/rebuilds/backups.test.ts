@@ -9,10 +9,10 @@ import { onLeader } from '../../../support/changes.js';
 import { TestCluster, withSettings } from '../../../support/cluster.js';
 import { needs } from '../../../support/needs.js';
 import { patience } from '../project.js';
-import { books, rowCount, useRebuiltProject } from './rebuilt-project.js';
+import { books, demandSnapshot, rowCount, useRebuiltProject } from './rebuilt-project.js';
 
 describe('around a rebuild', needs('Tarantool 3'), () => {
-  const { beginRelease, cluster, send } = useRebuiltProject({ names: ['a1'] });
+  const { beginRelease, cluster, lua, send } = useRebuiltProject({ names: ['a1'] });
   const findFolder = (name: string) => join(cluster().directory, name);
 
   /** Resolves to a time at which the first book has this title. */
@@ -32,6 +32,7 @@ describe('around a rebuild', needs('Tarantool 3'), () => {
     const { complete } = await beginRelease(spaces);
     const during = await archiveTitle('during');
     await expectExit(commandFor(cluster(), ['backup', findFolder('backup')]), 0);
+    await waitFor('a snapshot is due', () => lua(demandSnapshot), patience);
     await complete();
     const after = await archiveTitle('after');
     await stopArchive(archive);

@@ -31,6 +31,11 @@ const limitCopier = `
 export const hasFirstBatch = `local state = require('records.rebuild.copy').read_state()
   return state ~= nil and state.row_count > 0`;
 
+/** Makes a node end each rebuild with a snapshot, as if the space were large. True once the node has noticed a running rebuild. */
+export const demandSnapshot = `local checkpoint = require('records.rebuild.checkpoint')
+  checkpoint.MIN_ROWS = 1
+  return checkpoint.is_due()`;
+
 /** Stops each rebuild after its first batch. */
 export async function holdCopiers(cluster: TestCluster): Promise<void> {
   for (const name of cluster.running) await cluster.evaluate(name, limitCopier, 1);

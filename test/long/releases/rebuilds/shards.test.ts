@@ -7,6 +7,7 @@ import { fieldsOf } from '../../../support/existing-spaces.js';
 import { needs } from '../../../support/needs.js';
 import { bucketCount, useShardedCluster } from '../../../support/sharded-cluster.js';
 import { patience } from '../project.js';
+import { demandSnapshot } from './rebuilt-project.js';
 
 const rows = Array.from({ length: 60 }, (_, index) => ({ id: index + 1, text: `Text ${index}` }));
 const plain = { fields: fieldsOf('id:unsigned text:string'), rows };
@@ -19,6 +20,7 @@ describe('on shards, a rebuild', needs('Tarantool 3', 'vshard'), () => {
   const cluster = useShardedCluster({ spaces: { notes: { ...plain, sharding_key: ['id'] } } });
   const onShards = (chunk: string) =>
     Promise.all(cluster().shards.map((shard) => cluster().evaluate(shard, chunk)));
+  const isTrueOnShards = async (chunk: string) => (await onShards(chunk)).every(Boolean);
 
   test('waits for a moving bucket, and buckets move afterwards', async () => {
     const completeMove = await cluster().pauseMove(2, 'shard-b', 'sending');
@@ -29,11 +31,8 @@ describe('on shards, a rebuild', needs('Tarantool 3', 'vshard'), () => {
     });
     const release = commandFor(cluster().nodes, ['release']);
     const isCopied = `return require('records.rebuild.copier').is_complete()`;
-    await waitFor(
-      'both copies are complete',
-      async () => (await onShards(isCopied)).every(Boolean),
-      patience,
-    );
+    await waitFor('both copies are complete', () => isTrueOnShards(isCopied), patience);
+    await waitFor('both snapshots are due', () => isTrueOnShards(demandSnapshot), patience);
     expect(await cluster().trySending(3, 'shard-b')).toContain('cannot move now');
 
     await completeMove();
