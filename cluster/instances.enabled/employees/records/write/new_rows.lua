@@ -214,8 +214,11 @@ local add = {arguments = validation.set({'rows'})}
 local function find_invalid(space, problems, row_values, reference, is_trial)
     for number, problem in pairs(problems) do
         local is_inherited = children.inherits(space, row_values, reference, space.fields[number])
-        local is_completed = is_inherited or number == (space.bucket_field or {}).number or number == (reference or {}).number
-        if not is_completed and not (is_trial and row_values[number] == nil) then
+        local is_bucket = space.bucket_field and number == space.bucket_field.number
+        local is_parent_reference = reference and number == reference.number
+        local is_completed_later = is_inherited or is_bucket or is_parent_reference
+        local is_left_out_of_trial = is_trial and row_values[number] == nil
+        if not is_completed_later and not is_left_out_of_trial then
             return number, problem
         end
     end
