@@ -19,7 +19,7 @@ export function renderSummaryLine(
   if (notWritableReason !== null) return paint('red', capitalize(notWritableReason));
 
   const reachableCount = view.nodes.filter(isReachable).length;
-  const replication = summarizeReplication(view, reachableCount);
+  const replication = summarizeReplication(view);
   const otherProblems = listOtherProblems(view, allNodes);
   const details = [
     `leader ${view.leader}`,
@@ -38,16 +38,13 @@ export function renderSummaryLine(
 }
 
 /** Says whether the replication links work. The text calls the links "rows", because each is a row of the table above the summary. */
-function summarizeReplication(
-  view: ReplicaSetView,
-  reachableCount: number,
-): { text: string; isBroken: boolean } {
+function summarizeReplication(view: ReplicaSetView): { text: string; isBroken: boolean } {
   const links = listReportedLinks(view);
   const brokenCount = links.filter(({ link }) => !isLinkHealthy(link)).length;
   if (brokenCount > 0) return { text: `broken in ${brokenCount} of ${links.length} rows`, isBroken: true };
 
-  // With a single reachable node, having no links is normal.
-  const isUnreported = links.length === 0 && reachableCount > 1;
+  // With a single node, having no links is normal.
+  const isUnreported = links.length === 0 && view.nodes.length > 1;
   return { text: isUnreported ? 'unknown' : 'healthy', isBroken: false };
 }
 

@@ -23,8 +23,8 @@ interface NodeReloaderOptions {
   readonly dataDir: string;
   /** Aborted when the process shuts down. */
   readonly signal: AbortSignal;
-  /** Prints a line about work that takes long. */
-  readonly printProgress: (line: string) => void;
+  /** Prints a warning, or the progress of long work. */
+  readonly print: (line: string) => void;
 }
 
 const timeouts = {
@@ -35,6 +35,9 @@ const timeouts = {
   /** The wait until the followers have the changes of their leader. */
   replicationMs: 20_000,
 };
+
+const unfinishedStartWarning =
+  'The nodes are still applying config.yaml. Until that is done, a new unique key can get duplicates, and a new index is not used';
 
 /** Reloads the gateway. The function must call `reloadNodes`, and switch to the new configuration only after that call has resolved. */
 type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;
@@ -47,7 +50,7 @@ export class NodeReloader {
   /** Runs administrative Lua functions on the nodes. */
   readonly #nodes: NodeSteps;
   readonly #dataDir: string;
-  readonly #printProgress: (line: string) => void;
+  readonly #print: (line: string) => void;
   /** Aborted when the nodes first get another configuration than that of their start. */
   readonly #firstRelease = new AbortController();
   /** Nodes that have yet to read the applied configuration. */
@@ -55,27 +58,23 @@ export class NodeReloader {
   /** The config.yaml of the start, or of the last successful `apply`. */
   #appliedCluster: ClusterDefinition;
 
-  constructor({ shards, cluster, dataDir, signal, printProgress }: NodeReloaderOptions) {
+  constructor({ shards, cluster, dataDir, signal, print }: NodeReloaderOptions) {
     const evaluate = createConsoleEvaluator(dataDir, (node) => getUsedMemory(shards, node));
     this.#nodes = new NodeSteps(shards, { evaluate, signal });
     this.#dataDir = dataDir;
-    this.#printProgress = printProgress;
+    this.#print = print;
     this.#appliedCluster = cluster;
   }
 
   /**
-   * Applies `cluster`, which was parsed from `text`, to the nodes and the gateway. Resolves to warnings for the user. If the nodes
-   * or the gateway refuse the change, restores the previous configuration and rejects with OperatorError.
+   * Applies `cluster`, which was parsed from `text`, to the nodes and the gateway. If the nodes or the gateway
+   * refuse the change, restores the previous configuration and rejects with OperatorError.
    */
-  async apply(
-    cluster: ClusterDefinition,
-    text: string,
-    reloadGateway: ReloadGateway,
-  ): Promise<readonly string[]> {
+  async apply(cluster: ClusterDefinition, text: string, reloadGateway: ReloadGateway): Promise<void> {
     if (cluster === this.#appliedCluster) {
       // Only the project's code can have changed, so the nodes need no reload.
       await reloadGateway(async () => {});
-      return [];
+      return;
     }
 
     const previousText = await readConfigText(getAppliedConfigPath(this.#dataDir));
@@ -108,17 +107,15 @@ export class NodeReloader {
     }
     this.#outdatedNodes = new Set(release.outdatedNodes);
     this.#appliedCluster = cluster;
+    for (const warning of listWarnings(plan)) this.#print(warning);
 
     // Some steps can run only after all nodes and gateways have the new configuration.
     const hasFinalSteps = plan.steps.some(({ stage }) => stage === releaseStages.allAgree);
     const finish = () => this.#showProgress('Completing', (onProgress) => release.finish(onProgress));
     const waitingSteps = hasFinalSteps ? (await finish()).waiting : [];
     const downNodes = release.outdatedNodes.filter((name) => !this.#nodes.isReachable(name));
-    return [
-      ...listWarnings(plan),
-      ...downNodes.map((name) => `${name} is down: it gets this change when it runs again`),
-      ...waitingSteps.map((step) => `Not done yet: ${step}`),
-    ];
+    for (const name of downNodes) this.#print(`${name} is down: it gets this change when it runs again`);
+    for (const step of waitingSteps) this.#print(`Not done yet: ${step}`);
   }
 
   /**
@@ -128,7 +125,13 @@ export class NodeReloader {
   async showWorkAtStart(): Promise<void> {
     const nodes = this.#nodes.withSignal(this.#firstRelease.signal);
     const wait = (onProgress: ReportProgress) => waitForChanges(nodes, onProgress);
-    await this.#showProgress('Preparing the nodes', wait).catch(() => {});
+    let hasWarned = false;
+    const print = (line: string) => {
+      if (!hasWarned) this.#print(unfinishedStartWarning);
+      hasWarned = true;
+      this.#print(line);
+    };
+    await printSlowProgress('Preparing the nodes', wait, print).catch(() => {});
   }
 
   /**
@@ -162,7 +165,7 @@ export class NodeReloader {
   }
 
   #showProgress<T>(label: string, work: (onProgress: ReportProgress) => Promise<T>): Promise<T> {
-    return printSlowProgress(label, work, this.#printProgress);
+    return printSlowProgress(label, work, this.#print);
   }
 
   /** Writes an earlier configuration back, and makes all nodes read it. */

@@ -60,7 +60,7 @@ export class ProjectWatcher {
       cluster,
       signal,
       dataDir: settings.dataDir,
-      printProgress: (line) => this.#print('yellow', line),
+      print: (line) => this.#print('yellow', line),
     });
     // The launcher has already printed these warnings.
     this.#printedWarnings = configuration.warnings.map(omitLine);
@@ -120,11 +120,8 @@ export class ProjectWatcher {
       // The TypeScript types are written before a mistake in the project's code can fail the reload, so that an editor can show
       // that mistake.
       await writeSpaceTypes(cluster).catch((error: unknown) => this.#printError(error));
-      const warnings = await this.#nodeReloader.apply(cluster, text, (reloadNodes) =>
-        gateway.reload(cluster, reloadNodes),
-      );
+      await this.#nodeReloader.apply(cluster, text, (reloadNodes) => gateway.reload(cluster, reloadNodes));
 
-      for (const warning of warnings) this.#print('yellow', warning);
       this.#failure = null;
       this.#printNewWarnings(cluster);
       this.#print('green', `Reloaded ${dirname(path)}`);

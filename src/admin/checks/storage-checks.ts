@@ -1,6 +1,7 @@
 import { formatMebibytes } from '../../base/quantities.js';
 import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
+import { listOtherDeclarations } from '../../observability/other-declarations.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
 import { describeRebuild } from '../../tarantool/rebuild-progress.js';
 import { archiveCheck } from './archive-check.js';
@@ -34,11 +35,8 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   archive: archiveCheck,
   expiry: expiryCheck,
   rebuild: {
-    rule: 'Shows the progress of a space that is being rebuilt.',
-    run: (facts) =>
-      listDiagnosedNodes(facts).flatMap(({ name, diagnosis }) =>
-        diagnosis.rebuild ? [ok(`${name} is ${describeRebuild(diagnosis.rebuild)}`)] : [],
-      ),
+    rule: 'While a space is rebuilt, the gateways keep the former declaration. Shows the progress.',
+    run: checkRebuilds,
   },
   disk: {
     rule: 'Every node has disk space for its next snapshot, and for the logs until then.',
@@ -77,6 +75,21 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
     },
   },
 };
+
+/** After a start or a restore with a changed config.yaml, no release holds the gateways back until the rebuild has ended. */
+function checkRebuilds(facts: ClusterFacts): readonly CheckVerdict[] {
+  const declarations = listReachableNodes(facts).flatMap(({ status }) => status.declaration ?? []);
+  const doGatewaysWait = listOtherDeclarations(declarations).length > 0;
+  return listDiagnosedNodes(facts).flatMap(({ name, diagnosis }) => {
+    if (!diagnosis.rebuild) return [];
+    const text = `${name} is ${describeRebuild(diagnosis.rebuild)}`;
+    if (doGatewaysWait) return ok(text);
+    return warning(
+      `${text}; until then, a new unique key can get duplicates`,
+      'if there is such a key, admit clients only after employee-gateway release has ended',
+    );
+  });
+}
 
 /** Judges the mode of the write-ahead log: `fsync`, `write`, `none`, or `unknown` for nodes too old to report it. */
 function checkWalMode(mode: string, nodeNames: string): CheckVerdict {

@@ -4,6 +4,7 @@ import { waitForReplication } from '../../admin/nodes/wait.js';
 import { OperatorError } from '../../base/errors.js';
 import { showReportedProgress } from '../../base/terminal.js';
 import { findUnlistedMembers } from '../../replicaset/members.js';
+import { findLeaderStatus } from '../../shards/observed-shards.js';
 import { getFirstShard, listNodeNames, type Shard, type Shards } from '../../shards/shards.js';
 import { runAsOperator, runOnCluster } from '../cluster-command.js';
 import type { CommandArguments } from '../command-arguments.js';
@@ -44,8 +45,12 @@ export function runWaitCommand(args: CommandArguments, { signal }: Shutdown): Pr
       waitForReplication(shards, { timeoutMs, signal, followsProgress, onProgress }),
     );
 
-    for (const { name, replicaSet } of shards.all)
-      terminal.say(`${replicaSet.view.leader} leads ${name}, and all of its nodes replicate`);
+    for (const { name, replicaSet } of shards.all) {
+      const { view } = replicaSet;
+      terminal.say(`${view.leader} leads ${name}, and all of its nodes replicate`);
+      if (findLeaderStatus(view)?.declaration?.isPreparing === true)
+        terminal.say(`${view.leader} is still changing its spaces: employee-gateway release waits for that`);
+    }
     return exitCodes.success;
   });
 }

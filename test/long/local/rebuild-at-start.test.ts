@@ -35,7 +35,9 @@ test(
       config.addIn([...spacesPath, 'books', 'fields'], optionalText('rack'));
     });
     const secondRun = place.start();
-    await secondRun.waitForOutput(/Preparing the nodes: rebuilding books: 50 %/);
+    await secondRun.waitForOutput(/can get duplicates.*\nPreparing the nodes: rebuilding books: 50 %/);
+    await place.run(['check']).waitForOutput(/warning +rebuild .* 50 %.*can get duplicates/);
+    await place.run(['wait']).waitForOutput(/is still changing its spaces/);
 
     await rm(latch);
 

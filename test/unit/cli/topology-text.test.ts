@@ -230,6 +230,16 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     expect(text).toContain('Replication unknown: no node reports it');
   });
 
+  test('calls missing replication healthy only if there is one node', () => {
+    const leader = reachable(statusOf('instance001', { role: 'leader', replication: [] }));
+    const alone = view({ leader: 'instance001', nodes: [leader] });
+    const growing = { ...alone, nodes: [leader, unreachable('instance002', 'connect ECONNREFUSED')] };
+
+    expect(renderTopology('set', alone, paintWithoutColors)).toContain('No replication: there is one node');
+    expect(renderSummaryLine(alone, paintWithoutColors)).toContain('replication healthy');
+    expect(renderSummaryLine(growing, paintWithoutColors)).toContain('replication unknown');
+  });
+
   test('marks an elected leader that is not writable', () => {
     const nodes = [reachable(statusOf('instance001', { role: 'leader', readOnlyReason: 'synchro' }))];
     expect(

@@ -38,7 +38,7 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     );
     await lua('box.begin() box.space.books:delete(3) box.rollback()');
     const { output: findings } = await command('check');
-    expect(findings).toMatch(/a1 is rebuilding books: \d\d? %/);
+    expect(findings).toMatch(/ok +rebuild +a1 is rebuilding books: \d\d? %/);
     expect(findings).toMatch(/ok +release +the nodes are preparing a release/);
     const readBookkeeping = () =>
       lua(`local words = require('records.catalog.word_indexes').all().books[1]
