@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll } from 'vitest';
 import { PrivateCluster, type PrivateClusterOptions } from '../../tools/testkit/private-cluster.js';
 import type { Adjust } from '../../tools/testkit/private-config.js';
 import { expectCleanLogs, expectRequestsToWork } from './final-checks.js';
+import { waitFor } from '../../tools/testkit/wait-for.js';
 import { waitForLinks } from './replication.js';
 import { findTestTarantool } from './tarantool.js';
 
@@ -30,6 +31,15 @@ export const withSettings =
     Object.assign(Object(config['roles_cfg'])['roles.records'], settings);
   };
 
+/** The first leader is writable before it has granted all functions. A gateway waits for that, but a test calls the nodes directly. */
+async function waitForGrants(cluster: PrivateCluster): Promise<void> {
+  async function haveAllGrants(): Promise<boolean> {
+    const statuses = await Promise.all(cluster.names.map((name) => cluster.status(name)));
+    return statuses.every(({ awaitsGrants }) => awaitsGrants !== true);
+  }
+  await waitFor('all nodes have the grants', haveAllGrants, { timeoutMs: 30_000 });
+}
+
 /** Real Tarantool processes that belong to a test. `stop` fails the test if the final checks do. */
 export type TestCluster = PrivateCluster;
 
@@ -38,6 +48,7 @@ export const TestCluster = {
   start: async (options: ClusterOptions = {}): Promise<TestCluster> => {
     const cluster = await PrivateCluster.start(await withFinalChecks(options));
     await waitForLinks(cluster);
+    await waitForGrants(cluster);
     return cluster;
   },
 
