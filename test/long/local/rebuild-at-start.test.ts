@@ -38,9 +38,12 @@ test(
     await secondRun.waitForOutput(/can get duplicates.*\nPreparing the nodes: rebuilding books: 50 %/);
     await place.run(['check']).waitForOutput(/warning +rebuild .* 50 %.*can get duplicates/);
     await place.run(['wait']).waitForOutput(/is still changing its spaces/);
+    const release = place.run(['release']);
+    await release.waitForOutput(/Preparing the nodes \.\.\. \d+ s, rebuilding books: 50 %/);
 
     await rm(latch);
 
+    expect(await release.exit()).toBe(0);
     await secondRun.waitForOutput(/Preparing the nodes: done/);
     expect(await place.query('{ books(orderBy: { field: RACK }) { totalCount } }')).toEqual({
       books: { totalCount: 2 },
