@@ -16,15 +16,9 @@ interface ReportedLink {
 /** Returns the lines of a table with one row for each ordered pair of nodes. Broken links are marked and red. */
 export function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
   const links = listReportedLinks(view);
-  if (links.length === 0) {
-    const isSingleNode = view.nodes.length === 1;
-    return [
-      paint(
-        'dim',
-        isSingleNode ? 'No replication: there is one node' : 'Replication unknown: no node reports it',
-      ),
-    ];
-  }
+  if (links.length === 0 && view.nodes.length === 1)
+    return [paint('dim', 'No replication: there is one node')];
+  if (links.length === 0) return [paint('dim', 'Replication unknown: no node reports it')];
 
   const headings = [' ', 'node', 'peer', 'upstream (from peer)', 'downstream (to peer)', ''];
   const rows = links.map(({ nodeName, link }) => [

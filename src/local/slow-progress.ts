@@ -3,8 +3,8 @@ import type { ReportProgress } from '../base/terminal.js';
 const intervalMs = 3_000;
 
 /**
- * Settles as `work` does. Prints its progress every few seconds if that has changed, and then its end. Quick work prints nothing. The progress has lines of
- * its own, because the gateway logs to the same terminal.
+ * Settles as `work` does. Prints its progress every few seconds if that has changed, and then its end. Quick work prints nothing.
+ * The progress has lines of its own, because the gateway logs to the same terminal.
  */
 export async function printSlowProgress<T>(
   label: string,
