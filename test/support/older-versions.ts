@@ -11,6 +11,7 @@ const commits = {
   '0.5.0': '5d3cca4',
   '0.6.0': '7221a68',
   '0.7.0': 'a67f6db',
+  '0.8.0': '6db896c',
 };
 
 type OlderVersion = keyof typeof commits;
