@@ -78,8 +78,9 @@ LUA
 }
 
 # Requests wait while the only node starts. After a snapshot, the node on the host $1 has no long log to replay.
+# On nodes before version 0.9.0, only the sleep makes the snapshot safe: replicaset/log_order.lua.
 shorten_start() {
-  run_on_console "$1" 'box.snapshot()' || echo "The node on $1 has taken no snapshot, so its start can take longer"
+  run_on_console "$1" 'require("fiber").sleep(0) box.snapshot()' || echo "The node on $1 has taken no snapshot, so its start can take longer"
 }
 
 move_node() {

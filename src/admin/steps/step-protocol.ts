@@ -66,7 +66,9 @@ export function prepareStepCall<Name extends NodeStepName>(
 
 function encodeStepCall(step: NodeStepName, argument: unknown): string {
   const hex = Buffer.from(JSON.stringify(argument ?? null)).toString('hex');
-  return `require('records.operator.steps').run('${step}', '${hex}')`;
+  const call = `require('records.operator.steps').run('${step}', '${hex}')`;
+  // On a node before version 0.9.0, a snapshot without this sleep can lose a row: replicaset/log_order.lua.
+  return step === 'backup.snapshot' ? `require('fiber').sleep(0) or ${call}` : call;
 }
 
 /** The line that has the reply. A console prints it as an item of a YAML list. */

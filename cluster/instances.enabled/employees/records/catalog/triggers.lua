@@ -5,7 +5,9 @@
 -- triggers.set_indexer() sets a second function, which also sees the transactions that are hidden from the first. So does the
 -- function of triggers.set_mirror().
 local ffi = require('ffi')
+local fiber = require('fiber')
 local foreign_triggers = require('records.catalog.foreign_triggers')
+local log_order = require('replicaset.log_order')
 local has_events, trigger = pcall(require, 'trigger')
 
 local TRIGGER_NAME = 'records.changes'
@@ -83,13 +85,42 @@ local function set_event(event, handler)
     end
 end
 
+-- The id of the last transaction that has asked for observe_at_once().
+local own
 -- The id of the transaction whose statements are observed as they run, and not at the commit.
 local observed_at_once
 -- The number of statements on observed spaces so far.
 local statement_count = 0
 
+-- True if a transaction will wait for the log anyway, and survives a yield: that needs MVCC, and no statement on a system space.
+local function can_wait(statements)
+    local is_logged = false
+    for _, _, _, space_id in statements() do
+        if space_id <= box.schema.SYSTEM_ID_MAX then
+            return false
+        end
+        is_logged = is_logged or not box.space[space_id].temporary
+    end
+    return is_logged and box.cfg.memtx_use_mvcc_engine
+end
+
+-- Keeps a transaction from committing while a snapshot or a join begins, which could lose its rows: replicaset/log_order.lua.
+local function keep_behind_read_view(id, statements)
+    if id == own or id == skipped then
+        -- This transaction must commit before any other. It is repeated after a conflict.
+        box.error(box.error.TRANSACTION_CONFLICT)
+    elseif can_wait(statements) then
+        fiber.sleep(0)
+        -- A long write that has begun meanwhile must notice this transaction.
+        statement_count = statement_count + 1
+    end
+end
+
 local function before_commit(statements)
     local id = transaction_id()
+    if log_order.is_read_view_opening() and not is_replicated() then
+        keep_behind_read_view(id, statements)
+    end
     if id == skipped or id == observed_at_once or (id == hidden and next(indexers) == nil and next(mirrors) == nil) then
         return
     elseif is_replicated() then
@@ -114,8 +145,9 @@ end
 -- back if another transaction commits first. Does nothing while the owner of a space has a trigger, which could yield, or change
 -- a row again before the first change is observed.
 local function observe_at_once()
+    own = transaction_id()
     if has_events and not foreign_triggers.exist(TRIGGER_NAME) then
-        observed_at_once = transaction_id()
+        observed_at_once = own
     end
 end
 
@@ -123,7 +155,7 @@ end
 local function set_before_commit(name, is_observed)
     -- Not the events of single spaces: with those, every follower of 3.3.5 crashes on a transaction over two such spaces
     -- that has a statement which a before_replace trigger has skipped.
-    set_event('box.before_commit', (next(observers) or next(indexers) or next(mirrors)) and before_commit)
+    set_event('box.before_commit', before_commit)
     -- With such a trigger, `replace` counts as a read. Without, two overlapping ones would both commit with the same `previous`.
     set_event(('box.space.%s.on_replace'):format(name), is_observed and after_statement or nil)
     -- Runs before the node can become writable.

@@ -6,6 +6,7 @@
 local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local log_order = require('replicaset.log_order')
 local members = require('replicaset.members')
 
 local admission = {}
@@ -57,6 +58,7 @@ end
 
 -- Returns when a write can begin without disturbing a join. Must not be called in a transaction.
 function admission.wait()
+    log_order.wait_on_tarantool_2()
     while pending_registrations > 0 and clock.monotonic() < pause_deadline do
         registration_ended:wait(pause_deadline - clock.monotonic())
     end

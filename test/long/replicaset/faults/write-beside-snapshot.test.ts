@@ -1,0 +1,125 @@
+/**
+ * Tarantool can log a write before the position of a snapshot or a join that lacks its row: replicaset/log_order.lua. That needs a
+ * write, the beginning of the snapshot or join, and a second write in one callback of the event loop, which these tests arrange.
+ *
+ * @module-tag tarantool-2 Tarantool 2.6 has its own guard.
+ */
+import { expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { type TestCluster, useCluster } from '../../../support/cluster.js';
+import { needs } from '../../../support/needs.js';
+import { employeesOn, waitForLinks } from '../../../support/replication.js';
+
+const cluster = useCluster();
+
+/** Lua functions that add an employee, and return when that is acknowledged. */
+const writers = {
+  'a gateway': `function(name)
+      local request = {
+          space = 'employees', operation = 'add', arguments = {rows = {{box.NULL, name, 'Clerk', 1}}},
+          request_id = require('uuid').str(), deadline = 1000 * (os.time() + 10),
+      }
+      repeat
+          local reply = records.write(request)
+          if reply.code == 'TRY_AGAIN' then require('fiber').sleep(0) end
+      until reply.code ~= 'TRY_AGAIN'
+  end`,
+  'another program': `function(name)
+      box.space.employees:insert({1e9 + require('digest').crc32(name), name, 'Clerk', 1})
+  end`,
+};
+
+/** Lua: the function of Tarantool behind `box.snapshot`. It begins a snapshot as `snapshot.by.wal_size` does. */
+const unguardedSnapshot = `(function()
+    for index = 1, debug.getinfo(box.snapshot).nups do
+        local name, value = debug.getupvalue(box.snapshot, index)
+        if name == 'take_snapshot' then return value end
+    end
+    return box.snapshot
+end)()`;
+
+const writeAroundSnapshot = (write: string, snapshot: string) => `
+  local fiber = require('fiber')
+  local write, before, after = ${write}, ...
+  local fibers = {fiber.new(write, before), fiber.new(${snapshot}), fiber.new(write, after)}
+  for _, each in ipairs(fibers) do each:set_joinable(true) end
+  for _, each in ipairs(fibers) do assert(each:join()) end`;
+
+/** A join opens its read view when it has committed a row of `_gc_consumers`. Fibers that start at that commit run before the join. */
+const writeAroundNextJoin = (write: string) => `
+  local fiber = require('fiber')
+  local write, before, after = ${write}, ...
+  local has_written = false
+  box.space._gc_consumers:on_replace(function()
+      if has_written or box.session.type() ~= 'binary' then return end
+      has_written = true
+      box.on_commit(function()
+          fiber.new(write, before)
+          fiber.new(function() fiber.new(write, after) end)
+      end)
+  end)`;
+
+async function expectEmployees(nodes: TestCluster, node: string, names: readonly string[]): Promise<void> {
+  const leader = await nodes.waitForLeader();
+  const listNames = async (of: string) => (await employeesOn(nodes, of)).map(({ name }) => name);
+  const hasAll = async () => {
+    const stored = await listNames(leader);
+    return names.every((name) => stored.includes(name));
+  };
+  await waitFor('the leader has both rows', hasAll);
+  // The node has everything before this row.
+  const last = `After ${names.join()}`;
+  await nodes.evaluate(leader, `(${writers['a gateway']})(...)`, last);
+  await waitFor(`${node} has caught up`, async () => (await listNames(node)).includes(last));
+  expect(await listNames(node)).toEqual(expect.arrayContaining([...names]));
+}
+
+test.for([
+  { kind: 'manual', snapshot: 'box.snapshot', writer: 'a gateway' },
+  { kind: 'manual', snapshot: 'box.snapshot', writer: 'another program' },
+  { kind: 'automatic', snapshot: unguardedSnapshot, writer: 'a gateway' },
+] as const)(
+  'a row that $writer writes beside a snapshot ($kind) survives a restart',
+  expectRowsAfterSnapshot,
+);
+
+test(
+  'a row that another program writes beside an automatic snapshot survives a restart',
+  needs('Tarantool 3'),
+  () =>
+    expectRowsAfterSnapshot({ kind: 'automatic', snapshot: unguardedSnapshot, writer: 'another program' }),
+);
+
+interface SnapshotCase {
+  readonly kind: string;
+  readonly snapshot: string;
+  readonly writer: keyof typeof writers;
+}
+
+async function expectRowsAfterSnapshot({ kind, snapshot, writer }: SnapshotCase): Promise<void> {
+  const leader = await cluster().waitForLeader();
+  const names = [`Before, ${kind}, ${writer}`, `After, ${kind}, ${writer}`];
+  await cluster().evaluate(leader, writeAroundSnapshot(writers[writer], snapshot), ...names);
+
+  await cluster().kill(leader, 'SIGTERM');
+  await cluster().restart(leader);
+  await waitForLinks(cluster());
+  await expectEmployees(cluster(), leader, names);
+}
+
+test.for(['a gateway', 'another program'] as const)(
+  'a joining node gets a row that %s writes as its copy begins',
+  needs('Tarantool 3'),
+  async (writer) => {
+    const leader = await cluster().waitForLeader();
+    const follower = cluster().names.find((name) => name !== leader) ?? '';
+    const names = [`Before a join, ${writer}`, `After a join, ${writer}`];
+    await cluster().kill(follower);
+    await cluster().wipe(follower);
+    await cluster().evaluate(leader, writeAroundNextJoin(writers[writer]), ...names);
+
+    await cluster().restart(follower);
+    await waitForLinks(cluster());
+    await expectEmployees(cluster(), follower, names);
+  },
+);
