@@ -17,6 +17,12 @@ import { nodeConfigChecks } from '../admin/checks/node-config-checks.js';
 import { optionChecks } from '../admin/checks/option-checks.js';
 import { selectOnlyChecks } from '../admin/checks/select-only-checks.js';
 import { releaseChecks } from '../admin/checks/release-checks.js';
+import {
+  type ComparisonDepth,
+  type ComparisonOptions,
+  compareNodes,
+} from '../admin/checks/rows/compare-nodes.js';
+import { rowChecks, selectOnlyFinding } from '../admin/checks/rows/row-checks.js';
 import { gatherSettingsFacts, settingsChecks } from '../admin/checks/settings-checks.js';
 import { shardingChecks } from '../admin/checks/sharding-checks.js';
 import { storageChecks } from '../admin/checks/storage-checks.js';
@@ -24,7 +30,8 @@ import { gatherTaskFacts, taskChecks } from '../admin/checks/task-checks.js';
 import { timingChecks } from '../admin/checks/timing-checks.js';
 import { systemClock } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
-import { openTerminal } from '../base/terminal.js';
+import { formatQuantity } from '../base/quantities.js';
+import { openTerminal, showReportedProgress } from '../base/terminal.js';
 import { checkAccessMode } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
 import type { LocateMessage } from '../config/message-locations.js';
@@ -49,13 +56,13 @@ export const wholeClusterChecks = { ...shardingChecks, ...releaseChecks, ...timi
  * docs/checks.md lists the checks.
  */
 export async function runCheckCommand(args: CommandArguments): Promise<number> {
-  const facts = await readOrReport(() => readSettingsFacts(args.environmentFile));
+  const facts = await readOrReport(() => readSettingsFacts(args));
   if (facts === null) return exitCodes.invalidUsage;
 
   const settingsFindings = runChecks(settingsChecks, facts);
   const { clusterFindings, statuses } = args.has('--settings')
     ? { clusterFindings: runChecks(optionChecks, { cluster: facts.cluster, versions: [] }), statuses: [] }
-    : await checkRunningNodes(facts, facts.tasks);
+    : await checkRunningNodes(facts, facts.tasks, args.has('--rows') ? 'contents' : 'counts');
   const findings = [...clusterFindings, ...settingsFindings];
 
   const terminal = openTerminal(process.stdout, process.env);
@@ -69,8 +76,11 @@ export async function runCheckCommand(args: CommandArguments): Promise<number> {
 }
 
 /** Reads the configuration and the project's code, and collects their warnings. Rejects with OperatorError if they are invalid. */
-async function readSettingsFacts(environmentFile: string | undefined) {
-  const configuration = await readCommandConfiguration(environmentFile);
+async function readSettingsFacts(args: CommandArguments) {
+  if (args.has('--settings') && args.has('--rows'))
+    throw new OperatorError('Nothing was checked', ['--rows needs the nodes: leave out --settings']);
+
+  const configuration = await readCommandConfiguration(args.environmentFile);
   const { cluster, settings } = configuration;
   checkAccessMode(configuration);
 
@@ -102,7 +112,11 @@ function warnOfMissingIsolation(
   ];
 }
 
-async function checkRunningNodes(configuration: Configuration, tasks: readonly TaskKind[]) {
+async function checkRunningNodes(
+  configuration: Configuration,
+  tasks: readonly TaskKind[],
+  depth: ComparisonDepth,
+) {
   const [warning] = await findOtherProjectWarnings(configuration.cluster);
   if (warning !== undefined) throw new OperatorError('These nodes cannot be checked', [warning]);
 
@@ -110,6 +124,7 @@ async function checkRunningNodes(configuration: Configuration, tasks: readonly T
   const taskFacts = await gatherTaskFacts(configuration, facts, tasks);
   const clusterFindings = [
     ...checkEachReplicaSet(facts),
+    ...(await checkRows(facts, depth)),
     ...checkWholeCluster(facts),
     ...runChecks(taskChecks, taskFacts),
   ];
@@ -122,17 +137,34 @@ const locateFindings = (findings: readonly CheckFinding[], locate: LocateMessage
 
 /** Nodes without the gateway's Lua role (`isSelectOnly`) report less, and have their own checks. With sharding, a finding names its shard. */
 function checkEachReplicaSet(facts: ClusterFacts): readonly CheckFinding[] {
-  const { isSelectOnly, bucketCount } = facts.cluster;
-  const isSharded = bucketCount !== null;
-  const checks = isSelectOnly ? selectOnlyChecks : replicaSetChecks;
-
-  const findings: CheckFinding[] = [];
-  for (const [shard, shardFacts] of splitFactsByShard(facts)) {
-    for (const finding of runChecks(checks, shardFacts))
-      findings.push(isSharded ? { shard, ...finding } : finding);
-  }
-  return findings;
+  const checks = facts.cluster.isSelectOnly ? selectOnlyChecks : replicaSetChecks;
+  return [...splitFactsByShard(facts)].flatMap(([shard, shardFacts]) =>
+    nameShard(runChecks(checks, shardFacts), shard, facts),
+  );
 }
+
+async function checkRows(facts: ClusterFacts, depth: ComparisonDepth): Promise<readonly CheckFinding[]> {
+  if (facts.cluster.isSelectOnly) return depth === 'contents' ? [selectOnlyFinding] : [];
+  if (depth === 'counts') return compareEachReplicaSet(facts, { depth });
+
+  // The standard output can be JSON.
+  const terminal = openTerminal(process.stderr, process.env);
+  return showReportedProgress(terminal, 'Comparing the rows', (report) => {
+    const onProgress = (space: string, count: number) =>
+      report(`${formatQuantity(count, 'row')} of ${space}`);
+    return compareEachReplicaSet(facts, { depth, onProgress });
+  });
+}
+
+async function compareEachReplicaSet(facts: ClusterFacts, options: ComparisonOptions) {
+  const comparisons = [...splitFactsByShard(facts)].map(async ([shard, shardFacts]) =>
+    nameShard(runChecks(rowChecks, await compareNodes(shardFacts, options)), shard, facts),
+  );
+  return (await Promise.all(comparisons)).flat();
+}
+
+const nameShard = (findings: readonly CheckFinding[], shard: string, { cluster }: ClusterFacts) =>
+  cluster.bucketCount === null ? findings : findings.map((finding) => ({ shard, ...finding }));
 
 function checkWholeCluster(facts: ClusterFacts): readonly CheckFinding[] {
   const { cluster } = facts;

@@ -167,6 +167,7 @@ const deploymentCommands: CommandDefinitions = {
     details: 'Exit code 1: errors found; 2: invalid settings.',
     options: {
       '--settings': { description: 'Check only the settings, without connecting to the nodes' },
+      '--rows': { description: 'Also compare the contents of all rows on the nodes of each replica set' },
       '--json': { description: 'Print JSON' },
       ...environmentOption,
     },

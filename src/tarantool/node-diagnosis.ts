@@ -40,6 +40,8 @@ export interface NodeDiagnosis {
   readonly netMsgMax: number;
   /** Tarantool's `wal_mode`. Absent from nodes that run an older version of this package. */
   readonly walMode?: string | undefined;
+  /** True if Tarantool 3 has started without `internal/config/extras.lua`. Absent from nodes before version 0.9.0. */
+  readonly lacksStartHook?: boolean | undefined;
 }
 
 /** Whether a node trusts the clock of its host. */
@@ -124,6 +126,7 @@ const diagnosisSchema = z
     election_timeout: nonNegative,
     net_msg_max: nonNegative,
     wal_mode: shortString.optional(),
+    lacks_start_hook: z.boolean().optional(),
   })
   .transform(
     ({
@@ -134,6 +137,7 @@ const diagnosisSchema = z
       election_timeout,
       net_msg_max,
       wal_mode,
+      lacks_start_hook,
       ...otherFields
     }): NodeDiagnosis => ({
       ...otherFields,
@@ -144,6 +148,7 @@ const diagnosisSchema = z
       electionTimeoutSeconds: election_timeout,
       netMsgMax: net_msg_max,
       walMode: wal_mode,
+      lacksStartHook: lacks_start_hook,
     }),
   );
 

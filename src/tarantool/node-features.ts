@@ -17,6 +17,8 @@ export const nodeFeatures = {
   rowsOfSeveralSpaces: '0.8.0',
   /** Remembers the idempotency keys of requests that have given up in a queue. */
   failedKeys: '0.8.0',
+  /** Counts and lists its rows, so that `check` can compare nodes. */
+  comparison: '0.9.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;

@@ -53,6 +53,7 @@ export function evaluate(run: Run): readonly Check[] {
       problems: [...run.deaths, ...run.logErrors.lines],
     },
     { name: 'failover', basis: `${run.faults.length} faults`, problems: run.problems },
+    run.comparison,
     ...run.rebuildChecks,
     ...run.taskChecks,
     ...(run.archive?.checks ?? []),

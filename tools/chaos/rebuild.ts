@@ -3,8 +3,9 @@ import { holdEachPhase, type RebuildPhase } from '../testkit/held-rebuild.js';
 import type { PrivateCluster } from '../testkit/private-cluster.js';
 import { waitFor } from '../testkit/wait-for.js';
 import type { Check } from './checks/check.js';
+import { compareRows } from './checks/compare-rows.js';
 import type { RunContext } from './drill.js';
-import { spareField } from './open-cluster.js';
+import { spareField, type Target } from './open-cluster.js';
 
 /** Enough for four failovers and restarts on a busy machine. */
 const rebuildTimeoutMs = 180_000;
@@ -20,7 +21,8 @@ const isRebuilt = `local space = box.space.employees
   return space.id ~= ... and space.index.${spareField} ~= nil and box.space['records.rebuild'] == nil`;
 
 /** Rebuilds `employees` under the load of the clients, and kills the leader in each phase. The other checks compare the rows. */
-export async function killInRebuild(cluster: PrivateCluster, context: RunContext): Promise<Check> {
+export async function killInRebuild(target: Target<PrivateCluster>, context: RunContext): Promise<Check> {
+  const { cluster, configuration } = target;
   const { injector, clients, signal } = context;
   const killedIn: RebuildPhase[] = [];
   const problems: string[] = [];
@@ -39,6 +41,8 @@ export async function killInRebuild(cluster: PrivateCluster, context: RunContext
 
   async function killLeader(phase: RebuildPhase, leader: string): Promise<void> {
     signal.throwIfAborted();
+    // In that phase, the leader hangs.
+    if (phase !== 'swapping') await expectSameRows(phase);
     context.setPhase(`killing the leader of a rebuild that is ${phase}`);
     const number = injector.injected.length + 1;
     const fault = {
@@ -58,6 +62,11 @@ export async function killInRebuild(cluster: PrivateCluster, context: RunContext
     if (!(await clients.waitForWrites(writesPerLeader)))
       throw new Error(`no writes after the kill in "${phase}"`);
     await waitForHealth();
+  }
+
+  async function expectSameRows(phase: RebuildPhase): Promise<void> {
+    const errors = (await compareRows(configuration)).filter(({ level }) => level === 'error');
+    if (errors.length > 0) throw new Error(`in "${phase}": ${errors.map(({ text }) => text).join('; ')}`);
   }
 
   async function waitForHealth(): Promise<void> {

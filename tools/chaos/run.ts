@@ -19,6 +19,7 @@ import { ArchiveTrial } from './archive/archive-trial.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './checks/action.js';
 import type { Check } from './checks/check.js';
+import { checkSameRows } from './checks/compare-rows.js';
 import { LiveLists } from './clients/live-lists.js';
 import { startLiveQueries } from './clients/live-queries.js';
 import { ClockTrial, gatewayHost } from './clocks/clock-trial.js';
@@ -94,10 +95,11 @@ export async function runFaults(options: RunOptions) {
     const liveQueries = (await queries?.finish(served.client)) ?? [];
     const counts = await readFinalCounts(served);
     const taskChecks = (await Promise.all(taskTrials.map(async (taskTrial) => taskTrial.finish()))).flat();
+    const comparison = await checkSameRows(target);
     const archive = (await trial?.finish((phase) => showPhase(options, phase))) ?? null;
     await releases.releaseAll();
     const { history, clients, api } = load;
-    const atEnd = { ...recovered, feed, liveQueries, counts, taskChecks, archive, remainingRows };
+    const atEnd = { ...recovered, feed, liveQueries, counts, taskChecks, comparison, archive, remainingRows };
     return { mode: plan.mode, history, clients, api, ...injected, ...atEnd };
   } finally {
     await releases.releaseAll();
@@ -173,7 +175,8 @@ function showPhase({ progress }: RunOptions, phase: string): void {
   if (progress !== undefined) progress.describe = () => phase;
 }
 
-async function injectFaults({ plan, target: { cluster }, signal, progress }: RunOptions, load: Load) {
+async function injectFaults({ plan, target, signal, progress }: RunOptions, load: Load) {
+  const { cluster, configuration } = target;
   const { shard, api, clients, history } = load;
   // Each step of a drill adds one until its time limit.
   setMaxListeners(0, signal);
@@ -205,7 +208,7 @@ async function injectFaults({ plan, target: { cluster }, signal, progress }: Run
   try {
     await (plan.mode === 'drill' ? runDrill(plan, context) : runSchedule(plan, context));
     if (plan.mode === 'chaos' && plan.hasRebuild && cluster instanceof PrivateCluster)
-      rebuildChecks.push(await killInRebuild(cluster, context));
+      rebuildChecks.push(await killInRebuild({ cluster, configuration }, context));
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {

@@ -3,6 +3,7 @@ import type { DeploymentCheck } from '../../src/admin/checks/findings.js';
 import { optionChecks } from '../../src/admin/checks/option-checks.js';
 import { selectOnlyChecks } from '../../src/admin/checks/select-only-checks.js';
 import { settingsChecks } from '../../src/admin/checks/settings-checks.js';
+import { rowChecks } from '../../src/admin/checks/rows/row-checks.js';
 import { taskChecks } from '../../src/admin/checks/task-checks.js';
 import { accessKeys } from '../../src/auth/declared-access.js';
 import { inputErrorCodes } from '../../src/base/errors.js';
@@ -38,7 +39,7 @@ export const renderersByPage: Readonly<Record<string, () => Parts>> = {
 function renderChecks(): Parts {
   return {
     settings: renderCheckTable({ ...optionChecks, ...settingsChecks }),
-    'replica set': renderCheckTable(replicaSetChecks),
+    'replica set': renderCheckTable({ ...replicaSetChecks, ...rowChecks }),
     cluster: renderCheckTable({ ...wholeClusterChecks, ...taskChecks }),
     'select-only': renderCheckTable(selectOnlyChecks),
   };

@@ -33,6 +33,10 @@ export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFa
     rule: 'All migrations have run.',
     run: checkSchema,
   },
+  'start-hook': {
+    rule: 'Tarantool 3 has loaded `internal/config/extras.lua`, which guards the founding of a replica set, joins and restarts.',
+    run: checkStartHook,
+  },
 };
 
 function checkPrivileges(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
@@ -54,6 +58,19 @@ function checkPrivileges(facts: ClusterFacts): CheckVerdict | readonly CheckVerd
   const problems = [...warnOfMissingDiagnoses(facts), ...missingErrors, ...excessErrors];
   if (problems.length > 0 || nodes.length === 0) return problems;
   return ok(`${user} can call ${calledFunctions.length} functions and nothing else`);
+}
+
+function checkStartHook(facts: ClusterFacts): readonly CheckVerdict[] {
+  const nodes = listDiagnosedNodes(facts).filter(({ diagnosis }) => diagnosis.lacksStartHook === true);
+  if (nodes.length === 0) return [];
+  return [
+    warning(
+      `${joinItemNames(nodes)} started without internal/config/extras.lua: nodes without data can found a new replica set, ` +
+        'a joining node can pause writes, and a nearly full node can fail to restart',
+      "run require('internal.config.extras') on the Lua console, correct its error, and restart the node. " +
+        'Tarantool Enterprise cannot load this file, because it has its own',
+    ),
+  ];
 }
 
 function checkFencing(facts: ClusterFacts): readonly CheckVerdict[] {

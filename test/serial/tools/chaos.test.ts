@@ -20,10 +20,10 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true, force: true }));
 
 test(
-  '30 s of kills, freezes, partitions and lost replies, and kills in a rebuild: every check passes',
+  '30 s of kills, freezes, partitions, lost replies and snapshots, and kills in a rebuild: every check passes',
   alsoOnTarantool2,
   async () => {
-    const kinds = ['kill', 'freeze', 'partition', 'reset'] as const;
+    const kinds = ['kill', 'freeze', 'partition', 'reset', 'snapshot'] as const;
     const tarantool = await findTestTarantool();
     const hasRebuild = tarantool.engine === 'tarantool3';
     const run = await runFaults({
@@ -52,6 +52,7 @@ test(
     expect(new Set(run.faults.map(({ planned }) => planned.kind))).toEqual(new Set(kinds));
     expect(report.includes('killed in the phases created, copying, complete, swapping')).toBe(hasRebuild);
     expect(run.elections).toBeGreaterThan(1);
+    expect(run.comparison.basis).toMatch(/^3 nodes have the same rows/);
     expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
     expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);
     expect(report).toMatch(/\d{3,} of them snapshots, at 4 clients with \d{2,} reconnects/);

@@ -1,4 +1,5 @@
 import { readFile, writeFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import {
   aTenthOfTheTime,
   type Cure,
@@ -33,6 +34,12 @@ const stopTimeoutMs = 8_000;
 const leaderTimeoutMs = 3_000;
 /** Several attempts to join, and the time for which a node counts as sick after its recovery. */
 const healthTimeoutMs = 30_000;
+
+/** Lua: blocks a node for 0.2 s. */
+const stallChunk = `
+  local clock = require('clock')
+  local ends_at = clock.monotonic() + 0.2
+  repeat until clock.monotonic() > ends_at`;
 
 /** Injects faults into a cluster, one after another. */
 export class Injector {
@@ -153,6 +160,12 @@ export class Injector {
           apply: async () => void (await Promise.all(cluster.names.map((name) => cluster.kill(name)))),
           recover: () => cluster.restart(...cluster.names),
         };
+      case 'snapshot':
+        return {
+          target,
+          apply: () => this.#snapshotInStall(node, fault.amount),
+          recover: () => cluster.restart(node),
+        };
       case 'hang-disk':
         return planSickness(target, () => delayLogWrites(cluster.process(node).pid, hungDiskMs));
       case 'slow-disk':
@@ -174,6 +187,18 @@ export class Injector {
   async #stop(node: string): Promise<void> {
     const overdue = setTimeout(() => void this.#cluster.kill(node), stopTimeoutMs);
     await this.#cluster.kill(node, 'SIGTERM').finally(() => clearTimeout(overdue));
+  }
+
+  /**
+   * The node gets the request for the snapshot between writes, and starts them all at once. A row that the snapshot has lost is still
+   * in the memory of the node, until that is killed.
+   */
+  async #snapshotInStall(node: string, requestAfterMs: number): Promise<void> {
+    const stall = this.#cluster.evaluate(node, stallChunk);
+    const snapshot = delay(requestAfterMs).then(() => this.#cluster.evaluate(node, 'box.snapshot()'));
+    // After an earlier fault, the node can still be starting, or lack the quorum that a snapshot needs.
+    await Promise.allSettled([stall, snapshot]);
+    await this.#cluster.kill(node);
   }
 
   /** The next fault must wait for the copy: a node without data has forgotten the writes that it has acknowledged. */

@@ -21,6 +21,7 @@ export type TargetCluster = Pick<
   | 'stop'
   | 'process'
   | 'wipe'
+  | 'evaluate'
 > & {
   /** With the data and the logs of the nodes; null if they belong to an operator. */
   readonly directory: string | null;
@@ -73,6 +74,10 @@ export class RunningCluster implements TargetCluster {
 
   wipe(): never {
     throw new Error('The data of a running cluster is never removed');
+  }
+
+  evaluate(): never {
+    throw new Error('No Lua is run on a running cluster');
   }
 
   truth(): Promise<readonly NodeStatus[]> {

@@ -10,6 +10,7 @@ export const faultDescriptions = {
   reset: 'a connection breaks after the commit, before the reply',
   delay: 'a link gets slow',
   killall: 'SIGKILL for all nodes at once',
+  snapshot: 'a node stalls for 0.2 s, takes a snapshot meanwhile, and is restarted',
   'hang-disk': 'a node cannot write its log for 4.5 to 6 s (Tarantool 3, strace)',
   'slow-disk': 'each write to a log takes 0.4 s (Tarantool 3, strace)',
   throttle: 'a node runs a tenth of the time (Tarantool 3)',
@@ -49,7 +50,7 @@ export interface PlannedFault {
   readonly victim: Role | null;
   /** For `partition-oneway`, from the first to the second. */
   readonly link: readonly [End, End] | null;
-  /** `delay` and `slow-disk`: by how much. `reset`: the number of bytes of the reply that still pass. Otherwise 0. */
+  /** `delay` and `slow-disk`: by how much. `reset`: the number of bytes of the reply that still pass. `snapshot`: when in the stall it is requested. Otherwise 0. */
   readonly amount: number;
 }
 
@@ -108,6 +109,8 @@ function draw(kind: FaultKind, random: SeededRandom): Drawn {
     }
     case 'killall':
       return { ...nothing, durationMs: random.between(200, 2_000) };
+    case 'snapshot':
+      return { ...nothing, victim: drawRole(random), amount: random.between(0, 5), durationMs: 1_000 };
     case 'hang-disk':
     case 'throttle':
       return { ...nothing, victim: drawRole(random), durationMs: drawSicknessMs(random) };

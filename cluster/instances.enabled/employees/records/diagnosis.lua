@@ -5,6 +5,7 @@ local expiry = require('records.expiry.expiry')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
+local process = require('replicaset.process')
 local public_role = require('records.schema.public_role')
 local rebuild_progress = require('records.rebuild.progress')
 local schema = require('records.schema.schema')
@@ -74,6 +75,7 @@ local function diagnosis()
         election_timeout = leadership.election_timeout(),
         net_msg_max = box.cfg.net_msg_max,
         wal_mode = box.cfg.wal_mode,
+        lacks_start_hook = leadership.has_synchronous_spaces() and not process.has_start_hook,
         -- For `check` of version 0.4 and older.
         memory = capacity.memory(),
     }

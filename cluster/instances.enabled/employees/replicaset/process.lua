@@ -20,7 +20,10 @@ local FD_MARGIN = 1024
 -- Where relative paths of the configuration start; process.work_dir changes it after this module is loaded.
 local start_directory = fio.cwd()
 
-local process = {}
+local process = {
+    -- True if Tarantool has run internal/config/extras.lua. It skips that file in silence if it cannot load it, or has its own.
+    has_start_hook = false,
+}
 
 local is_stopping = false
 box.ctl.on_shutdown(function() is_stopping = true end)

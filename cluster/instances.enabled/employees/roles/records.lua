@@ -6,6 +6,7 @@ local candidate_backoff = require('replicaset.candidate_backoff')
 local change_log = require('records.changes.log')
 local clock_survey = require('replicaset.clock_survey')
 local checkpoint = require('records.rebuild.checkpoint')
+local comparison = require('records.comparison.comparison')
 local copier = require('records.rebuild.copier')
 local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
@@ -82,6 +83,14 @@ local function write_or_serve_queue(request, ...)
     return write.write(request, ...)
 end
 
+-- The comparison of nodes has no function of its own, because an existing config.yaml would not grant it.
+local function diagnose_or_compare(request)
+    if type(request) == 'table' and request.compare ~= nil then
+        return comparison.serve(request)
+    end
+    return diagnosis()
+end
+
 -- The questions of a sick leader have no function of their own, because an existing config.yaml would not grant it.
 local function can_take_over(request)
     if request.sickness ~= nil then
@@ -97,7 +106,7 @@ local API = {
     ['records.pages'] = pages,
     ['records.count'] = single_reads.count,
     ['records.write'] = write_or_serve_queue,
-    ['records.diagnosis'] = diagnosis,
+    ['records.diagnosis'] = diagnose_or_compare,
     ['replicaset.transfer_leadership'] = transfer.transfer_leadership,
     -- For the peers.
     ['replicaset.is_transferring'] = transfer.is_transferring,
@@ -259,6 +268,7 @@ function role.apply_as(name, config)
     jit.opt.start(unpack(JIT_LIMITS))
     log_order.guard_snapshots()
     synchronous_schema.start()
+    comparison.start()
     configure(config or {})
     if running.stops ~= nil then
         running.ensure_again()

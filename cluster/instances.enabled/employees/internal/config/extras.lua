@@ -96,6 +96,7 @@ function extras.initialize(config)
         start(options)
         stop_broadcasting()
     end
+    require('replicaset.process').has_start_hook = true
 end
 
 function extras.post_apply() end

@@ -1,10 +1,8 @@
 -- Reads the stored values of one field in pages, for `employee-gateway plan`. The command compares them with constraints that the
 -- nodes cannot evaluate, such as a pattern (src/admin/release/stored-values.ts).
-local binary = require('records.values.binary')
-local binding = require('records.catalog.binding')
 local formats = require('records.catalog.formats')
 local garbage = require('records.storage.garbage')
-local msgpack = require('msgpack')
+local key_cursors = require('records.storage.key_cursors')
 local row_progress = require('records.storage.row_progress')
 local types = require('records.values.types')
 local values = require('records.values.values')
@@ -25,31 +23,6 @@ local MAX_BYTES = 2 ^ 18
 ---@field ids string[]
 ---@field values (string|integer)[] For each id: the string, or the number of bytes of a varbinary.
 ---@field next string? Nil on the last page.
-
--- Describes the fields of the primary key without a declaration, because the running declaration can lack the space.
-local function list_key_fields(primary)
-    local fields = {}
-    for i, part in ipairs(primary.parts) do
-        fields[i] = binding.hidden_field(part.fieldno, {type = part.type})
-    end
-    return fields
-end
-
-local function encode_cursor(key_fields, row)
-    local key = {}
-    for i, field in ipairs(key_fields) do
-        key[i] = row[field.number]
-    end
-    return msgpack.encode(key):hex()
-end
-
-local function decode_cursor(key_fields, cursor)
-    local key = msgpack.decode(cursor:fromhex())
-    for i, field in ipairs(key_fields) do
-        key[i] = values.for_index(field, key[i])
-    end
-    return binary.pack(key)
-end
 
 -- Returns the entry of `values` for a stored value, or nil if the value is null or has another type.
 local function describe_value(value, type_name)
@@ -72,13 +45,13 @@ function value_pages.read(request)
         return page
     end
 
-    local key_fields = list_key_fields(primary)
+    local key_fields = key_cursors.list_fields(primary)
     local entry = formats.read(request.space)[request.position]
     -- The default that clients get for the rows without a value.
     local implied = entry and entry.implied and types[request.type].parse(entry.implied)
     local start_key
     if request.after ~= nil then
-        start_key = decode_cursor(key_fields, request.after)
+        start_key = key_cursors.decode(key_fields, request.after)
     end
 
     local row_count = 0
@@ -100,7 +73,7 @@ function value_pages.read(request)
         row_count = row_count + 1
         row_progress.add(1)
         if row_count == MAX_ROWS or bytes >= MAX_BYTES then
-            page.next = encode_cursor(key_fields, row)
+            page.next = key_cursors.encode(key_fields, row)
             break
         end
         yield_if_due()

@@ -1,0 +1,234 @@
+/*
+ * Compares the rows of the nodes of one replica set, while clients write.
+ *
+ * 1. Each node is asked for its numbers of rows, and then for the checksum of one range of a space after another. Equal results
+ *    need nothing more.
+ * 2. Unequal results prove nothing, because a write can have reached one node and not yet another. So the leader logs a mark, and
+ *    each node counts again, or lists the rows of that range, at the moment when the mark reaches it. These results must be equal.
+ * 3. A node reads vinyl only some time after the mark. A difference there is proven if a second mark shows that no write has come
+ *    between the two marks.
+ */
+import { systemClock } from '../../../base/clock.js';
+import { NodeError } from '../../../tarantool/errors.js';
+import { hasFeature, nodeFeatures } from '../../../tarantool/node-features.js';
+import { isReplicating } from '../../../tarantool/node-status.js';
+import {
+  type ClusterFacts,
+  connectToNodeOnce,
+  deriveLeadership,
+  listReachableNodes,
+  type NodeFacts,
+} from '../cluster-facts.js';
+import { type ByNode, ComparedNodes, type SkippedNode } from './compared-nodes.js';
+import {
+  checksumSchema,
+  ComparisonRefusedError,
+  type CountedSpace,
+  countsSchema,
+  type RowList,
+  rowListSchema,
+  type RowRange,
+} from './comparison-calls.js';
+import { type Deviation, findDeviations, findRowDeviations, type RowDeviation } from './deviations.js';
+
+/** `counts` compares the numbers of rows, and `contents` also their checksums. */
+export type ComparisonDepth = 'counts' | 'contents';
+
+export interface ComparisonOptions {
+  readonly depth: ComparisonDepth;
+  /** Is told the name of a space, and how many of its rows are compared. */
+  readonly onProgress?: (space: string, rowCount: number) => void;
+}
+
+export interface ComparedSpace {
+  readonly title: string;
+  /** Null for vinyl at the depth `counts`, and for the vinyl spaces of other programs. */
+  depth: ComparisonDepth | null;
+  rowCount: number;
+  /** A value of null stands for a node that lacks the space. */
+  counts: readonly Deviation<number | null>[];
+  /** At most `maxNamedRows` for each node, and one more if there are more. */
+  rows: RowDeviation[];
+  /** Why the space, or a part of it, was not compared. */
+  problem: string | null;
+}
+
+export interface NodeComparison {
+  readonly depth: ComparisonDepth;
+  /** The nodes that have taken part until the end. */
+  readonly nodes: readonly string[];
+  readonly skippedNodes: readonly SkippedNode[];
+  readonly spaces: readonly ComparedSpace[];
+}
+
+/** Enough keys to find out which node is right. A node is repaired as a whole. */
+export const maxNamedRows = 5;
+
+/** How often a range is listed before the comparison gives it up. */
+const maxAttempts = 3;
+
+/** `facts` has the nodes of one replica set. Always resolves. */
+export async function compareNodes(facts: ClusterFacts, options: ComparisonOptions): Promise<NodeComparison> {
+  const { leader } = deriveLeadership(facts);
+  const unfit = facts.nodes.flatMap((node) => {
+    const reason = findObstacle(node, leader);
+    return reason === null ? [] : [{ name: node.name, reason }];
+  });
+  const fitNames = facts.nodes
+    .map(({ name }) => name)
+    .filter((name) => !unfit.some((node) => node.name === name));
+  // Without a majority for a value, the first node counts as right.
+  const ordered = fitNames.toSorted((one, other) => Number(other === leader) - Number(one === leader));
+
+  const connections = await connect(facts, ordered);
+  try {
+    const writableCount = listReachableNodes(facts).filter(({ status }) => status.writable).length;
+    const nodes = new ComparedNodes(connections, { writableCount });
+    const spaces = nodes.names.length > 1 ? await compareSpaces(nodes, options) : [];
+    return { depth: options.depth, nodes: nodes.names, skippedNodes: [...unfit, ...nodes.skipped], spaces };
+  } finally {
+    for (const connection of connections) connection.stop();
+  }
+}
+
+/** Returns why a node cannot be compared, or null. */
+function findObstacle({ name, result }: NodeFacts, leader: string | null): string | null {
+  if (result.kind === 'failure') return 'unreachable';
+  if (!hasFeature(result.status, 'comparison')) return `older than version ${nodeFeatures.comparison}`;
+  if (result.diagnosis instanceof NodeError) return 'records.diagnosis cannot be called';
+
+  const link = result.status.replication.find(({ peer }) => peer === leader);
+  const isFollower = leader !== null && name !== leader;
+  return isFollower && !isReplicating(link?.upstream) ? 'no replication from the leader' : null;
+}
+
+/** A failed connection is returned too: its first call fails with the reason. */
+async function connect({ cluster, login }: ClusterFacts, names: readonly string[]) {
+  const addresses = names.flatMap((name) => cluster.nodes.filter((node) => node.name === name));
+  const attempts = addresses.map(({ name, host, port }) =>
+    connectToNodeOnce({ name, host, port }, { login, clock: systemClock }),
+  );
+  return (await Promise.all(attempts)).map(({ node }) => node);
+}
+
+async function compareSpaces(nodes: ComparedNodes, options: ComparisonOptions): Promise<ComparedSpace[]> {
+  const { counts, problem } = await countRows(nodes);
+  const spaces: ComparedSpace[] = [];
+  for (const counted of listSpaces(counts)) {
+    const space = compareCounts(counted, counts, problem);
+    spaces.push(space);
+    if (options.depth === 'counts' || !counted.isReadable) continue;
+
+    // Equal contents have equal counts, even if these could not be compared.
+    space.problem = null;
+    space.depth = 'contents';
+    try {
+      await compareContents(nodes, { name: counted.name, space }, options);
+    } catch (error) {
+      if (!(error instanceof ComparisonRefusedError)) throw error;
+      space.problem = error.message;
+    }
+  }
+  return spaces;
+}
+
+type Counts = ByNode<readonly CountedSpace[]>;
+
+/** `problem` is set if the counts differ, and are not from one position of the log. */
+async function countRows(nodes: ComparedNodes): Promise<{ counts: Counts; problem: string | null }> {
+  let counts: Counts = new Map();
+  try {
+    counts = await nodes.askNow({ compare: 'count' }, countsSchema);
+    const summaries = [...counts.values()].map((spaces) =>
+      spaces.map(({ name, count }) => [name, count]).join(),
+    );
+    if (new Set(summaries).size > 1) counts = await nodes.askAtMark(undefined, countsSchema);
+    return { counts, problem: null };
+  } catch (error) {
+    if (!(error instanceof ComparisonRefusedError)) throw error;
+    return { counts, problem: error.message };
+  }
+}
+
+/** Returns each space of any node once. During a release, nodes can disagree on whether a space is declared. */
+function listSpaces(counts: Counts): readonly CountedSpace[] {
+  const byName = new Map<string, CountedSpace>();
+  for (const space of [...counts.values()].flat()) {
+    const known = byName.get(space.name) ?? space;
+    byName.set(space.name, { ...known, isReadable: known.isReadable && space.isReadable });
+  }
+  return [...byName.values()];
+}
+
+function compareCounts(counted: CountedSpace, counts: Counts, problem: string | null): ComparedSpace {
+  const { title, isVinyl, count = 0 } = counted;
+  const space: ComparedSpace = { title, depth: null, rowCount: count, counts: [], rows: [], problem: null };
+  if (isVinyl) return space;
+
+  const countByNode = new Map<string, number | null>();
+  for (const [node, spaces] of counts) {
+    const found = spaces.find(({ name }) => name === counted.name);
+    if (found !== undefined && found.count === undefined)
+      return { ...space, problem: `${node} is busy with a large transaction` };
+    countByNode.set(node, found?.count ?? null);
+  }
+
+  const deviations = findDeviations(countByNode);
+  if (deviations.length > 0 && problem !== null) return { ...space, problem };
+  return { ...space, depth: 'counts', counts: deviations };
+}
+
+/** Adds its results to `space`. Rejects with ComparisonRefusedError if the rest of the space cannot be compared. */
+async function compareContents(
+  nodes: ComparedNodes,
+  { name, space }: { readonly name: string; readonly space: ComparedSpace },
+  { onProgress }: ComparisonOptions,
+): Promise<void> {
+  space.rowCount = 0;
+  let after: string | undefined;
+  let attempt = 1;
+  while (nodes.names.length > 1) {
+    const sums = await nodes.askNow({ compare: 'checksum', range: { space: name, after } }, checksumSchema);
+    const [first] = sums.values();
+    if (first === undefined) return;
+
+    const range = { space: name, after, last: first.last };
+    const areEqual = [...sums.values()].every(
+      (sum) => sum.checksum === first.checksum && sum.last === first.last,
+    );
+    const deviations = areEqual ? [] : await findProvenDeviations(nodes, range);
+    if (deviations === null && attempt < maxAttempts) {
+      attempt += 1;
+      continue;
+    }
+    if (deviations === null) space.problem = 'some rows seem to differ, but writes keep changing the space';
+    for (const deviation of deviations ?? []) {
+      const namedCount = space.rows.filter(({ node }) => node === deviation.node).length;
+      if (namedCount <= maxNamedRows) space.rows.push(deviation);
+    }
+
+    space.rowCount += first.count;
+    onProgress?.(space.title, space.rowCount);
+    if (first.last === undefined) return;
+    if (first.last === after) throw new ComparisonRefusedError('its primary key cannot be read in ranges');
+    after = first.last;
+    attempt = 1;
+  }
+}
+
+/** Resolves to null if writes have prevented the proof. */
+async function findProvenDeviations(
+  nodes: ComparedNodes,
+  range: RowRange,
+): Promise<readonly RowDeviation[] | null> {
+  const lists = await nodes.askAtMark(range, rowListSchema);
+  const deviations = findRowDeviations(lists);
+  if (deviations.length === 0) return [...lists.values()].some(({ isCut }) => isCut) ? null : [];
+
+  const isVinyl = [...lists.values()].some(({ writeCount }) => writeCount !== undefined);
+  if (!isVinyl) return deviations;
+  return hasNoWritesBetween(lists, await nodes.askAtMark(range, rowListSchema)) ? deviations : null;
+}
+
+const hasNoWritesBetween = (earlier: ByNode<RowList>, later: ByNode<RowList>): boolean =>
+  [...earlier].every(([node, { writeCount }]) => later.get(node)?.writeCount === writeCount);

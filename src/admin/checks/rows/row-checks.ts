@@ -1,0 +1,117 @@
+import { groupBy } from '../../../base/group-by.js';
+import { formatCount, formatQuantity } from '../../../base/quantities.js';
+import {
+  type CheckFinding,
+  type CheckVerdict,
+  type DeploymentCheck,
+  error,
+  ok,
+  warning,
+} from '../findings.js';
+import { type ComparedSpace, maxNamedRows, type NodeComparison } from './compare-nodes.js';
+import type { RowDeviation } from './deviations.js';
+
+const seeRunbook = 'see "A node has other rows" in docs/runbook.md';
+/** A key can be a long string. */
+const maxKeyLength = 80;
+
+/** Judges the comparison of the nodes of one replica set. */
+export const rowChecks = {
+  rows: {
+    rule: 'All nodes have the same number of rows in each space. With `--rows`, they have the same rows.',
+    severity: 'Only a proven difference is an error. What could not be compared is a warning.',
+    run: checkRows,
+  },
+} satisfies Record<string, DeploymentCheck<NodeComparison>>;
+
+/** The result of `--rows` in select-only mode. */
+export const selectOnlyFinding: CheckFinding = {
+  item: 'rows',
+  ...warning(
+    'nothing was compared: the nodes do not run roles.records',
+    'add that role: docs/existing-data.md',
+  ),
+};
+
+function checkRows(comparison: NodeComparison): readonly CheckVerdict[] {
+  const { depth, spaces, nodes, skippedNodes } = comparison;
+  const isAlone = nodes.length + skippedNodes.length === 1;
+  if (isAlone) return depth === 'contents' ? [ok('the only node has no other to be compared with')] : [];
+
+  const fix = depth === 'counts' ? `run check --rows for the keys, and ${seeRunbook}` : seeRunbook;
+  const errors = spaces.flatMap(describeDifferences).map((text) => error(text, fix));
+  const warnings = [...warnOfSkippedNodes(comparison), ...warnOfSkippedSpaces(spaces)];
+  return errors.length > 0 ? [...errors, ...warnings] : [...reportAgreement(comparison), ...warnings];
+}
+
+/** Returns a sentence for each node that deviates. */
+function describeDifferences({ title, counts, rows }: ComparedSpace): readonly string[] {
+  return [...groupBy([...rows, ...counts], ({ node }) => node)].map(([node, deviations]) => {
+    const others = new Set(deviations.flatMap((deviation) => deviation.others));
+    const details = [
+      ...counts.filter((count) => count.node === node).map(describeCount),
+      ...describeRows(rows.filter((row) => row.node === node)),
+    ];
+    return `${node} differs from ${[...others].join(', ')} in the space ${title}: ${details.join('; ')}`;
+  });
+}
+
+function describeCount({ value, expected }: ComparedSpace['counts'][number]): string {
+  if (value === null) return 'it lacks the space';
+  if (expected === null) return 'only it has the space';
+  return `it has ${formatQuantity(value, 'row')} instead of ${formatCount(expected)}`;
+}
+
+const rowLabels = {
+  missing: 'missing rows',
+  extra: 'extra rows',
+  changed: 'rows with other values',
+} as const;
+
+function describeRows(rows: readonly RowDeviation[]): readonly string[] {
+  const byKind = groupBy(rows.slice(0, maxNamedRows), ({ kind }) => kind);
+  const details = [...byKind].map(
+    ([kind, named]) => `${rowLabels[kind]}: ${named.map(formatKey).join(', ')}`,
+  );
+  return rows.length > maxNamedRows ? [...details, 'further rows differ'] : details;
+}
+
+const formatKey = ({ key }: RowDeviation): string =>
+  key.length > maxKeyLength ? `${key.slice(0, maxKeyLength)}...` : key;
+
+function warnOfSkippedNodes({ skippedNodes }: NodeComparison): readonly CheckVerdict[] {
+  return [...groupBy(skippedNodes, ({ reason }) => reason)].map(([reason, skipped]) =>
+    warning(
+      `not compared: ${skipped.map(({ name }) => name).join(', ')} (${reason})`,
+      'correct that, and run check again',
+    ),
+  );
+}
+
+function warnOfSkippedSpaces(spaces: readonly ComparedSpace[]): readonly CheckVerdict[] {
+  const skipped = spaces.filter(({ problem }) => problem !== null);
+  return [...groupBy(skipped, ({ problem }) => problem)].map(([problem, group]) =>
+    warning(`not fully compared: ${joinTitles(group)} (${problem})`, 'if that can change, run check again'),
+  );
+}
+
+function reportAgreement({ depth, nodes, spaces }: NodeComparison): readonly CheckVerdict[] {
+  const finished = spaces.filter(({ problem }) => problem === null);
+  const compared = finished.filter((space) => space.depth === depth);
+  if (nodes.length < 2 || compared.length === 0) return [];
+
+  const rowCount = compared.reduce((sum, space) => sum + space.rowCount, 0);
+  const amount = `${formatQuantity(rowCount, 'row')} in ${formatQuantity(compared.length, 'space')}`;
+  const subject = depth === 'counts' ? 'the same numbers of rows' : 'the same rows';
+  const notes = [`${nodes.length} nodes have ${subject}: ${amount}, including internal spaces`];
+
+  const onlyCounted = finished.filter((space) => space.depth === 'counts' && depth === 'contents');
+  if (onlyCounted.length > 0) notes.push(`undeclared, so only counted: ${joinTitles(onlyCounted)}`);
+  const uncounted = finished.filter((space) => space.depth === null);
+  const vinylNote =
+    depth === 'counts' ? 'vinyl, which only --rows compares' : 'undeclared vinyl, so not compared';
+  if (uncounted.length > 0) notes.push(`${vinylNote}: ${joinTitles(uncounted)}`);
+  return [ok(notes.join('; '))];
+}
+
+const joinTitles = (spaces: readonly ComparedSpace[]): string => spaces.map(({ title }) => title).join(', ');
