@@ -65,7 +65,7 @@ jobs:
       - uses: tarantool/setup-tarantool@dca639a68b8afc70d17fdcd5678c84465b981173 # v4.0.0
         with:
           # The series of deploy/Dockerfile.
-          tarantool-version: '3.3'
+          tarantool-version: '3.8'
       - uses: actions/upload-artifact@v7
         with:
           name: tarantool3

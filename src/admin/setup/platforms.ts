@@ -8,6 +8,7 @@ import { type GeneratedFile, readShippedFile } from './project-files.js';
 import { describeGrowth, describeSingleServer } from './single-server-notes.js';
 import type { Platform } from './state.js';
 import { buildSystemdFiles, describeHosts } from './systemd-files.js';
+import { dockerfilePath, type ExistingDockerfile, keepTarantoolImage } from './tarantool-images.js';
 
 interface PlatformInput {
   /** Gets the names and addresses of the nodes. */
@@ -16,6 +17,7 @@ interface PlatformInput {
   readonly previousHosts: Hosts | undefined;
   readonly gatewaySettings: GeneratedFile;
   readonly exposure: Exposure | undefined;
+  readonly existingDockerfile: ExistingDockerfile;
 }
 
 export interface Deployment {
@@ -30,7 +32,6 @@ export interface Deployment {
   readonly nextStep: string;
 }
 
-const imageFiles = ['Dockerfile', 'Dockerfile.dockerignore'];
 const kubernetesFiles = [
   'kubernetes/kustomization.yaml',
   'kubernetes/namespace.yaml',
@@ -85,7 +86,12 @@ async function planSystemd({ config, choices, previousHosts, gatewaySettings, ex
   };
 }
 
-async function planCompose({ config, choices, exposure }: PlatformInput): Promise<Deployment> {
+async function planCompose({
+  config,
+  choices,
+  exposure,
+  existingDockerfile,
+}: PlatformInput): Promise<Deployment> {
   assertNoHosts(choices);
   config.advertise((node) => node);
   const nodes = config.listNodeNames().join(', ');
@@ -93,18 +99,19 @@ async function planCompose({ config, choices, exposure }: PlatformInput): Promis
   const serviceNotes = hasOtherNodes
     ? [`Edit deploy/compose/compose.yaml: it needs a service and a volume for each of ${nodes}`]
     : [];
-  const copies = await readDeployFiles([...imageFiles, 'compose/compose.yaml']);
+  const images = await planImages(existingDockerfile);
+  const services = await readShippedFile('deploy/compose/compose.yaml');
   const proxyConfig = await readShippedFile('deploy/compose/haproxy.cfg');
   return {
     configPath: 'deploy/config.yaml',
-    files: [...copies, restrictProxy(proxyConfig, exposure)],
-    notes: [...serviceNotes, ...describeExposure(exposure), foundingNote],
+    files: [...images.files, services, restrictProxy(proxyConfig, exposure)],
+    notes: [...images.notes, ...serviceNotes, ...describeExposure(exposure), foundingNote],
     nextStep:
       'docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build',
   };
 }
 
-async function planKubernetes({ config, choices }: PlatformInput): Promise<Deployment> {
+async function planKubernetes({ config, choices, existingDockerfile }: PlatformInput): Promise<Deployment> {
   assertNoHosts(choices);
   if (config.countReplicaSets() > 1)
     throw new ConfigError('The files for Kubernetes have one replica set', [
@@ -115,7 +122,8 @@ async function planKubernetes({ config, choices }: PlatformInput): Promise<Deplo
   config.renameNodes((index) => `instance-${index}`);
   config.advertise((node) => `${node}.nodes`);
 
-  const shippedFiles = await readDeployFiles([...imageFiles, ...kubernetesFiles]);
+  const images = await planImages(existingDockerfile);
+  const shippedFiles = await Promise.all(kubernetesFiles.map((name) => readShippedFile(`deploy/${name}`)));
   const replicas = `  replicas: ${config.listNodeNames().length}`;
   const files = shippedFiles.map(({ path, text }) => ({
     path,
@@ -123,15 +131,16 @@ async function planKubernetes({ config, choices }: PlatformInput): Promise<Deplo
   }));
   return {
     configPath: 'deploy/kubernetes/config.yaml',
-    files,
-    notes: [foundingNote],
+    files: [...images.files, ...files],
+    notes: [...images.notes, foundingNote],
     nextStep:
       'push the images, name them in deploy/kubernetes/kustomization.yaml, and run kubectl apply -k deploy/kubernetes',
   };
 }
 
-function readDeployFiles(names: readonly string[]): Promise<readonly GeneratedFile[]> {
-  return Promise.all(names.map((name) => readShippedFile(`deploy/${name}`)));
+async function planImages(existing: ExistingDockerfile): Promise<Pick<Deployment, 'files' | 'notes'>> {
+  const { file, notes } = keepTarantoolImage(await readShippedFile(dockerfilePath), existing);
+  return { files: [file, await readShippedFile(`${dockerfilePath}.dockerignore`)], notes };
 }
 
 function assertNoHosts({ nodes, gateways, proxies, certificate, archive }: HostChoices): void {

@@ -18,6 +18,7 @@ import { type Deployment, deploymentPlanners } from './platforms.js';
 import { generatedConfigMark, ProductionConfig } from './production-config.js';
 import { type GeneratedFile, ProjectFiles, readShippedFile } from './project-files.js';
 import { parseState, type Platform, type SetupState, statePath } from './state.js';
+import { dockerfilePath } from './tarantool-images.js';
 
 export interface SetupChoices {
   /** Undefined keeps the platform of the previous run. */
@@ -64,6 +65,10 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
     previousHosts: previous?.hosts,
     gatewaySettings,
     exposure: proxy.exposures?.[platform],
+    existingDockerfile: {
+      text: await project.read(dockerfilePath),
+      lastChecksum: previous?.checksums[dockerfilePath],
+    },
   });
   const config = { path: deployment.configPath, text: productionConfig.toString() };
   assertSameDeclaration(config, source.declarationHash);

@@ -1,0 +1,41 @@
+/* Keeps the Tarantool of an existing deployment. An upgrade of Tarantool has its own steps, so it must not come with that of the package. */
+import { computeChecksum, type GeneratedFile } from './project-files.js';
+
+export const dockerfilePath = 'deploy/Dockerfile';
+
+/** The images that earlier versions of the package have generated. */
+const formerImages = ['tarantool/tarantool:3.3.5'];
+
+/** Captures the image of the stages `tools` and `node`. */
+const tarantoolImage = /(?<=^FROM )\S+(?= AS (?:tools|node)\s*$)/gim;
+
+/** The Dockerfile of a project before this run of `setup`. */
+export interface ExistingDockerfile {
+  /** Null if the project has no such file. */
+  readonly text: string | null;
+  /** The checksum of the text that the previous run has generated. */
+  readonly lastChecksum: string | undefined;
+}
+
+/** Returns the Dockerfile to generate, and a line for the user if the project stays behind the image of a new deployment. */
+export function keepTarantoolImage(
+  shipped: GeneratedFile,
+  existing: ExistingDockerfile,
+): { readonly file: GeneratedFile; readonly notes: readonly string[] } {
+  const withImage = (image: string) => shipped.text.replace(tarantoolImage, () => image);
+  const shippedImage = findNodeImage(shipped.text);
+  const usedImage = findNodeImage(existing.text ?? '');
+
+  // If the rest of the file is as in the previous run, the same text is generated again: the user's edits then cause no conflict.
+  const knownTexts = [shipped.text, ...formerImages.map(withImage)];
+  const previousText = knownTexts.find((text) => computeChecksum(text) === existing.lastChecksum);
+  const text = previousText ?? (usedImage === undefined ? shipped.text : withImage(usedImage));
+
+  const keptImage = usedImage ?? findNodeImage(text);
+  const isBehind = keptImage !== undefined && formerImages.includes(keptImage);
+  const note = `${dockerfilePath} keeps ${keptImage}, and a new deployment gets ${shippedImage}: see "Upgrade Tarantool" in docs/upgrading.md`;
+  return { file: { path: shipped.path, text }, notes: isBehind ? [note] : [] };
+}
+
+/** The stage of the nodes is the last. */
+const findNodeImage = (dockerfile: string): string | undefined => dockerfile.match(tarantoolImage)?.at(-1);
