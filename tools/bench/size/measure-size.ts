@@ -59,6 +59,7 @@ async function runSteps({ rows, killsInRelease }: SizePlan, site: Site, traffic:
 
   traffic.setRate(writesPerSecond);
   await meter.measure('warm-up', () => delay(warmUpMs));
+  await meter.measure('check --rows', () => runCommand(site, 'check', '--rows'));
   await meter.measure('plan', () => planRelease(site, firstRelease));
   await meter.measure('release', () => runCommand(site, 'release'));
   await meter.measure('killed leader', () => killLeader(site));
