@@ -1,4 +1,4 @@
-import { gql, type TypedDocumentNode } from '@apollo/client';
+import { gql, NetworkStatus, type TypedDocumentNode } from '@apollo/client';
 import { useQuery } from '@apollo/client/react';
 import { useState } from 'react';
 
@@ -12,7 +12,9 @@ export const newest: TypedDocumentNode<{ page: Page }> =
 
 export function InfiniteList({ filter }: { filter: object }) {
   const result = useQuery(newest, { variables: { filter }, fetchPolicy: 'cache-and-network' });
-  const page = (result.data ?? result.previousData)?.page; // The old rows stay while a new filter loads.
+  // The old rows stay while a new filter loads, but not after a change of user.
+  const isNewFilter = result.networkStatus === NetworkStatus.setVariables;
+  const page = (result.data ?? (isNewFilter ? result.previousData : null))?.page;
   const [failure, setFailure] = useState<Error>(); // `fetchMore` does not set `result.error`.
 
   function loadWhenVisible(end: HTMLDivElement) {

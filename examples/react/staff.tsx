@@ -1,4 +1,4 @@
-import { ApolloClient, gql, type TypedDocumentNode } from '@apollo/client';
+import { ApolloClient, gql, NetworkStatus, type TypedDocumentNode } from '@apollo/client';
 import { ApolloProvider, useQuery } from '@apollo/client/react';
 import { createSocketOptions } from 'employee-gateway/client';
 import { createApolloOptions } from 'employee-gateway/client/apollo';
@@ -15,7 +15,8 @@ const list: TypedDocumentNode<{ page: Page }> = gql(`query ($filter: EmployeeFil
 
 function LiveList({ filter }: { filter: object }) {
   const result = useQuery(list, { variables: { filter } });
-  const page = (result.data ?? result.previousData)?.page;
+  const isNewFilter = result.networkStatus === NetworkStatus.setVariables; // Not a new user.
+  const page = (result.data ?? (isNewFilter ? result.previousData : null))?.page;
   if (result.error) return <p role="alert">{result.error.message}</p>;
   return (
     <>

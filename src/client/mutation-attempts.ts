@@ -73,6 +73,12 @@ export class MutationAttempts {
     if (appliedCount > 0 && appliedCount >= countApplied(this.#bestResult ?? {})) this.#bestResult = result;
   }
 
+  /** Forgets the noted results, which the application must not see. Their mutations then have an unknown outcome. */
+  discardResults(): void {
+    this.#isUncertain = this.mayBeApplied;
+    this.#bestResult = null;
+  }
+
   /** Returns the result for the application: `last` itself, unless that would hide what the noted attempts may have applied. */
   conclude(last: Result): Result {
     const best = this.#bestResult ?? last;

@@ -16,6 +16,7 @@ import { assertNoOtherOptions } from '../options.js';
 import { createLiveLink } from './live-link.js';
 import { createOverwriteLink, type OverwriteCheck } from './overwrites.js';
 import { dataIdFromObject, documentTransform } from './previous-rows.js';
+import { UserChanges } from './user-changes.js';
 
 export { listPolicy } from './list-policy.js';
 
@@ -31,7 +32,10 @@ declare module '@apollo/client' {
 export interface ApolloSettings extends FetchOptions {
   /** The gateway's `/graphql`. */
   readonly url: string;
-  /** A graphql-ws client with the options of `createSocketOptions`. Subscriptions and live queries need it. */
+  /**
+   * A graphql-ws client with the options of `createSocketOptions`. Subscriptions and live queries need it. Its `terminate()`
+   * empties the cache, and fetches the watched queries again.
+   */
   readonly socket?: GraphQLWsLink['client'] | undefined;
   /** The type policies of the cache, such as `{ Query: { fields: { employees: listPolicy } } }`. */
   readonly typePolicies?: TypePolicies | undefined;
@@ -72,12 +76,20 @@ export function createApolloOptions(settings: ApolloSettings): ApolloOptions {
   const gatewayFetch = createFetch({ getToken, userClaims, timeoutMs, retryForMs, fetch });
   const httpLink = new HttpLink({ uri: url, fetch: gatewayFetch });
   const checks = new Set<OverwriteCheck>();
+  const cache = new InMemoryCache({ typePolicies, dataIdFromObject });
+  const userChanges = new UserChanges(cache);
+  if (typeof socket?.terminate === 'function') userChanges.listenTo(socket);
   return {
     link: ApolloLink.from([
+      userChanges.createClientLink(),
       ApolloLink.split(isLive, createLiveLink(checks), createOverwriteLink(checks)),
-      ApolloLink.split(needsSocket, createSocketLink(socket), httpLink),
+      ApolloLink.split(
+        needsSocket,
+        createSocketLink(socket),
+        userChanges.createLateResponseLink().concat(httpLink),
+      ),
     ]),
-    cache: new InMemoryCache({ typePolicies, dataIdFromObject }),
+    cache,
     documentTransform,
     // A live query must reach the gateway although the cache has an answer, and go on after an error.
     defaultOptions: { watchQuery: { fetchPolicy: 'cache-and-network', errorPolicy: 'all' } },

@@ -1,8 +1,7 @@
 import { ApolloLink, type ObservableQuery } from '@apollo/client';
-import { canonicalStringify, print } from '@apollo/client/utilities';
-import { type DocumentNode, visit } from 'graphql';
 import { Observable, type Subscription } from 'rxjs';
 import { OverwriteCheck } from './overwrites.js';
+import { identify, refetch } from './watchers.js';
 
 // The gateway ends a live query this long after its last component, at the latest.
 const unusedCheckMs = 1_000;
@@ -66,16 +65,4 @@ function update(watcher: ObservableQuery, result: ApolloLink.Result, { hadErrors
   const needsFetch = hadErrors || result.errors !== undefined || watcher.options.fetchPolicy === 'no-cache';
   if (needsFetch) refetch(watcher);
   else watcher.updateQuery(() => result.data);
-}
-
-// The watcher gets the error, too.
-const refetch = (watcher: ObservableQuery) => void watcher.refetch().catch(() => {});
-
-/** Equal for a watched query and for its operation, from which Apollo has removed its own directives. */
-function identify(query: DocumentNode, variables: object): string {
-  const sent = visit(query, {
-    Field: ({ directives }) => (directives?.some(({ name }) => name.value === 'client') ? null : undefined),
-    Directive: ({ name }) => (['skip', 'include', 'live'].includes(name.value) ? undefined : null),
-  });
-  return print(sent) + canonicalStringify(variables);
 }

@@ -49,11 +49,11 @@ function isInvalidUrl(error: unknown): boolean {
  * Returns a readable copy of a consumed response. `clone()` is no alternative: with node-fetch, it stalls until both bodies are
  * read, and some versions of Node.js cancel the original body when the clone is collected.
  */
-function copyResponse(original: Response, bytes: ArrayBuffer): Response {
+export function copyResponse(original: Response, body: ArrayBuffer | ReadableStream | null): Response {
   const { status, statusText, headers, url, redirected, type } = original;
   // The constructor refuses the status of an opaque response, which has no body.
   if (status === 0) return original;
-  const copy = new Response(bytes.byteLength === 0 ? null : bytes, { status, statusText, headers });
+  const copy = new Response(body, { status, statusText, headers });
   return Object.defineProperties(copy, {
     url: { value: url },
     redirected: { value: redirected },
@@ -61,12 +61,31 @@ function copyResponse(original: Response, bytes: ArrayBuffer): Response {
   });
 }
 
+/** Creates a response with status 200, whose errors every GraphQL client passes on. */
+export function respondWith(result: Result): Response {
+  return new Response(JSON.stringify(result), { headers: { 'content-type': 'application/json' } });
+}
+
+/** Frees the connection of a response that the application does not get. */
+export function discardBody(response: Response): void {
+  // The body of node-fetch has no `cancel`.
+  const discarded = hasWebStream(response) ? response.body.cancel() : response.arrayBuffer();
+  discarded.catch(() => {});
+}
+
+/** False without a body, and for node-fetch, whose body is a stream of Node.js. */
+export function hasWebStream(
+  response: Response,
+): response is Response & { readonly body: ReadableStream<Uint8Array> } {
+  return typeof response.body?.getReader === 'function';
+}
+
 async function readResponse(original: Response): Promise<Attempt> {
   const mediaType = original.headers.get('content-type') ?? '';
   if (original.ok && mediaType.startsWith('text/event-stream')) return { kind: 'stream', response: original };
 
   const bytes = await original.arrayBuffer();
-  const response = copyResponse(original, bytes);
+  const response = copyResponse(original, bytes.byteLength === 0 ? null : bytes);
   const body = tryParseJson(new TextDecoder().decode(bytes));
   // Without a content length, a body that is cut off ends like a complete one.
   if (body === undefined && response.ok && mediaType.includes('json'))

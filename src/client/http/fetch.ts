@@ -4,10 +4,13 @@ import { assertDuration, assertNoOtherOptions } from '../options.js';
 import { hasCode } from '../results.js';
 import { defaultRetryForMs, defaultTimeoutMs, maxTimeoutMs, raceAbort } from '../time.js';
 import { type TokenOptions, Tokens } from '../tokens.js';
-import { type Attempt, toResult } from './attempt.js';
+import { userChanged } from '../users.js';
+import { type Attempt, discardBody, respondWith, toResult } from './attempt.js';
+import { sendOtherRequest } from './other-requests.js';
 import { PersistedRetries } from './persisted-retries.js';
 import { FetchRequest } from './request.js';
-import { type Call, type OutgoingRequest, renewForSameUser, sendWithRetries } from './retries.js';
+import { type Call, type OutgoingRequest, respondUserChanged, sendWithRetries } from './retries.js';
+import { guardBody, hasUserLeft } from './user-check.js';
 
 /** The options of `createFetch`. */
 export interface FetchOptions extends TokenOptions {
@@ -25,7 +28,7 @@ const maxRetryForMs = 50_000;
 /**
  * Creates a `fetch` for the gateway. It gives each mutation an idempotency key, retries GraphQL requests while that is safe, and
  * renews a refused token. If a mutation may have been applied without a result, the response has the error `OUTCOME_UNKNOWN`.
- * Other requests, such as those to routes, only get the token.
+ * Other requests, such as those to routes, only get the token. No response is passed on after its user has changed.
  */
 export function createFetch(options: FetchOptions = {}): typeof fetch {
   const {
@@ -61,7 +64,7 @@ export function createFetch(options: FetchOptions = {}): typeof fetch {
       Promise.all([tokens.get(), request.readOperation()]),
       signal,
     );
-    if (operation === null) return sendWithToken(request, { baseFetch, tokens, credentials, signal });
+    if (operation === null) return sendOtherRequest(request, { baseFetch, tokens, credentials, signal });
 
     const send = (outgoing: OutgoingRequest): Promise<Response> =>
       baseFetch(...request.withOperation(outgoing.body ?? operation, outgoing));
@@ -76,38 +79,51 @@ export function createFetch(options: FetchOptions = {}): typeof fetch {
   };
 }
 
-/** Sends a request once, and again only if its token was refused. */
-async function sendWithToken(
-  request: FetchRequest,
-  call: Pick<Call, 'tokens' | 'credentials' | 'signal'> & { readonly baseFetch: typeof fetch },
-): Promise<Response> {
-  const { baseFetch, credentials } = call;
-  const response = await baseFetch(...request.withToken(credentials.authorization));
-  // A route can respond with 401 by itself, after it has run. Only a refused token comes with a challenge.
-  if (response.status !== 401 || !response.headers.has('www-authenticate')) return response;
-
-  const renewed = await renewForSameUser(credentials, call);
-  if (renewed === 'refused' || renewed === 'userChanged') return response;
-  // Frees the connection. The body of node-fetch has no `cancel`.
-  response.arrayBuffer().catch(() => {});
-  return sendWithToken(request, { ...call, credentials: renewed });
-}
-
 /** Settles like the last attempt, unless that would hide what an earlier attempt may have applied. */
 async function respond(call: Call, persistedRetries: PersistedRetries): Promise<Response> {
   const { mutation, signal } = call;
   const last = await sendWithRetries(call).catch((error: unknown): Attempt => ({ kind: 'failure', error }));
   signal?.throwIfAborted();
 
+  const replacement = await replaceIfUserHasLeft(call, last);
+  if (replacement !== null) return replacement;
+  if (last.kind === 'stream' && mutation === null) return guardBody(last.response, call);
+
   if (mutation?.mayBeApplied === true && last.kind !== 'stream') {
     const result = toResult(last);
     const needsText = hasCode(result, 'PERSISTED_QUERY_NOT_FOUND');
     const isSuspended = needsText && persistedRetries.suspend(call, mutation);
     const concluded = isSuspended ? result : mutation.conclude(result);
-    // With status 200, every GraphQL client passes the errors on.
-    if (concluded !== result)
-      return new Response(JSON.stringify(concluded), { headers: { 'content-type': 'application/json' } });
+    if (concluded !== result) return respondWith(concluded);
   }
   if (last.kind === 'failure') throw last.error;
   return last.response;
+}
+
+/** Resolves to the response that hides the data of a previous user, or to null if the user is still the same. */
+async function replaceIfUserHasLeft(call: Call, last: Attempt): Promise<Response | null> {
+  const { mutation, signal } = call;
+  const isRefused = last.kind === 'failure' || last.response.status === 401;
+  if (isRefused && mutation?.mayBeApplied !== true) return null;
+
+  let tokenFailure: Attempt | null = null;
+  try {
+    if (!(await hasUserLeft(call))) return null;
+  } catch (error) {
+    signal?.throwIfAborted();
+    tokenFailure = { kind: 'failure', error };
+  }
+
+  if (last.kind === 'stream') {
+    discardBody(last.response);
+    mutation?.noteLoss();
+  }
+  mutation?.noteResult(toResult(last));
+  mutation?.discardResults();
+  if (mutation?.mayBeApplied === true) {
+    const reason = tokenFailure === null ? userChanged : toResult(tokenFailure);
+    return respondWith(mutation.conclude(reason));
+  }
+  if (tokenFailure !== null) throw tokenFailure.error;
+  return respondUserChanged();
 }

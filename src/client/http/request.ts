@@ -3,6 +3,8 @@ import { isObject, type JsonObject, tryParseJson } from '../json.js';
 /** Paths of the gateway whose requests can look like GraphQL, but do not have a GraphQL result as their response. */
 const otherPaths = /\/(routes|import|export)\/|\/graphql\/stream\/?$/;
 
+const streamPath = /\/graphql\/stream\/?$/;
+
 /** Lets a relative URL be parsed outside a page. Nothing is sent there. */
 const placeholderBase = 'http://relative.invalid';
 
@@ -25,6 +27,15 @@ export class FetchRequest {
     return this.#parsed.headers;
   }
 
+  /** True unless the method is one that only reads. */
+  get canWrite(): boolean {
+    return !['GET', 'HEAD', 'OPTIONS'].includes(this.#parsed.method);
+  }
+
+  get isForEventStream(): boolean {
+    return streamPath.test(new URL(this.#parsed.url).pathname);
+  }
+
   get isPost(): boolean {
     return this.#parsed.method === 'POST';
   }
@@ -37,9 +48,14 @@ export class FetchRequest {
 
   /** Resolves to the parameters of a GraphQL request, or to null for any other request. */
   async readOperation(): Promise<JsonObject | null> {
-    const { pathname, searchParams } = new URL(this.#parsed.url);
+    const { pathname } = new URL(this.#parsed.url);
     if (otherPaths.test(pathname) && !pathname.endsWith('/graphql')) return null;
+    return this.readParameters();
+  }
 
+  /** Resolves to the parameters of GraphQL that the request has, whatever its path, or to null. */
+  async readParameters(): Promise<JsonObject | null> {
+    const { searchParams } = new URL(this.#parsed.url);
     const { body } = this.#init;
     let parameters: unknown;
     if (this.#parsed.method === 'GET') parameters = Object.fromEntries(searchParams);

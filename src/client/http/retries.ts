@@ -1,9 +1,10 @@
 import type { JsonObject } from '../json.js';
 import type { MutationAttempts } from '../mutation-attempts.js';
 import { chooseBackoffMs, raceAbort, sleep } from '../time.js';
-import type { Credentials, Tokens } from '../tokens.js';
+import type { Credentials } from '../tokens.js';
 import { hasUserChanged, userChanged } from '../users.js';
 import { type Attempt, findMinPauseMs, isLost, runAttempt } from './attempt.js';
+import { hasUserLeft, type UserCheck } from './user-check.js';
 
 /** A user waits for the response, so a gateway that is back must be noticed soon. */
 const maxBackoffMs = 2_000;
@@ -16,15 +17,11 @@ export interface OutgoingRequest {
 }
 
 /** One call of `fetch` with a GraphQL operation. */
-export interface Call {
+export interface Call extends UserCheck {
   readonly operation: JsonObject;
   /** Null if the operation surely writes nothing. */
   readonly mutation: MutationAttempts | null;
   readonly send: (request: OutgoingRequest) => Promise<Response>;
-  readonly tokens: Tokens;
-  /** The token of the user who has begun the call. */
-  readonly credentials: Credentials;
-  readonly signal: AbortSignal | null;
   readonly timeoutMs: number;
   readonly retryForMs: number;
 }
@@ -45,7 +42,7 @@ export async function renewForSameUser(
 }
 
 /** With this media type, GraphQL clients read the errors despite the status. */
-function respondUserChanged(): Response {
+export function respondUserChanged(): Response {
   const headers = { 'content-type': 'application/graphql-response+json' };
   return new Response(JSON.stringify(userChanged), { status: 401, headers });
 }
@@ -86,5 +83,8 @@ export async function sendWithRetries(call: Call): Promise<Attempt> {
     const pauseMs = minPauseMs + chooseBackoffMs(retries, maxBackoffMs);
     if (performance.now() + pauseMs > giveUpAt) return attempt;
     await sleep(pauseMs, signal);
+    // Without a network, `getToken` can fail. The retry then has the token of the same user as before.
+    const hasLeft = await hasUserLeft(call).catch(() => false);
+    if (hasLeft) return { kind: 'result', response: respondUserChanged(), result: userChanged };
   }
 }

@@ -59,7 +59,7 @@ const current = { data: { leadershipChanged: { kind: 'CURRENT' } } };
 test('over HTTP an expired token is renewed once, and a valid one is not', async () => {
   lifetimeMs = 60_000;
   expect(await ask(employee)).toEqual(john);
-  expect(calls).toEqual(['known']);
+  expect(calls).toEqual(['known', 'known']);
   [firstToken, lifetimeMs] = [null, -60_000];
   expect(await ask(employee)).toEqual(john);
   expect(countRenewals()).toBe(1);

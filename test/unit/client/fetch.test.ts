@@ -316,3 +316,81 @@ test('a streamed body is sent again with a fresh token', async () => {
   await fetch(new URL('/import/a', url), { method: 'POST', body, duplex: 'half' });
   expect(sent.map(({ extensions }) => extensions)).toEqual([{ a: 1 }, { a: 1 }]);
 });
+
+describe('a change of user while a request is in flight', () => {
+  const bobToken = createUnsignedToken({ ...annClaims, sub: 'bob' });
+  const query = { query: '{ add { id } }' };
+  const refused = { errors: [{ extensions: { code: 'UNAUTHENTICATED' } }] };
+
+  /** A client whose `getToken` returns `after()` once the last of the replies has been sent. */
+  function connectAndChange(before: string | null, after: () => string | null, replies = [succeed]) {
+    const client = connect(replies, {
+      getToken: (): string | null => (client.sent.length < replies.length ? before : after()),
+    });
+    return client;
+  }
+
+  function failSignedOut(): never {
+    throw new Error('Signed out');
+  }
+
+  test.each([bobToken, null])('hides the result of a query and of a mutation (%#)', async (next) => {
+    const ofQuery = await connectAndChange(annToken, () => next).ask(query);
+    const ofMutation = await connectAndChange(annToken, () => next).ask();
+    expect([ofQuery, ofMutation]).toMatchObject([refused, unknown]);
+    expect([ofQuery, ofMutation]).toEqual([{ errors: expect.anything() }, { errors: expect.anything() }]);
+  });
+
+  test('hides the results if getToken fails', async () => {
+    await expect(connectAndChange(annToken, failSignedOut).ask(query)).rejects.toThrow('Signed out');
+    expect(await connectAndChange(annToken, failSignedOut).ask()).toMatchObject(unknown);
+  });
+
+  test('hides the partial result of an earlier attempt', async () => {
+    const partial = failField(unavailable, { first: { id: '1' } });
+    const result = await connectAndChange(annToken, () => null, [partial, refuseToken]).ask();
+    expect(result).toMatchObject(unknown);
+    expect(result).not.toHaveProperty('data');
+  });
+
+  test.each([
+    ['may have been applied', disconnect, unknown],
+    ['was refused', failField(unavailable), refused],
+  ])('ends the retries of a mutation that %s', async (_, reply, result) => {
+    const { ask, sent } = connectAndChange(annToken, () => bobToken, [reply]);
+    expect(await ask()).toMatchObject(result);
+    expect(sent).toHaveLength(1);
+  });
+
+  test.each([
+    ['GET', refused],
+    ['POST', unknown],
+  ])('hides the response of a route to %s', async (method, result) => {
+    const { fetch } = connectAndChange(annToken, () => bobToken);
+    const response = await fetch(new URL('/routes/a', url), { method });
+    expect([response.status, await response.json()]).toMatchObject([401, result]);
+  });
+
+  test('breaks off an export, and closes its connection', async () => {
+    let token = annToken;
+    const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+    const gateway = writable.getWriter();
+    const { fetch } = connect([() => new Response(readable)], { getToken: () => token });
+    const reader = (await fetch(new URL('/export/a.csv', url))).body?.getReader();
+    void gateway.write(Uint8Array.of(1));
+    expect(await reader?.read()).toEqual({ done: false, value: Uint8Array.of(1) });
+    token = bobToken;
+    void gateway.write(Uint8Array.of(2));
+    await expect(reader?.read()).rejects.toThrow('The user has changed');
+    await expect(gateway.closed).rejects.toThrow('The user has changed');
+  });
+
+  test('does not concern a visitor, a request with its own token, or a renewed token', async () => {
+    expect(await connectAndChange(null, () => bobToken).ask()).toEqual(added);
+    const renewed = createUnsignedToken({ ...annClaims, jti: 2 });
+    expect(await connectAndChange(annToken, () => renewed).ask()).toEqual(added);
+    const own = { ...post(mutation), headers: { authorization: `Bearer ${annToken}` } };
+    const response = await connectAndChange(annToken, () => bobToken).fetch(url, own);
+    expect(await response.json()).toEqual(added);
+  });
+});

@@ -151,7 +151,7 @@ const liveNames = ['The Beatles', 'The Beatles,Queen', 'The Beatles'];
 
 test('urql runs both forms of a live query', async () => {
   const { url } = await serve();
-  await saveRecipe('client.js', 'createUrqlClient');
+  await saveRecipe('client.js', 'export const createUrqlClient');
   expect(JSON.parse(await run('node', 'urql.js', `${url}/graphql`))).toEqual([
     liveNames,
     liveNames,
@@ -171,6 +171,21 @@ test('Relay keeps the rows of two types apart, refetches them, pages a relation,
     bothPages: ['Yesterday', 'Michelle', 'Girl'],
     refetched: ['Help!', 'Michelle', 'Girl'],
     live: [liveNames, liveNames],
+  });
+});
+
+test('urql and Relay show no value of the previous user, and their live queries go on', async () => {
+  const { url } = await serve(withTokens());
+  await writeFile(inProject('schema.graphql'), await (await fetch(`${url}/schema.graphql`)).text());
+  await saveRecipe('relay.config.json', 'schemaConfig');
+  await saveRecipe('environment.js', 'getDataID');
+  await saveRecipe('client.js', 'export const createUrqlClient');
+  await run('node_modules/.bin/relay-compiler');
+  const userTokens = [await tokenOf('ann', 'hr'), await tokenOf('bob', 'staff')];
+  const salaries = { ann: 10, inFlight: 'failed', bob: null, live: [10, null] };
+  expect(JSON.parse(await run('node', 'change-of-user.js', `${url}/graphql`, ...userTokens))).toEqual({
+    urql: salaries,
+    relay: salaries,
   });
 });
 

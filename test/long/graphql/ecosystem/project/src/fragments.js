@@ -24,6 +24,20 @@ export const documents = [
     }
   `,
   graphql`
+    query fragmentsSalaryQuery {
+      employee(id: 1) {
+        salary
+      }
+    }
+  `,
+  graphql`
+    query fragmentsLiveSalaryQuery @live {
+      employee(id: 1) {
+        salary
+      }
+    }
+  `,
+  graphql`
     subscription fragmentsLiveSubscription {
       live {
         artists {
