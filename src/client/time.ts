@@ -65,11 +65,17 @@ export async function sleep(durationMs: number, signal: AbortSignal | null = nul
 /** Runs `work`. After the timeout, aborts the controller of the work, and rejects with a `TimeoutError` that names the subject. */
 export async function runWithTimeout<Value>(
   work: (controller: AbortController) => Promise<Value>,
-  { subject, timeoutMs }: { readonly subject: string; readonly timeoutMs: number },
+  {
+    subject,
+    timeoutMs,
+    advice,
+  }: { readonly subject: string; readonly timeoutMs: number; readonly advice?: string },
 ): Promise<Value> {
   const controller = new AbortController();
   const timer = setTimeout(() => {
-    controller.abort(new DOMException(`${subject} did not respond within ${timeoutMs} ms`, 'TimeoutError'));
+    const problem = `${subject} did not respond within ${timeoutMs} ms`;
+    const message = advice === undefined ? problem : `${problem}. ${advice}`;
+    controller.abort(new DOMException(message, 'TimeoutError'));
   }, timeoutMs);
   try {
     return await raceAbort(work(controller), controller.signal);

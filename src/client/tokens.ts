@@ -1,9 +1,10 @@
 import { raceAbort, runWithTimeout } from './time.js';
+import { listEnclosingCalls, runTokenCall, type TokenCall } from './token-calls.js';
 import { type Caller, hasUserChanged, identifyUser, visitor } from './users.js';
 
 /**
  * Returns the user's access token, without `Bearer`, or nothing for a visitor. `fresh` is true if the gateway has refused the
- * previous token, so a cached token must not be returned.
+ * previous token, so a cached token must not be returned. It must not renew the token through a client that calls it.
  */
 export type GetToken = (options: {
   readonly fresh: boolean;
@@ -30,30 +31,65 @@ interface Renewal {
 /** The renewals in flight, by user, or else by token. All clients share them, because a refresh token may work only once. */
 const renewals = new Map<string | null, Renewal>();
 
+const nestingAdvice =
+  'getToken must not wait for a fetch or socket that calls getToken: renew the token with the global fetch';
+
+/** A cached token takes far less. A request of `getToken` itself that waits longer for its token waits for its own result. */
+const nestedTimeoutMs = 250;
+
+const getNoToken: GetToken = () => null;
+
 /** Calls `getToken` with a deadline. Keeps no token: on a server, each call can be for another user. */
 export class Tokens {
   readonly #getToken: GetToken;
   readonly #userClaims: readonly string[];
-  readonly #deadline: { readonly subject: string; readonly timeoutMs: number };
+  readonly #deadline: { readonly subject: string; readonly timeoutMs: number; readonly advice: string };
+  /** The calls of `getToken` that have begun the request which needs these tokens. */
+  #enclosing: readonly TokenCall[] = [];
 
-  constructor({ getToken = () => null, userClaims = [] }: TokenOptions, timeoutMs: number) {
+  constructor({ getToken = getNoToken, userClaims = [] }: TokenOptions, timeoutMs: number) {
     if (typeof getToken !== 'function')
       throw new TypeError('getToken must be a function, such as () => token');
     if (!Array.isArray(userClaims) || userClaims.some((name) => typeof name !== 'string'))
       throw new TypeError('userClaims must be a list of claim names, such as ["tenant"]');
     this.#getToken = getToken;
     this.#userClaims = userClaims;
-    this.#deadline = { subject: 'getToken', timeoutMs };
+    this.#deadline = { subject: 'getToken', timeoutMs, advice: nestingAdvice };
+  }
+
+  /** True if `getToken` has begun the request, and has not returned yet. */
+  get isNested(): boolean {
+    return this.#nestingDepth > 0;
+  }
+
+  get #nestingDepth(): number {
+    return this.#enclosing.filter(({ getToken, isPending }) => isPending && getToken === this.#getToken)
+      .length;
+  }
+
+  /** Returns the tokens for a request that begins now. They reject at once if that request and `getToken` would wait for each other. */
+  forRequest(): Tokens {
+    const enclosing = listEnclosingCalls();
+    if (enclosing.length === 0) return this;
+    const options = { getToken: this.#getToken, userClaims: this.#userClaims };
+    const nested = new Tokens(options, this.#deadline.timeoutMs);
+    nested.#enclosing = enclosing;
+    return nested;
   }
 
   /** Calls `getToken` synchronously. Rejects if it fails or does not return in time. */
   async get(): Promise<Credentials> {
-    const caller = await runWithTimeout(() => this.#ask({ fresh: false }), this.#deadline);
+    // One level can work: `getToken` may return the old token while it renews that token early.
+    if (this.#nestingDepth > 1) throw new TypeError(nestingAdvice);
+    const deadline = this.isNested ? { ...this.#deadline, timeoutMs: nestedTimeoutMs } : this.#deadline;
+    const caller = await runWithTimeout(() => this.#ask({ fresh: false }, null), deadline);
     return { ...caller, origin: 'cache' };
   }
 
   /** Resolves to the credentials to try after a refusal, which can be those of another user. Rejects like `get`. */
-  renew(refused: Credentials): Promise<Credentials> {
+  async renew(refused: Credentials): Promise<Credentials> {
+    // A request with its own `Authorization` must not wait for the renewal of a visitor.
+    if (this.#getToken === getNoToken) return { ...visitor, origin: 'renewal' };
     return runWithTimeout(({ signal }) => this.#renewInTurn(refused, signal), this.#deadline);
   }
 
@@ -61,8 +97,12 @@ export class Tokens {
     // Without `userClaims`, in which two clients of one user can differ.
     const key = identifyUser(refused.authorization ?? '', []) ?? refused.authorization;
     for (let running = renewals.get(key); running !== undefined; running = renewals.get(key)) {
+      const { refused: renewed } = running;
+      const isBegunByRenewal = this.#enclosing.some((call) => call.isPending && call.refused === renewed);
+      if (isBegunByRenewal) throw new TypeError(nestingAdvice);
+
       // Only an identical JWT proves the same caller. Different callers can both have no token, or a placeholder.
-      const isSameCaller = refused.user !== null && running.refused.authorization === refused.authorization;
+      const isSameCaller = refused.user !== null && renewed.authorization === refused.authorization;
       if (isSameCaller) {
         const { authorization, origin } = await running.result;
         if (origin === 'renewal') return { ...this.#identify(authorization), origin };
@@ -77,18 +117,20 @@ export class Tokens {
   }
 
   async #replace(refused: Credentials): Promise<Credentials> {
-    const cached = await this.#ask({ fresh: false });
+    const cached = await this.#ask({ fresh: false }, refused);
     const isReplaced = cached.authorization !== null && cached.authorization !== refused.authorization;
     // A user gets one successor, because `getToken` may return another invalid token each time.
     const mayTry = refused.origin === 'cache' || hasUserChanged(refused, cached);
     if (isReplaced && mayTry) return { ...cached, origin: 'successor' };
 
-    const renewed = await this.#ask({ fresh: true });
+    const renewed = await this.#ask({ fresh: true }, refused);
     return { ...renewed, origin: 'renewal' };
   }
 
-  async #ask(options: { readonly fresh: boolean }): Promise<Caller> {
-    const token = await this.#getToken(options);
+  async #ask(options: { readonly fresh: boolean }, refused: Credentials | null): Promise<Caller> {
+    if (this.#getToken === getNoToken) return visitor;
+    const call = { getToken: this.#getToken, refused, enclosing: this.#enclosing };
+    const token = await runTokenCall(() => this.#getToken(options), call);
     if (token == null || token === '') return visitor;
     if (typeof token === 'string' && /^[\x21-\x7e]+$/.test(token.trim()))
       return this.#identify(`Bearer ${token.trim()}`);

@@ -57,7 +57,7 @@ export function createFetch(options: FetchOptions = {}): typeof fetch {
     const request = new FetchRequest(input, init);
     const { signal } = request;
     signal?.throwIfAborted();
-    const tokens = request.headers.has('authorization') ? noTokens : userTokens;
+    const tokens = request.headers.has('authorization') ? noTokens : userTokens.forRequest();
 
     // The token is requested before any wait, during which the user could change.
     const [credentials, operation] = await raceAbort(

@@ -16,9 +16,12 @@ export interface UserCheck {
   readonly signal: AbortSignal | null;
 }
 
-/** False for a visitor, and for a request with its own `Authorization`. Rejects if `getToken` fails, as it can after a sign-out. */
+/**
+ * False for a visitor, for a request with its own `Authorization`, and for a request of `getToken` itself. Rejects if `getToken` fails,
+ * as it can after a sign-out.
+ */
 export async function hasUserLeft({ tokens, credentials, signal }: UserCheck): Promise<boolean> {
-  if (credentials.authorization === null) return false;
+  if (credentials.authorization === null || tokens.isNested) return false;
   const current = await raceAbort(tokens.get(), signal);
   return hasUserChanged(credentials, current);
 }

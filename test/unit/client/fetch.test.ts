@@ -394,3 +394,62 @@ describe('a change of user while a request is in flight', () => {
     expect(await response.json()).toEqual(added);
   });
 });
+
+describe('a getToken that renews through the same fetch', () => {
+  type Renew = () => Promise<string>;
+
+  /** Returns the outcome of a request, and how long it took. The gateway accepts only the token `new`, and visitors. */
+  async function askWith(createGetToken: (renew: Renew) => GetToken, renewalHeaders = {}) {
+    const fetch: typeof globalThis.fetch = createFetch({
+      getToken: createGetToken(async () => {
+        await fetch(url, { ...post(mutation), headers: renewalHeaders });
+        return 'new';
+      }),
+      async fetch(_input, init) {
+        const authorization = new Headers(init?.headers).get('authorization');
+        return authorization === 'Bearer expired' ? refuseToken() : succeed();
+      },
+    });
+    const startedAt = performance.now();
+    const outcome = await settle(fetch(url, post(mutation)).then(({ status }) => status, String));
+    return { outcome, elapsedMs: performance.now() - startedAt };
+  }
+
+  const renewWhenRefused =
+    (renew: Renew): GetToken =>
+    ({ fresh }) =>
+      fresh ? renew() : 'expired';
+
+  function shareOneRenewal(renew: Renew): GetToken {
+    let renewal: Promise<string> | undefined;
+    return () => (renewal ??= Promise.resolve().then(renew));
+  }
+
+  test.each<[string, (renew: Renew) => GetToken]>([
+    ['after a refusal', renewWhenRefused],
+    ['after a refusal and a wait', (renew) => renewWhenRefused(() => sleep(10).then(renew))],
+    ['on each call', (renew) => renew],
+    ['once for all calls', shareOneRenewal],
+  ])('%s fails with the cause, not after the timeout', async (_, createGetToken) => {
+    const { outcome, elapsedMs } = await askWith(createGetToken);
+    expect(outcome).toContain('getToken must not wait for a fetch or socket that calls getToken');
+    expect(elapsedMs).toBeLessThanOrEqual(250);
+  });
+
+  test.each(['Bearer refresh', 'Bearer expired'])(
+    'does not wait with its own header %s',
+    async (authorization) => {
+      expect(await askWith(renewWhenRefused, { authorization })).toEqual({ outcome: 200, elapsedMs: 0 });
+    },
+  );
+
+  test('works if it gives that request a valid token', async () => {
+    let isRenewing = false;
+    const { outcome } = await askWith((renew) => async () => {
+      if (isRenewing) return 'old';
+      isRenewing = true;
+      return renew();
+    });
+    expect(outcome).toBe(200);
+  });
+});

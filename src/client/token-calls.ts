@@ -1,0 +1,85 @@
+import { isObject } from './json.js';
+
+/*
+ * A `getToken` that renews its token through the gateway's `fetch` waits for a request that waits for `getToken`. This module tells a
+ * request which calls of `getToken` have begun it. Node.js can follow a call across `await`. A browser cannot, so there a request is
+ * recognized only before the first `await` of `getToken`.
+ */
+
+/** One call of an application's `getToken`. */
+export interface TokenCall {
+  readonly getToken: object;
+  /** The credentials that the call is to replace. Null outside a renewal. */
+  readonly refused: object | null;
+  isPending: boolean;
+}
+
+/** The part of `AsyncLocalStorage` that is used here. */
+interface Storage {
+  run<Value>(calls: readonly TokenCall[], work: () => Value): Value;
+  getStore(): readonly TokenCall[] | undefined;
+  disable(): void;
+}
+
+class SynchronousStorage implements Storage {
+  #calls: readonly TokenCall[] | undefined;
+
+  run<Value>(calls: readonly TokenCall[], work: () => Value): Value {
+    const outer = this.#calls;
+    this.#calls = calls;
+    try {
+      return work();
+    } finally {
+      this.#calls = outer;
+    }
+  }
+
+  getStore(): readonly TokenCall[] | undefined {
+    return this.#calls;
+  }
+
+  disable(): void {}
+}
+
+/** Null until the first call of `getToken`. */
+let storage: Storage | null = null;
+let pendingCount = 0;
+
+/** Returns the calls of `getToken` within which the current code runs. */
+export function listEnclosingCalls(): readonly TokenCall[] {
+  return storage?.getStore()?.filter(({ isPending }) => isPending) ?? [];
+}
+
+/** Runs `work` synchronously as a call of `getToken`, and settles like it. */
+export async function runTokenCall<Value>(
+  work: () => Value,
+  { enclosing, ...fields }: Omit<TokenCall, 'isPending'> & { readonly enclosing: readonly TokenCall[] },
+): Promise<Awaited<Value>> {
+  const call = { ...fields, isPending: true };
+  storage ??= createStorage();
+  pendingCount += 1;
+  try {
+    return await storage.run([...enclosing, call], work);
+  } finally {
+    call.isPending = false;
+    pendingCount -= 1;
+    // Before Node.js 24, an enabled storage slows down every promise of the process.
+    if (pendingCount === 0) storage.disable();
+  }
+}
+
+/** Imports nothing, because a bundler for browsers would try to resolve the import. */
+function createStorage(): Storage {
+  const process: unknown = Reflect.get(globalThis, 'process');
+  const getBuiltinModule = isObject(process) ? process['getBuiltinModule'] : null;
+  if (typeof getBuiltinModule !== 'function') return new SynchronousStorage();
+  try {
+    const { AsyncLocalStorage } = getBuiltinModule('node:async_hooks');
+    const asynchronous: Storage = new AsyncLocalStorage();
+    // Runtimes that imitate Node.js can lack this method.
+    asynchronous.disable();
+    return asynchronous;
+  } catch {
+    return new SynchronousStorage();
+  }
+}
