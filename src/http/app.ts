@@ -11,6 +11,7 @@ import type { ErrorCode } from '../graphql/errors/error-codes.js';
 import { formatError } from '../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import { joinWave } from '../base/waves.js';
+import { closeConnectionsWhenIdle } from './idle-connections.js';
 import {
   asksForWebSocket,
   buildErrorBody,
@@ -94,7 +95,7 @@ export function createApp(options: AppOptions): FastifyInstance {
 
   addErrorHandler(app, options);
   addNotFoundHandler(app, options);
-  closeUnusedConnections(app);
+  closeConnectionsWhenIdle(app.server);
   return app;
 }
 
@@ -219,21 +220,4 @@ function formatBearerChallenge(error: UnauthenticatedError): string {
   return error instanceof InvalidTokenError
     ? `Bearer error="invalid_token", error_description="${error.message}"`
     : 'Bearer';
-}
-
-/**
- * Makes the shutdown close connections that have never sent a request, which browsers open in advance. Node closes
- * connections that are idle between requests, but would wait for unused connections.
- */
-function closeUnusedConnections(app: FastifyInstance): void {
-  const connections = new Set<Socket>();
-  app.server.on('connection', (connection: Socket) => {
-    connections.add(connection);
-    connection.once('close', () => connections.delete(connection));
-  });
-  app.addHook('preClose', async () => {
-    for (const connection of connections) {
-      if (connection.bytesRead === 0) connection.destroy();
-    }
-  });
 }

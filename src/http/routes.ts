@@ -43,7 +43,7 @@ interface RoutesOptions
   extends
     Required<HttpSettings>,
     GraphQLRouteOptions,
-    Pick<ExportRouteOptions, 'connections' | 'isStopping'>,
+    Pick<ExportRouteOptions, 'connections' | 'isStopping' | 'isStopTimeUp'>,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly expensiveOperations: ExpensiveOperations;
   readonly taskRunner?: ConsoleTasks;

@@ -42,7 +42,7 @@ export interface HttpServer {
   start(): Promise<{ readonly url: string }>;
   /**
    * Makes the readiness checks fail, but serves requests for another `stopDelayMs`. Then the server refuses new requests, completes
-   * running queries and mutations, ends subscriptions, and closes WebSockets with the code 1001. Resolves when all connections are
+   * running queries, mutations and exports, ends subscriptions, and closes WebSockets with the code 1001. Resolves when all connections are
    * closed, at most `stopTimeoutMs` after the delay. Returns the same promise on every call.
    */
   stop(): Promise<void>;
@@ -53,6 +53,9 @@ export interface HttpServer {
  * clients of a mass reconnect lose their handshakes, and repeat them after pauses that double.
  */
 const maxPendingConnections = 4_096;
+
+/** An export ends this long before all connections are closed, so that its last line can say why it is incomplete. */
+const exportMarginMs = 1_000;
 
 /** The server cannot listen on its address. `cause` is the error of the system. */
 export class ListenError extends OperatorError {
@@ -66,7 +69,12 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   /** The shutdown in progress or finished; null until `stop` is called. */
   let stopping: Promise<void> | null = null;
   const isStopping = (): boolean => stopping !== null;
-  const { app, api, sockets, streams } = createTransports({ ...options, ...settings }, isStopping);
+  let exportsEndAt = Infinity;
+  const isStopTimeUp = (): boolean => options.clock.now() >= exportsEndAt;
+  const { app, api, sockets, streams } = createTransports(
+    { ...options, ...settings },
+    { isStopping, isStopTimeUp },
+  );
 
   async function start(): Promise<{ readonly url: string }> {
     await api.start();
@@ -81,6 +89,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   }
 
   async function shutDown(): Promise<void> {
+    exportsEndAt = options.clock.now() + stopDelayMs + stopTimeoutMs - exportMarginMs;
     // The delay lets load balancers notice the failing health check while requests are still served.
     if (app.server.listening && stopDelayMs > 0) await delay(stopDelayMs);
 
@@ -106,7 +115,10 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
 }
 
 /** Creates the GraphQL API, and the three transports that share it: HTTP, WebSockets and server-sent events. */
-function createTransports(options: HttpServerOptions & Required<HttpSettings>, isStopping: () => boolean) {
+function createTransports(
+  options: HttpServerOptions & Required<HttpSettings>,
+  stopState: { readonly isStopping: () => boolean; readonly isStopTimeUp: () => boolean },
+) {
   const { clock, logger, rateLimit, trustedManifest } = options;
   const { authenticator = allowAll, localNodes = null } = options;
   const rateLimiter = rateLimit === 0 ? null : new RateLimiter(rateLimit, clock);
@@ -131,7 +143,7 @@ function createTransports(options: HttpServerOptions & Required<HttpSettings>, i
     streams,
     rateLimiter,
     localNodes,
-    isStopping,
+    ...stopState,
   });
   return { app, api, sockets, streams };
 }

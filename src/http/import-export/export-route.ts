@@ -19,6 +19,8 @@ export interface ExportRouteOptions extends FileRouteOptions {
   /** The limiter of long-lived connections. An export counts, because it holds memory while its client reads. */
   readonly connections: ConnectionLimiter;
   readonly compression: boolean;
+  /** True if a stopping gateway is about to close all connections. */
+  readonly isStopTimeUp: () => boolean;
 }
 
 const mediaTypes: Readonly<Record<FileFormat, string>> = {
@@ -39,6 +41,8 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
   const { job, format } = openFileJob(request, reply, {
     ...options,
     parameterNames: exportOptionNames,
+    // Unlike an import, an export cannot be resumed, so it gets the time that the stop allows.
+    isStopping: options.isStopTimeUp,
   });
   const { signal: disconnected, space } = job;
   const { subject } = request.identity;
@@ -68,11 +72,9 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
       'Exported a list',
     );
     const gzipTrailer = await gzip?.finish();
-    // An idle connection would delay a shutdown. The header `connection: close` is no remedy: with it, the fetch() of Node takes a
-    // response that breaks off for a complete one.
-    reply.raw.end(gzipTrailer, () => {
-      if (options.isStopping()) request.socket.destroySoon();
-    });
+    // No header `connection: close` speeds up a shutdown: with it, the fetch() of Node takes a response that breaks off for a
+    // complete one.
+    reply.raw.end(gzipTrailer);
   } catch (error) {
     if (disconnected.aborted) {
       // The client is gone, so Fastify must not send a response.

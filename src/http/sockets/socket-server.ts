@@ -102,6 +102,8 @@ export class SocketServer {
     await this.#operations.get(socket)?.drain();
     // graphql-ws reports the end of an operation just before it sends `complete`. Let that message go out first.
     await setImmediate();
+    // `ws` destroys a socket 30 s after `close`, also with unsent messages. The callback of a ping follows all earlier messages.
+    if (socket.bufferedAmount > 0) await new Promise((resolve) => socket.ping(undefined, undefined, resolve));
     socket.close(goingAwayCloseCode, 'Going away');
     await closed;
   }

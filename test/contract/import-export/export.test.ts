@@ -184,7 +184,13 @@ test('an export ends if a release changes the collation by which it sorts', asyn
 
 test.each<[string, (gateway: GatewayUnderTest, clock: ManualClock) => unknown]>([
   ['The token has expired', (_, clock) => clock.advance(1_000)],
-  ['This gateway is stopping', (gateway) => void gateway.stop()],
+  [
+    'This gateway is stopping',
+    (gateway, clock) => {
+      void gateway.stop();
+      clock.advance(9_000);
+    },
+  ],
   [
     'The declaration of the spaces has changed',
     (gateway) => release(gateway, { fields: fieldsOf('id:unsigned name:string') }),
@@ -201,6 +207,13 @@ test.each<[string, (gateway: GatewayUnderTest, clock: ManualClock) => unknown]>(
   const { lines } = await download(gateway, 'employees.csv');
   expect(lines).toHaveLength(2_002);
   expect(lines.at(-1)).toMatch(new RegExp(`^#INCOMPLETE \\w+: ${reason}`));
+});
+
+test('an export is not broken off by a stop that leaves it enough time', async () => {
+  await using gateway = await startGateway({ rows: employees(2_500), clock: new ManualClock() });
+  atSecondPage(gateway, () => void gateway.stop());
+  const { lines, isComplete } = await download(gateway, 'employees.csv');
+  expect([lines.length, isComplete]).toEqual([2_501, true]);
 });
 
 test('a client that does not read holds up its export, which counts as a connection until it leaves', async () => {
