@@ -85,11 +85,13 @@ async function respond(call: Call, persistedRetries: PersistedRetries): Promise<
   const last = await sendWithRetries(call).catch((error: unknown): Attempt => ({ kind: 'failure', error }));
   signal?.throwIfAborted();
 
+  // graphql-sse would send the mutation of a failed stream again, as the next user.
+  if (last.kind === 'stream' && mutation !== null) return last.response;
   const replacement = await replaceIfUserHasLeft(call, last);
   if (replacement !== null) return replacement;
-  if (last.kind === 'stream' && mutation === null) return guardBody(last.response, call);
+  if (last.kind === 'stream') return guardBody(last.response, call);
 
-  if (mutation?.mayBeApplied === true && last.kind !== 'stream') {
+  if (mutation?.mayBeApplied === true) {
     const result = toResult(last);
     const needsText = hasCode(result, 'PERSISTED_QUERY_NOT_FOUND');
     const isSuspended = needsText && persistedRetries.suspend(call, mutation);
@@ -114,10 +116,9 @@ async function replaceIfUserHasLeft(call: Call, last: Attempt): Promise<Response
     tokenFailure = { kind: 'failure', error };
   }
 
-  if (last.kind === 'stream') {
-    discardBody(last.response);
-    mutation?.noteLoss();
-  }
+  if (last.kind === 'stream') discardBody(last.response);
+  // Such a response does not say what was applied.
+  if (last.kind === 'other' && last.response.ok) mutation?.noteLoss();
   mutation?.noteResult(toResult(last));
   mutation?.discardResults();
   if (mutation?.mayBeApplied === true) {

@@ -33,7 +33,9 @@ export class FetchRequest {
   }
 
   get isForEventStream(): boolean {
-    return streamPath.test(new URL(this.#parsed.url).pathname);
+    const { pathname } = new URL(this.#parsed.url);
+    const acceptsOnlyStream = this.headers.get('accept') === 'text/event-stream';
+    return streamPath.test(pathname) || (acceptsOnlyStream && pathname.endsWith('/graphql'));
   }
 
   get isPost(): boolean {

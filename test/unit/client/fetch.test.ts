@@ -317,22 +317,24 @@ test('a streamed body is sent again with a fresh token', async () => {
   expect(sent.map(({ extensions }) => extensions)).toEqual([{ a: 1 }, { a: 1 }]);
 });
 
+const stream: Reply = () => new Response('event', { headers: { 'content-type': 'text/event-stream' } });
+
+/** A client whose `getToken` returns `after()` once the last of the replies has been sent. */
+function connectAndChange(before: string | null, after: () => string | null, replies = [succeed]) {
+  const client = connect(replies, {
+    getToken: (): string | null => (client.sent.length < replies.length ? before : after()),
+  });
+  return client;
+}
+
+function failSignedOut(): never {
+  throw new Error('Signed out');
+}
+
 describe('a change of user while a request is in flight', () => {
   const bobToken = createUnsignedToken({ ...annClaims, sub: 'bob' });
   const query = { query: '{ add { id } }' };
   const refused = { errors: [{ extensions: { code: 'UNAUTHENTICATED' } }] };
-
-  /** A client whose `getToken` returns `after()` once the last of the replies has been sent. */
-  function connectAndChange(before: string | null, after: () => string | null, replies = [succeed]) {
-    const client = connect(replies, {
-      getToken: (): string | null => (client.sent.length < replies.length ? before : after()),
-    });
-    return client;
-  }
-
-  function failSignedOut(): never {
-    throw new Error('Signed out');
-  }
 
   test.each([bobToken, null])('hides the result of a query and of a mutation (%#)', async (next) => {
     const ofQuery = await connectAndChange(annToken, () => next).ask(query);
@@ -370,6 +372,14 @@ describe('a change of user while a request is in flight', () => {
     const response = await fetch(new URL('/routes/a', url), { method });
     expect([response.status, await response.json()]).toMatchObject([401, result]);
   });
+
+  test.each(['/graphql', '/graphql/stream'])(
+    'does not break off the event stream of a mutation at %s, which its library would send again',
+    async (path) => {
+      const { fetch } = connectAndChange(annToken, () => bobToken, [stream]);
+      expect(await (await fetch(new URL(path, url), post(mutation))).text()).toBe('event');
+    },
+  );
 
   test('breaks off an export, and closes its connection', async () => {
     let token = annToken;

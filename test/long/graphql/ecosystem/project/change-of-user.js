@@ -9,6 +9,7 @@ import liveQuery from './src/__generated__/fragmentsLiveSalaryQuery.graphql.js';
 import query from './src/__generated__/fragmentsSalaryQuery.graphql.js';
 
 const [url, annToken, bobToken] = process.argv.slice(2);
+const connect = (options) => createClient({ ...options, webSocketImpl: WebSocket });
 const toSalary = (data) => (data === undefined ? 'failed' : data.employee.salary);
 
 function createUrql(socket, fetch) {
@@ -36,7 +37,6 @@ function createRelay(socket, fetch) {
 async function changeUser(createLibrary) {
   let token = annToken;
   const getToken = () => token;
-  const connect = (options) => createClient({ ...options, webSocketImpl: WebSocket });
   const socket = createSocket(connect, { url, getToken });
   let onResponse;
   const fetch = createFetch({
