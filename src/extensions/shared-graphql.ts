@@ -14,11 +14,13 @@ let isShared = false;
 /**
  * Patches Node's module loader, so that each copy of graphql that is loaded later uses the classes of the gateway's copy,
  * if both have the same major version. graphql recognizes types and errors by `instanceof`, so the copy that a project
- * installs for its plugins would otherwise refuse the gateway's schema. Idempotent.
+ * installs for its plugins would otherwise refuse the gateway's schema. The errors of another major version are accepted
+ * too. Idempotent.
  */
 export function shareGraphQL(): void {
   if (isShared) return;
   isShared = true;
+  acceptErrorsOfOtherCopies();
 
   const require = createRequire(import.meta.url);
   const isReplaceable = (file: string): boolean => {
@@ -35,4 +37,19 @@ export function shareGraphQL(): void {
     if (isReplaceable(file)) module.exports = graphql;
     else loadOriginal(module, file);
   };
+}
+
+/**
+ * Makes `instanceof GraphQLError` true for the errors of any copy of graphql 16 or later, which have the same fields. Apollo Server
+ * tests errors that way too. The loader cannot replace the class in graphql 17, which Node loads as an ES module.
+ */
+function acceptErrorsOfOtherCopies(): void {
+  const { GraphQLError } = graphql;
+  function hasInstance(this: unknown, value: unknown): boolean {
+    if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
+    // Subclasses inherit this method.
+    if (this !== GraphQLError) return false;
+    return value instanceof Error && Reflect.get(value, Symbol.toStringTag) === 'GraphQLError';
+  }
+  Object.defineProperty(GraphQLError, Symbol.hasInstance, { value: hasInstance, configurable: true });
 }
