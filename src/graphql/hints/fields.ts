@@ -53,6 +53,10 @@ const rootPatterns: readonly RootPattern[] = [
   },
 ];
 
+/** Matches a normalized name that asks for the leader. The group is set if the name asks for changes. */
+const leaderPattern =
+  /^(?:on|get|watch)?(?:current|new|whois)?(?:cluster|replicaset)?(?:leader|leadership|master|primary)(?:node|name|(change[ds]?|elected|elections?|update[ds]?))?$/;
+
 const maxAlternatives = 3;
 
 /** Returns the fields that the name can mean on this type, the most likely first. */
@@ -113,7 +117,22 @@ function guessRootField(
     if (found === null) continue;
     return { ...found, subfield: listFields(found.field.type).find(({ name }) => name === match.subfield) };
   }
-  return null;
+  return guessLeaderField(normalized, parent, schema);
+}
+
+function guessLeaderField(
+  normalized: string,
+  parent: GraphQLCompositeType,
+  schema: GraphQLSchema,
+): IntendedField | null {
+  const match = leaderPattern.exec(normalized);
+  if (match === null) return null;
+
+  const [, change] = match;
+  const asksForChanges = change !== undefined || parent === schema.getSubscriptionType();
+  const found = findRootField(asksForChanges ? 'leadershipChanged' : 'topology', parent, schema);
+  if (found === null) return null;
+  return { ...found, subfield: findByName(listFields(found.field.type), 'leader') };
 }
 
 function findRootField(

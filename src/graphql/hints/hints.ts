@@ -1,10 +1,8 @@
 import {
-  getNamedType,
   getNullableType,
   GraphQLNonNull,
   isAbstractType,
   isInputType,
-  isLeafType,
   Kind,
   typeFromAST,
   TypeInfo,
@@ -25,6 +23,7 @@ import { hasLiveHint } from '../live/live-hints.js';
 import { Correction } from './correction.js';
 import { findIntendedFields, findQueryPair, type Api, type IntendedField } from './fields.js';
 import {
+  isRequired,
   listFields,
   listNames,
   printCall,
@@ -171,8 +170,11 @@ function readArguments(node: FieldNode, request: RefusedRequest): Values | null 
   );
 }
 
-const listSelectedNames = ({ selectionSet }: FieldNode): readonly string[] =>
-  selectionSet?.selections.flatMap((node) => (node.kind === Kind.FIELD ? node.name.value : [])) ?? [];
+const listSelectedFields = ({ selectionSet }: FieldNode): readonly FieldNode[] =>
+  selectionSet?.selections.filter((node) => node.kind === Kind.FIELD) ?? [];
+
+const listSelectedNames = (node: FieldNode): readonly string[] =>
+  listSelectedFields(node).map(({ name }) => name.value);
 
 const hasSubfield = ({ type }: Field, wanted: string): boolean =>
   listFields(type).some(({ name }) => name === wanted);
@@ -238,19 +240,33 @@ function listAvailableFields(type: GraphQLCompositeType): Hint | null {
 
 /** Adds a selection set to a call, and encloses the call in the fields or the operation that it belongs in. */
 function printInPlace(call: string, { field, subfield, within }: IntendedField, node: FieldNode): string {
-  const selection =
-    subfield === undefined
-      ? printOwnSelection(field, node)
-      : ` { ${subfield.name}${printOwnSelection(subfield, node)} }`;
+  const isAboutSubfield =
+    subfield !== undefined && (fitsSelection(subfield, node) || !fitsSelection(field, node));
+  const selection = isAboutSubfield
+    ? ` { ${subfield.name}${printOwnSelection(subfield, node)} }`
+    : printOwnSelection(field, node);
   return within === undefined ? call + selection : `${within} { ${call}${selection} }`;
 }
 
-/** Prints the client's selection set if it has only scalars of the field, and otherwise an example. */
-function printOwnSelection({ type }: Field, node: FieldNode): string {
+/** Returns the subfield that needs no arguments and has this name. */
+const findPlainSubfield = ({ type }: Field, wanted: string): Field | undefined =>
+  listFields(type).find(({ name, args }) => name === wanted && !args.some(isRequired));
+
+/** True if the client has selected subfields, and the field has them all. */
+function fitsSelection(field: Field, node: FieldNode): boolean {
   const names = listSelectedNames(node);
-  const scalars = listFields(type).filter((field) => isLeafType(getNamedType(field.type)));
-  const fits = names.length > 0 && names.every((name) => scalars.some((scalar) => scalar.name === name));
-  return fits ? ` { ${names.join(' ')} }` : printSelection(type);
+  return names.length > 0 && names.every((name) => findPlainSubfield(field, name) !== undefined);
+}
+
+/** Prints the client's selection set as far as it fits the field, and an example for the rest. */
+function printOwnSelection(field: Field, node: FieldNode): string {
+  if (!fitsSelection(field, node)) return printSelection(field.type);
+
+  const printed = listSelectedFields(node).flatMap((selected) => {
+    const subfield = findPlainSubfield(field, selected.name.value);
+    return subfield === undefined ? [] : subfield.name + printOwnSelection(subfield, selected);
+  });
+  return ` { ${printed.join(' ')} }`;
 }
 
 /** Converts a literal to JSON. Variables stay variables, and a number that JSON would round becomes a string. */

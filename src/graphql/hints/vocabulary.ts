@@ -15,7 +15,6 @@ export const fieldSynonyms: Synonyms = {
   groups: ['aggregate', 'aggregates', 'groupedaggregates', 'groupby'],
   average: ['avg'],
   topology: ['cluster', 'replicaset'],
-  leadershipChanged: ['leader', 'leadership', 'leaderchanged', 'leaderchange', 'leaderelected'],
 };
 
 export const inputSynonyms: Synonyms = {

@@ -5,6 +5,9 @@ const syntaxHint = 'A live query is query Name($variable: Type) @live { … }, o
 /** Matches `@live` before a name or a list of variables, as in `query @live Name`. */
 const earlyDirectivePattern = /@live\s*[\w(]/;
 
+/** Matches at a token that the parser has not expected, as in `@live { … }`, `live { … }` or `{ … } @live`. */
+const strayLivePattern = /^@?live\b/;
+
 /**
  * Appends the syntax of live queries to the message of a parse or validation error, if the document seems to attempt
  * a live query. `visibleSchema` is null if errors must not reveal the schema.
@@ -25,7 +28,10 @@ export const hasLiveHint = ({ message }: GraphQLError): boolean => message.endsW
 /** True if the error is about the directive `@live` or the field `live` in a wrong place. */
 function isMisplacedLive(error: GraphQLError, documentText: string): boolean {
   const { message } = error;
-  if (message.startsWith('Syntax Error')) return earlyDirectivePattern.test(documentText);
+  if (message.startsWith('Syntax Error')) {
+    const textAtError = documentText.slice(error.positions?.[0]);
+    return earlyDirectivePattern.test(documentText) || strayLivePattern.test(textAtError);
+  }
   if (getOffendingName(error) !== 'live') return false;
   return message.startsWith('Cannot query field "live" on type "Query"') || message.startsWith('Directive');
 }

@@ -117,6 +117,13 @@ test.each([
 
 test.each([
   ['{ … }', 'leader', 'Write: topology { leader { name'],
+  ['{ … }', 'currentLeader', 'Write: topology { leader { name'],
+  ['{ … }', 'getLeader { name }', 'Write: topology { leader { name } }'],
+  ['{ … }', 'replicaset { leader }', 'Write: topology { leader { name'],
+  ['{ … }', 'cluster { term nodes { name } }', 'Write: topology { term nodes { name } }'],
+  ['{ … }', 'leaderChanged', 'Write: subscription { leadershipChanged { leader { name'],
+  ['subscription { … }', 'onLeaderChange', 'Write: leadershipChanged { leader { name'],
+  ['subscription { … }', 'leaderChanged { kind leader }', 'Write: leadershipChanged { kind leader { name'],
   ['{ … }', 'books', 'Write: books { nodes { id title } }'],
   ['{ … }', 'addBook', 'mutation { addBook(input: { title: "text", pages: 1 }) { book { id title } } }'],
   ['{ … }', 'allPriceLists', 'Write: priceLists { nodes'],
@@ -197,6 +204,14 @@ test.each([
   ['query ($t: String) { … }', 'books(filter: { title: $t })', 'Write: books(filter: { title: { eq: $t } })'],
   ['…', 'SELECT * FROM price_lists', 'For example: query { priceLists {'],
 ])('in %s, the error for %s shows a valid form', expectHint);
+
+test.each([
+  '@live { books { totalCount } }',
+  'live { books { totalCount } }',
+  '{ books { totalCount } } @live',
+])('the syntax error for %s shows the form of a live query', (query) => {
+  expect(listMessages(query)).toEqual([expect.stringContaining('query Name($variable: Type) @live { … }')]);
+});
 
 test.each([
   ['{ books { groups { title } } }', 'by { title } or '],
