@@ -3,6 +3,7 @@ import type { Address } from './base/address.js';
 import type { AccessSource } from './auth/access-policy.js';
 import { combineAuthenticators } from './auth/combine-authenticators.js';
 import { createAuthenticator } from './auth/create-authenticator.js';
+import { limitRepeats } from './auth/ignored-authorization.js';
 import { DevelopmentTokens } from './auth/development-tokens.js';
 import { systemClock } from './base/clock.js';
 import {
@@ -79,6 +80,8 @@ interface GatewayOptions {
   readonly localNodes?: LocalNodeControl | null;
   /** False for a test that runs the tasks itself, with `tasks.runDue`. */
   readonly startsTasks?: boolean;
+  /** Shows a developer a warning about a request, which is also logged. */
+  readonly showWarning?: (text: string) => void;
   /** The source of the metric that counts dropped log lines. */
   readonly logOutput?: Pick<LogOutput, 'dropped'>;
 }
@@ -87,7 +90,7 @@ interface GatewayOptions {
 export async function createGateway(
   configuration: Configuration,
   logger: Logger,
-  { localNodes = null, startsTasks = true, logOutput = { dropped: 0 } }: GatewayOptions = {},
+  { localNodes = null, startsTasks = true, logOutput = { dropped: 0 }, showWarning }: GatewayOptions = {},
 ): Promise<Gateway> {
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
@@ -113,6 +116,11 @@ export async function createGateway(
     const isClosed = !isLocal && settings.anonymousPermissions === null;
     return isClosed && access?.visitors != null ? [closedToVisitorsWarning] : [];
   }
+
+  const warnOfRequest = limitRepeats((text) => {
+    logger.warn(text);
+    showWarning?.(text);
+  }, clock);
 
   const shards = new OpenShards({
     ...settings,
@@ -157,7 +165,7 @@ export async function createGateway(
     taskRunner: tasks,
     getIdempotencyTtlMs: () => configWatcher.cluster.timing.idempotencyTtlMs,
     authenticator: combineAuthenticators(
-      { tokens: tokenAuthenticator, development: developmentTokens },
+      { tokens: tokenAuthenticator, development: developmentTokens, warn: warnOfRequest },
       settings,
       localVisitors,
     ),

@@ -6,6 +6,7 @@ import {
   type Credentials,
   type Identity,
 } from './identity.js';
+import { describeIgnoredAuthorization } from './ignored-authorization.js';
 import { isLocalRequest } from './loopback.js';
 import { createAddressFinder } from './proxies.js';
 import { checkNotVisitor, createVisitorIdentity } from './visitors.js';
@@ -15,6 +16,8 @@ interface TokenVerifiers {
   readonly tokens: Authenticator | null;
   /** Verifies the tokens that developers sign locally; null unless `employee-gateway start` serves only this machine. */
   readonly development: DevelopmentTokens | null;
+  /** Gets the warning for each request whose `Authorization` is ignored. */
+  readonly warn?: (warning: string) => void;
 }
 
 interface VisitorSettings {
@@ -34,7 +37,7 @@ interface LocalVisitors {
  * Builds the authenticator of a gateway. A client without a token is either unrestricted (it has all permissions), a
  * visitor, or refused. Visitors are served if ANONYMOUS_PERMISSIONS is set, or if `localVisitors` are declared.
  *
- * A development token is always verified or refused, never ignored. For all other requests, the settings decide:
+ * A development token after `Bearer` is always verified or refused. For all other requests, the settings decide:
  *
  * | JWT settings | visitors are served   | without `Authorization` | with it                |
  * | ------------ | --------------------- | ----------------------- | ---------------------- |
@@ -44,7 +47,7 @@ interface LocalVisitors {
  * | yes          | yes                   | visitor                 | verified               |
  */
 export function combineAuthenticators(
-  { tokens, development }: TokenVerifiers,
+  { tokens, development, warn }: TokenVerifiers,
   { anonymousPermissions, trustedProxies }: VisitorSettings,
   localVisitors: LocalVisitors | null = null,
 ): Authenticator {
@@ -65,6 +68,13 @@ export function combineAuthenticators(
     return { ...identity, grantee: { kind: 'unrestricted-without-visitors' } };
   }
 
+  function warnIfIgnored(authorization: string, identity: Identity): Identity {
+    const warning = describeIgnoredAuthorization(authorization, { isDevelopment: development !== null });
+    if (warning === null) return identity;
+    warn?.(warning);
+    return { ...identity, warning };
+  }
+
   function identifyDeveloper(authorization: string, credentials: Credentials): Promise<Identity> {
     if (development === null || !isLocalRequest(credentials)) {
       throw new InvalidTokenError(
@@ -79,7 +89,7 @@ export function combineAuthenticators(
     if (isDevelopmentToken(authorization)) return identifyDeveloper(authorization, credentials);
 
     if (tokens !== null && needsToken(credentials)) return tokens.identify(credentials);
-    if (!servesVisitors()) return identifyUnrestricted(credentials);
+    if (!servesVisitors()) return warnIfIgnored(authorization, identifyUnrestricted(credentials));
 
     if (authorization === '')
       return createVisitorIdentity(findClientAddress(credentials), visitorPermissions);

@@ -37,6 +37,9 @@ const developmentTokenPrefix = new RegExp(`^Bearer +${encodedHeader}\\.`, 'i');
 export const isDevelopmentToken = (authorization: string): boolean =>
   developmentTokenPrefix.test(authorization);
 
+/** True if a development token is anywhere in the text, as in `<token>`. Verifies nothing. */
+export const containsDevelopmentToken = (text: string): boolean => text.includes(`${encodedHeader}.`);
+
 /** A shorthand that only development tokens know: the permissions to read and write all spaces, also spaces that are declared later. */
 const defaultPermission = 'default';
 

@@ -38,6 +38,8 @@ export interface Identity {
    * row-level rules apply.
    */
   readonly claims: Readonly<Record<string, unknown>> | null;
+  /** Set if the request's `Authorization` was ignored. Each GraphQL result repeats this text. */
+  readonly warning?: string;
   /** The time of expiry in milliseconds since 1970; null if the identity never expires. */
   readonly expiresAt: number | null;
 }

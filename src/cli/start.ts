@@ -35,7 +35,12 @@ const gatewayFactory: ClusterServiceFactory = {
       terminal.say(terminal.paint('yellow', describeLoggedError(loggedError, logPath))),
     );
 
-    const gateway = await createGateway(configuration, logger, { localNodes, logOutput: output });
+    const showWarning = (text: string): void => terminal.say(terminal.paint('yellow', text));
+    const gateway = await createGateway(configuration, logger, {
+      localNodes,
+      logOutput: output,
+      showWarning,
+    });
     const { url: listenUrl } = await gateway.start();
     const url = replaceWildcardHost(listenUrl);
     const { shards } = gateway;

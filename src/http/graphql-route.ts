@@ -3,6 +3,7 @@ import { eventStream, negotiateMediaType, adaptStatusToMediaType } from '../grap
 import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { HttpResult } from '../graphql/pipeline.js';
 import type { ServedApi } from '../graphql/served-api.js';
+import { addWarning } from '../graphql/warnings.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
 import { addVary } from './compression.js';
 import type { PageOrigins } from './cross-origin.js';
@@ -49,9 +50,9 @@ export function serveGraphQL(
 
   // The content type is set first, so that error responses have it too.
   void reply.header('content-type', mediaType);
-  return executeRequest(request, reply, api).then((result) => {
-    setStatusAndHeaders(reply, result, mediaType);
-    return serializeResult(result);
+  return executeRequest(request, reply, api).then((response) => {
+    setStatusAndHeaders(reply, response, mediaType);
+    return serializeResult(addWarning(response.result, request.identity));
   });
 }
 
@@ -91,8 +92,7 @@ function setStatusAndHeaders(
   }
 }
 
-function serializeResult({ result }: HttpResult): string {
-  const { errors, data, extensions } = result;
+function serializeResult({ errors, data, extensions }: HttpResult['result']): string {
   return `${JSON.stringify({ errors, data, extensions })}\n`;
 }
 

@@ -21,6 +21,7 @@ import type { ServedApi } from '../../graphql/served-api.js';
 import type { OperationTransport } from '../../graphql/transport.js';
 import type { TraceContext } from '../../observability/operation-observer.js';
 import { StoppingError } from '../../replicaset/errors.js';
+import { addWarning, addWarningToJson } from '../../graphql/warnings.js';
 import type { ActiveOperations } from '../active-operations.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import { CursorReporter } from './cursor-reporter.js';
@@ -135,11 +136,19 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
       isSubscription(prepared) &&
       request.extensions?.['reportCursor'] === true &&
       socket.transport === GRAPHQL_TRANSPORT_WS_PROTOCOL;
-    if (!reportsCursor) return { ...prepared, pipeline, send: (result) => socket.sendResult(id, result) };
+    const withWarning = (result: string): string => addWarningToJson(result, socket.identity);
+    if (!reportsCursor)
+      return { ...prepared, pipeline, send: (result) => socket.sendResult(id, withWarning(result)) };
 
     const reporter = new CursorReporter(id, socket.send);
     const contextValue = { ...prepared.contextValue, progress: reporter };
-    return { ...prepared, contextValue, pipeline, reporter, send: (result) => reporter.sendResult(result) };
+    return {
+      ...prepared,
+      contextValue,
+      pipeline,
+      reporter,
+      send: (result) => reporter.sendResult(withWarning(result)),
+    };
   }
 
   return makeServer<ConnectionInitMessage['payload'], SocketContext>({
@@ -173,7 +182,8 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     onNext({ extra: { identity } }, _id, request, { document }, result) {
       const { variables } = request;
       const { pipeline, tracker } = getStartedOperation(request);
-      return pipeline.formatResult(result, { tracker, identity, document, variables });
+      const formatted = pipeline.formatResult(result, { tracker, identity, document, variables });
+      return addWarning(formatted, identity);
     },
     onComplete({ extra }, id) {
       extra.operations.end(id);

@@ -6,6 +6,7 @@ import { findHttpError, type GraphQLHttpError } from '../../graphql/errors/http-
 import { eventStream } from '../../graphql/media-type.js';
 import { isSubscription, runOperation } from '../../graphql/run-operation.js';
 import type { ServedApi } from '../../graphql/served-api.js';
+import { addWarningToJson } from '../../graphql/warnings.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import type { PageOrigins } from '../cross-origin.js';
 import {
@@ -140,7 +141,7 @@ export class EventStreams {
     await runOperation(prepared, {
       pipeline,
       tracker: context.tracker,
-      next: (result) => stream.send('next', result),
+      next: (result) => stream.send('next', addWarningToJson(result, request.identity)),
     });
     // A stream that was ended by a shutdown or an expired token gets no `complete`, so that the client reconnects.
     if (!stream.closed.aborted) await stream.send('complete', null);
@@ -200,7 +201,7 @@ export class EventStreams {
     const finished = runOperation(prepared, {
       pipeline,
       tracker: context.tracker,
-      next: (result) => shared.sendResult(id, signal, result),
+      next: (result) => shared.sendResult(id, signal, addWarningToJson(result, request.identity)),
     });
     void finished.then(() => shared.completeOperation(id, signal));
     return reply.code(202).send();
