@@ -29,6 +29,7 @@ export interface Table {
    * grows while records are read.
    */
   readonly headers: readonly string[] | null;
+  readonly isJson: boolean;
   /** As the import would set it in CellSettings for this file. */
   readonly prefersDecimalPoint: boolean;
   readonly warnings: ReadonlySet<string>;
@@ -74,6 +75,7 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
 
   return {
     headers: header.isMissing ? null : header.cells.map((cell) => cell?.trim() ?? ''),
+    isJson: false,
     prefersDecimalPoint: prefersDecimalPoint(body),
     warnings,
     async *records() {
@@ -122,7 +124,7 @@ export function openJsonTable(json: JsonRecords, options: FileReadOptions, warni
     }
   }
 
-  return { headers, prefersDecimalPoint: true, warnings, records };
+  return { headers, isJson: true, prefersDecimalPoint: true, warnings, records };
 }
 
 function getJsonKind(value: unknown): CellKind {

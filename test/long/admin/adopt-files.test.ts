@@ -9,6 +9,7 @@ import { adoptFiles } from '../../../src/cli/adopt-files.js';
 import { CommandArguments, type GivenOption } from '../../../src/cli/command-arguments.js';
 import { openFile } from '../../../src/import-export/read/open-file.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { chooseLabelFields } from '../../../src/records/model/label.js';
 import { findSpace } from '../../../src/records/model/space.js';
 
 type Files = Readonly<Record<string, string>>;
@@ -39,6 +40,8 @@ async function adoptColumn(header: string, cells: readonly string[]) {
   return options;
 }
 
+const quoteCell = (cell: string) => stringify([[cell]], { delimiter: ';', eof: false });
+
 describe('types', () => {
   test.each([
     ['count', ['1', '-20'], { type: 'integer' }],
@@ -53,6 +56,13 @@ describe('types', () => {
     ['price', ['$1.50', '€2.50'], { type: 'string' }],
     ['share', ['52.88%', '3%'], { type: 'decimal' }],
     ['latitude', ['52.520008', '-13.4'], { type: 'number' }],
+    ['n', ['318.00000', '12.50000'], { type: 'decimal' }],
+    ['n', ['318.00000', '12.34567'], { type: 'decimal' }],
+    ['n', ['318,00000', '12,34567'], { type: 'decimal' }],
+    ['n', ['0E-8', '1.25000000'], { type: 'decimal' }],
+    ['UnitPrice', ['0.12345', '3'], { type: 'decimal' }],
+    ['Betrag', ['0,00012345'], { type: 'decimal' }],
+    ['lng', ['13.400000', '2.352222'], { type: 'number' }],
     ['pi', ['3.14159265358979323846'], { type: 'decimal' }],
     ['area', ['98122', '01581'], { type: 'string' }],
     ['PostalCode', ['98122', '12209'], { type: 'string' }],
@@ -96,6 +106,43 @@ describe('types', () => {
       { name: 'tags', type: 'array' },
       { name: 'meta', type: 'map', is_nullable: true },
     ]);
+  });
+
+  test('a comment says that a float has inexact sums', async () => {
+    const { text } = await adopt({ 'samples.csv': 'id,n\n1,0.12345' });
+    expect(text).toContain(
+      '{ name: n, type: number } # Guess: a float, because values have 5 decimal places: for exact sums, use decimal',
+    );
+  });
+
+  test('a comment names the cell that has made amounts strings, also in the first row', async () => {
+    const { text } = await adopt({ 'sales.csv': 'id,amount\n1,NaN\n2,5.50' });
+    expect(text).toContain('{ name: amount, type: string } # Guess: a string, because line 2 has "NaN"');
+  });
+
+  test.each([
+    [['{"a": 1}', '{}'], { type: 'map' }],
+    [['["a"]', ' [1, 2]', ''], { type: 'array', is_nullable: true }],
+    [['{"a": 1}', 'NULL', 'N/A'], { type: 'map', is_nullable: true }],
+    [['{"a": 1}', '[]'], { type: 'any' }],
+    [['[draft] Plan', '{name}'], { type: 'string' }],
+  ])('JSON in the CSV cells %j is %j', async (cells, expected) => {
+    expect(await adoptColumn('details', cells.map(quoteCell))).toEqual(expected);
+  });
+
+  test.each([
+    ['{"a": 1}', '{"a": '],
+    ['{"a": 1}', 'unknown'],
+    ['{"a": 1}', '{"a": 9007199254740993}'],
+    ['{"a": 1}', '{"a": 0.12345678901234567891}'],
+  ])('a comment says why the cells %s and %s get no JSON field', async (first, second) => {
+    const { text } = await adopt({ 'logs.csv': `id;details\n1;${quoteCell(first)}\n2;${quoteCell(second)}` });
+    expect(text).toMatch(/name: details, type: string } # Guess: a string, not JSON, because line 3 has "/);
+  });
+
+  test('JSON within the strings of a JSON file stays a string, as in the import, and gets a comment', async () => {
+    const { text } = await adopt({ 'logs.json': JSON.stringify([{ id: 1, details: '{"a":1}' }]) });
+    expect(text).toContain('type: string } # Guess: a string, not JSON, because the file has it in quotes');
   });
 
   test('a comment names the cell that has made a column of numbers a string', async () => {
@@ -312,6 +359,39 @@ test.each([
     expect(spaces.staff.fields).toContainEqual({ name, type: 'string', collation: 'unicode_ci' });
 });
 
+describe('a label tells rows apart', () => {
+  const plans = ['Free', 'Pro', 'Team'];
+  const countries = ['Germany', 'Peru', 'Japan', 'Kenya'];
+  const columns: Readonly<Record<string, (row: number) => string | undefined>> = {
+    Email: (row) => `user${row}@example.com`,
+    Plan: (row) => plans[row % 3],
+    Country: (row) => countries[row % 4],
+    Result: (row) => ['OK', 'ERR'][row % 2],
+    Password: (row) => `open sesame ${row}`,
+    Account: (row) => `Shop ${row % 3}`,
+    Station: (row) => `Station ${row % 1000}`,
+    Year: (row) => String(2000 + Math.floor(row / 1000)),
+  };
+
+  test.each([
+    ['Email,Plan,Country', 24, ['email']],
+    ['Email,Plan,Country', 3, ['email']],
+    ['Plan,Country,Email', 24, ['email']],
+    ['Plan,Country', 24, ['id']],
+    ['Result,Year', 24, ['id']],
+    ['Password,Plan', 24, ['id']],
+    ['Account,Year', 24, ['account', 'id']],
+    ['Station,Year', 2000, ['station', 'year']],
+  ])('%s with %i rows is labeled by %j', async (header, rowCount, expected) => {
+    const buildLine = (row: number) => header.split(',').map((name) => columns[name]?.(row));
+    const lines = Array.from({ length: rowCount }, (_, row) => buildLine(row).join(','));
+    const { spaces } = await adopt({ 'accounts.csv': [header, ...lines].join('\n') });
+
+    const space = findSpace('accounts', parseDeclaration(spaces).spaces);
+    expect(chooseLabelFields(space, () => true).map(({ name }) => name)).toEqual(expected);
+  });
+});
+
 test('a stray line break changes neither the label nor the trimming', async () => {
   const { spaces } = await adopt({ 'staff.csv': 'Estado Civil,Nome,n\nCasado,"Ana\nReis",1\nCasado,Zé ,2' });
   const declaration = parseDeclaration(spaces);
@@ -388,6 +468,8 @@ test('the import reads every row of any table into the proposed space', async ()
     fc.integer().map(String),
     fc.integer().map((cents) => (cents / 100).toFixed(2)),
     fc.constantFrom('true', 'false'),
+    fc.json({ maxDepth: 2 }).map((json) => `[${json}]`),
+    fc.constantFrom('{"a": 1}', '{}', 'null'),
     fc.date({ min: new Date(0), max: new Date(2e12), noInvalidDate: true }).map((date) => date.toISOString()),
     fc.string({ unit: 'grapheme' }),
     fc.constantFrom('007', ' a', 'b\nc', 'N/A', '# x: {', '\u2028'),

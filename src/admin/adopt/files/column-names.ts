@@ -22,11 +22,19 @@ const codes = `${postalCodes} ${phones} ${versions} ${productCodes} ${personalCo
 /** Matches the names of columns whose digits are not a quantity. A later value can begin with a zero, or have a letter. */
 export const codeName = new RegExp(`(^|_)${anyOf(codes)}(_(number|no|nr|code))?_?\\d*$`);
 
+/** Matches the names of amounts of money, whose sums must be exact. */
+export const amountName = matchWord(`
+  [a-z]*(amount|price|total|cost|fee|balance)s? amt tax vat discount revenue salary wage payment paid debit credit profit budget
+  usd eur gbp btc [a-z]*(betrag|preis) summe saldo montant prix importe importo precio prezzo preco bedrag summa tsena`);
+
+/** Matches the names of coordinates, which programs expect as floats. */
+export const coordinateName = matchWord('lat latitude lon lng longitude');
+
 /** Matches the names of values that several rows can share, even if no two rows of a file do. */
 export const sharedValueName = matchWord(`
   ${addresses} ${phones} ${versions} area room floor seat ip
   year quarter month week day hour date time period age rank score grade level size count quantity qty amount price
-  status type category class group color gender sex currency language error
+  status type category plan tier class group color gender sex currency language error
   job dept department team office branch parent manager supervisor owner`);
 
 /** Matches the name of a column that numbers the rows within their parent, such as the lines of an order. */
@@ -83,6 +91,8 @@ export const familyName =
 export const detailName = matchWord(
   `${addresses} ship(ping)? billing notes? comments? remarks? bemerkung observac[a-z]+ kommentariy primechanie`,
 );
+
+export const emailField = matchWord('e?mail');
 
 /** A label appears wherever its row is referred to, so it must not spread such values. */
 export const privateField = new RegExp(

@@ -1,14 +1,17 @@
 import { splitDateTime } from '../../../base/localized-dates.js';
 import type { CellSettings } from '../../../import-export/read/cell-settings.js';
+import { quoteLongNumbers } from '../../../import-export/read/json-text.js';
 import { cellsForNull } from '../../../import-export/read/null-markers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
 import type { TypeName } from '../../../records/values/field-types.js';
 import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
 import { NumberProfile, type Cell } from './number-profile.js';
-import { cellTypes, createProbe, TypeCandidate, type CellType } from './probes.js';
+import { createProbe, isJsonType, TypeCandidate, type CellType, type ProbeResult } from './probes.js';
 import { TextProfile } from './text-profile.js';
 
 const allMarkers = new Set(cellsForNull);
+/** Matches the start of `{"a": 1}`, `["a"]` and Python's `{'a': 1}`, but not of `[draft] Plan`. */
+const jsonStart = /^(\{\s*["']|\[\s*["'{[])/;
 
 /** The cell that has ruled out the last type other than `string`. */
 export interface Misfit extends Cell {
@@ -31,13 +34,17 @@ export class ColumnProfile {
   misfit: Misfit | null = null;
   /** The first characters of the cells that are JSON objects or arrays. Any other value adds the empty string. */
   readonly jsonBrackets = new Set<string>();
+  /** True if a value begins like a JSON object or array, whether or not it is valid. */
+  looksLikeJson = false;
+  /** The cell that has ruled out the last JSON type. */
+  jsonMisfit: Cell | null = null;
   readonly numbers = new NumberProfile();
   readonly texts = new TextProfile();
   readonly #candidates: Map<TypeName, TypeCandidate>;
 
-  constructor(header: string, settings: CellSettings) {
+  constructor(header: string, settings: CellSettings, types: readonly CellType[]) {
     const createCandidate = (type: CellType) => new TypeCandidate(createProbe(type, header, settings));
-    this.#candidates = new Map(cellTypes.map((type) => [type, createCandidate(type)]));
+    this.#candidates = new Map(types.map((type) => [type, createCandidate(type)]));
   }
 
   /** Returns undefined unless the column has values, and they all fit the type. */
@@ -62,6 +69,7 @@ export class ColumnProfile {
 
     if (allMarkers.has(text)) this.possibleMarkers.add(text);
     this.jsonBrackets.add(kind === 'json' ? text.charAt(0) : '');
+    this.looksLikeJson ||= jsonStart.test(storedText);
     this.#measureText(cell, storedText);
     if (this.#candidates.size > 0) this.#narrowTypes(cell);
     this.valueCount += 1;
@@ -85,14 +93,23 @@ export class ColumnProfile {
   #narrowTypes(cell: Cell): void {
     for (const [type, candidate] of this.#candidates) {
       const value = candidate.probe(cell.text);
-      const fits = candidate.add(cell.text, value) && !losesOffset(type, cell.text);
+      const fits = candidate.add(cell.text, value) && suitsType(type, cell.text, value);
       if (!fits) this.#candidates.delete(type);
       else if (type === 'decimal') this.numbers.add(cell, value);
+      if (!fits && isJsonType(type)) this.jsonMisfit = cell;
     }
     if (this.#candidates.size === 0) this.misfit = { ...cell, valuesAbove: this.valueCount };
   }
 }
 
-/** The import takes `2026-01-31T00:00+01:00` as a date, but only a `datetime` keeps its offset. */
-const losesOffset = (type: TypeName, text: string): boolean =>
-  type === 'date' && text.includes(':') && splitDateTime(text).offset !== null;
+/** False for a cell that the import would accept, but that the type would change or is not meant for. */
+function suitsType(type: TypeName, text: string, value: ProbeResult): boolean {
+  // The import takes `2026-01-31T00:00+01:00` as a date, but only a `datetime` keeps its offset.
+  if (type === 'date') return !text.includes(':') || splitDateTime(text).offset === null;
+  if (!isJsonType(type) || typeof value !== 'string') return true;
+
+  // `any` also takes plain words and numbers.
+  const hasBrackets = /^\s*[[{]/.test(text);
+  const keepsAllDigits = quoteLongNumbers(text) === text;
+  return hasBrackets && keepsAllDigits;
+}

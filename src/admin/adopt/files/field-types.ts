@@ -5,11 +5,11 @@ import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import { isIntegerType } from '../../../records/values/field-types.js';
 import { fitsInt } from '../../../records/values/number-types.js';
 import { textType } from '../../../records/values/text-type.js';
-import { codeName } from './column-names.js';
+import { amountName, codeName, coordinateName } from './column-names.js';
 import type { ColumnProfile } from './column-profile.js';
 import type { DraftFieldEntry, FieldDraft } from './draft.js';
 import type { Cell } from './number-profile.js';
-import type { TypeCandidate } from './probes.js';
+import { isJsonType, jsonTypes, type TypeCandidate } from './probes.js';
 import type { SurveyedColumn, TableSurvey } from './survey.js';
 
 /* Chooses the type and the limits of a field, so that it holds each cell of its column unchanged. */
@@ -19,7 +19,7 @@ interface TypeChoice {
   readonly guesses: readonly string[];
 }
 
-/** Amounts of money have up to this many digits after the point. More digits suggest a measurement. */
+/** Amounts of money have up to this many digits after the point. More digits can be a measurement. */
 const maxMoneyFraction = 4;
 /** A column that has had so many values of one type was probably meant to have only such values. */
 const minValuesForMisfitNote = 5;
@@ -45,6 +45,9 @@ export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDr
 
 /** Shows a cell that the field stores in another spelling, if there is such a cell. */
 export function listRespellings({ type }: DraftFieldEntry, profile: ColumnProfile): readonly string[] {
+  // JSON loses only its white space.
+  if (isJsonType(type)) return [];
+
   // Unlike a decimal, an integer drops the zero of `2.0`.
   const example = profile.findCandidate(type === 'integer' ? 'number' : type)?.respelled;
   return example ? [`${quoteExcerpt(example.text)} is stored as ${example.value}`] : [];
@@ -56,7 +59,7 @@ function listNameGuesses({ header, name }: SurveyedColumn): readonly string[] {
   return isRecognizable ? [] : [`named after the column ${quoteExcerpt(header)}`];
 }
 
-/** Returns what is known about the cells as values of the field's type. Undefined for a string and for JSON. */
+/** Returns what is known about the cells as values of the field's type. Undefined for a string, and for the objects of a JSON file. */
 export function findFieldCandidate({ entry: { type }, column }: FieldDraft): TypeCandidate | undefined {
   return column?.profile.findCandidate(isIntegerType(type) ? 'decimal' : type);
 }
@@ -97,7 +100,7 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
   const numbers = profile.findCandidate('decimal') ?? profile.findCandidate('number');
   if (numbers !== undefined) {
     const obstacle = findObstacleToNumber(column, survey);
-    return obstacle === null ? chooseNumber(profile) : chooseStringBecause(obstacle);
+    return obstacle === null ? chooseNumber(column) : chooseStringBecause(obstacle);
   }
 
   const type = (['uuid', 'date', 'datetime'] as const).find((each) => profile.findCandidate(each));
@@ -106,8 +109,13 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
     return chooseStringBecause('its name suggests a code, not a date');
   if (type !== undefined) return { options: { type }, guesses: [] };
 
+  const jsonType = jsonTypes.find((each) => profile.findCandidate(each));
+  if (jsonType !== undefined) return { options: { type: jsonType }, guesses: ['its values are JSON'] };
+  if (profile.looksLikeJson) return chooseStringForJson(profile, survey);
+
   const { misfit } = profile;
-  const isSurprise = misfit !== null && misfit.valuesAbove >= minValuesForMisfitNote;
+  if (misfit === null) return chooseStringBecause(null);
+  const isSurprise = misfit.valuesAbove >= minValuesForMisfitNote || amountName.test(column.name);
   return chooseStringBecause(isSurprise ? describeCell(misfit) : null);
 }
 
@@ -146,7 +154,8 @@ function findObstacleToNumber(
   return isWhole && isTooLong ? 'numbers of so many digits are mostly codes' : null;
 }
 
-function chooseNumber(profile: ColumnProfile): TypeChoice {
+function chooseNumber(column: SurveyedColumn): TypeChoice {
+  const { profile } = column;
   const { numbers } = profile;
   if (profile.findCandidate('decimal') === undefined) return { options: { type: 'number' }, guesses: [] };
 
@@ -157,10 +166,7 @@ function chooseNumber(profile: ColumnProfile): TypeChoice {
       guesses: [`${describeCell(numbers.unreadCell)}, about which the import asks`],
     };
 
-  if (numbers.longestFraction > 0) {
-    const isMeasurement = numbers.longestFraction > maxMoneyFraction && !numbers.needsExactDigits;
-    return { options: { type: isMeasurement ? 'number' : 'decimal' }, guesses: [] };
-  }
+  if (numbers.longestFraction > 0) return chooseFraction(column);
 
   if (!fitsInt({ min: numbers.min, max: numbers.max })) {
     const limits = { min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER };
@@ -168,6 +174,23 @@ function chooseNumber(profile: ColumnProfile): TypeChoice {
   }
   const canBeBoolean = numbers.min === 0 && numbers.max <= 1;
   return { options: { type: 'integer' }, guesses: canBeBoolean ? ['only 0 and 1: it can be a boolean'] : [] };
+}
+
+function chooseFraction({ name, profile: { numbers } }: SurveyedColumn): TypeChoice {
+  const decimal: TypeChoice = { options: { type: 'decimal' }, guesses: [] };
+  if (numbers.longestFraction <= maxMoneyFraction || numbers.needsExactDigits) return decimal;
+  if (coordinateName.test(name)) return { options: { type: 'number' }, guesses: [] };
+  if (numbers.hasTrailingZeros || amountName.test(name)) return decimal;
+
+  const guess = `a float, because values have ${numbers.longestFraction} decimal places: for exact sums, use decimal`;
+  return { options: { type: 'number' }, guesses: [guess] };
+}
+
+/** For values that look like JSON, but fit no JSON field. */
+function chooseStringForJson(profile: ColumnProfile, survey: TableSurvey): TypeChoice {
+  const { options, guesses } = chooseString(profile, survey, null);
+  const reason = profile.jsonMisfit === null ? 'the file has it in quotes' : describeCell(profile.jsonMisfit);
+  return { options, guesses: [`a string, not JSON, because ${reason}`, ...guesses] };
 }
 
 function chooseJson({ jsonBrackets }: ColumnProfile): TypeChoice {

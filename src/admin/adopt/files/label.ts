@@ -2,6 +2,7 @@ import { chooseLabelFields } from '../../../records/model/label.js';
 import type { Space } from '../../../records/model/space.js';
 import {
   detailName,
+  emailField,
   familyName,
   givenName,
   nameWord,
@@ -38,9 +39,7 @@ export async function chooseLabel(draft: SpaceDraft, space: Space): Promise<void
     if (hasWords(field) && !draft.key.includes(field)) field.entry.collation = 'unicode_ci';
   }
 
-  // In a table such as a log, the label is just some string, and no other space shows it.
-  const isUsedAsName = space.referrers.length > 0 || label.some(isNamedAsName);
-  if (isUsedAsName) await distinguishNamesakes(draft, label);
+  await distinguishNamesakes(draft, label);
 }
 
 const isNamedAsName = ({ entry: { name } }: FieldDraft): boolean =>
@@ -49,6 +48,7 @@ const isNamedAsName = ({ entry: { name } }: FieldDraft): boolean =>
 function hasWords(field: FieldDraft): boolean {
   const { entry, column } = field;
   if (column === null || entry.type !== 'string' || entry.references !== undefined) return false;
+  if (column.profile.looksLikeJson) return false;
 
   // A column of names can have a stray line break.
   const isProse = entry.multiline && column.profile.longestLength > maxLabelLength;
@@ -73,15 +73,42 @@ function findLabel(draft: SpaceDraft, defaultLabel: readonly FieldDraft[]): read
     (field) => key.includes(field) && /_(number|no)$/.test(field.entry.name),
   );
   if (isNumbered) return defaultLabel;
-  if (best !== undefined && measureDistinctness(best, draft) >= nearlyAll) return [best];
+  if (best !== undefined && isDistinct(best, draft)) {
+    // In a short file, each row can have another status by chance.
+    const canBeChance = sharedValueName.test(best.entry.name);
+    const email = canBeChance ? findEmail(draft) : undefined;
+    return [email ?? best];
+  }
 
   // The strings of a space such as `orders` only describe something else, such as the recipient.
   const hasIdsInFile = key.length === 1 && key.every(({ column }) => column !== null);
   const hasReferences = fields.some(({ entry }) => entry.references !== undefined);
   const hasOwnLabel = defaultLabel.every((field) => namesRow(field, draft));
   if (hasIdsInFile && hasReferences && !hasOwnLabel) return key;
-  return best === undefined ? defaultLabel : [best];
+  return findLastResort(draft, defaultLabel);
 }
+
+/** For a table without a name or a distinct text. A value that many rows share, such as a status, would not say which row is meant. */
+function findLastResort(draft: SpaceDraft, defaultLabel: readonly FieldDraft[]): readonly FieldDraft[] {
+  if (draft.survey.rowCount === 0) return defaultLabel;
+
+  const found =
+    defaultLabel.find((field) => isPresentable(field) && isDistinct(field, draft)) ?? findEmail(draft);
+  if (found !== undefined) return [found];
+  return defaultLabel.length === 0 ? defaultLabel : draft.key;
+}
+
+const isPresentable = ({ entry, column }: FieldDraft): boolean =>
+  !privateField.test(entry.name) && !column?.profile.looksLikeJson;
+
+/** An email address is private, but people know an account without a name by it. */
+function findEmail(draft: SpaceDraft): FieldDraft | undefined {
+  const emails = draft.fields.filter(({ entry }) => entry.type === 'string' && emailField.test(entry.name));
+  return emails.find((field) => isDistinct(field, draft));
+}
+
+const isDistinct = (field: FieldDraft, draft: SpaceDraft): boolean =>
+  measureDistinctness(field, draft) >= nearlyAll;
 
 function namesRow(field: FieldDraft, { noun }: SpaceDraft): boolean {
   const { name } = field.entry;

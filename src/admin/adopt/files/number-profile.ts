@@ -17,6 +17,8 @@ export class NumberProfile {
   min = Infinity;
   max = -Infinity;
   longestFraction = 0;
+  /** True if a fraction ends with a zero, as `318.00000` does. The file then has a fixed scale, like a decimal column of a database. */
+  hasTrailingZeros = false;
   /** True if a float would change a number. */
   needsExactDigits = false;
   /** The first cell that cannot be read without an option, such as `1.234` or `5%`. */
@@ -65,6 +67,7 @@ export class NumberProfile {
     const fraction = fractionDigits.exec(number)?.[1];
     if (fraction === undefined) return;
     this.longestFraction = Math.max(this.longestFraction, fraction.length);
+    this.hasTrailingZeros ||= fraction.endsWith('0');
     this.needsExactDigits ||= float.toFixed(fraction.length) !== number;
   }
 }

@@ -3,6 +3,7 @@ import { createCellReader } from '../../../import-export/read/cells.js';
 import { CellMistake } from '../../../import-export/read/row-file.js';
 import { parseDeclaration } from '../../../records/declaration/declaration.js';
 import { findField, findSpace, type SpaceField } from '../../../records/model/space.js';
+import type { TypeName } from '../../../records/values/field-types.js';
 import type { StoredValue } from '../../../records/values/stored-value.js';
 
 /*
@@ -11,8 +12,13 @@ import type { StoredValue } from '../../../records/values/stored-value.js';
  */
 
 /** The types that a column can have besides `string`. If the cells fit several, the first is chosen. */
-export const cellTypes = ['boolean', 'decimal', 'number', 'uuid', 'date', 'datetime'] as const;
+export const scalarTypes = ['boolean', 'decimal', 'number', 'uuid', 'date', 'datetime'] as const;
+/** The types for cells that have JSON objects or arrays as text, the narrowest first. */
+export const jsonTypes = ['map', 'array', 'any'] as const;
+export const cellTypes = [...scalarTypes, ...jsonTypes] as const;
 export type CellType = (typeof cellTypes)[number];
+
+export const isJsonType = (type: TypeName): boolean => jsonTypes.some((jsonType) => jsonType === type);
 
 export type ProbeResult = StoredValue | CellMistake;
 export type Probe = (cell: string) => ProbeResult;

@@ -6,6 +6,7 @@ import { isBlank } from '../../../import-export/read/csv-records.js';
 import { createUnreadableError } from '../../../import-export/read/row-file.js';
 import { openTable, type Table, type TableRecord } from '../../../import-export/read/table.js';
 import { ColumnProfile } from './column-profile.js';
+import { cellTypes, scalarTypes } from './probes.js';
 
 /* Reads a table once, and sums up each of its columns. */
 
@@ -154,7 +155,9 @@ class TableProfile {
     if (knownProfile !== undefined) return knownProfile;
 
     if (position >= maxPositions) throw createTooWideError();
-    const profile = new ColumnProfile(this.#table.headers?.[position] ?? '', this.#settings);
+    // The import does not parse the strings of a JSON file again.
+    const types = this.#table.isJson ? scalarTypes : cellTypes;
+    const profile = new ColumnProfile(this.#table.headers?.[position] ?? '', this.#settings, types);
     this.#profiles[position] = profile;
     return profile;
   }
