@@ -33,7 +33,7 @@ interface Props {
 const tabNames = { data: 'Data', tasks: 'Tasks', cluster: 'Cluster' };
 
 /**
- * The top of every view: navigation, the status of the cluster, and banners for problems.
+ * The top of every view: navigation, the status of the cluster, and the problems of the declaration.
  * `live` has the last snapshot of the cluster, and in `link` the state of the connection to the gateway.
  */
 export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations }: Props) {
@@ -58,10 +58,10 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
             isCurrent: view === tab,
           }))}
         />
+        <ConnectionState link={live.link} hasProblems={problems.length > 0} />
         <PageLinks />
         <ViewAs onChange={dropDrafts} />
         <TokenButton />
-        <ConnectionState link={live.link} hasProblems={problems.length > 0} />
       </div>
       {showsCluster && (
         <div class={`cluster-status ${tone}`} data-testid="cluster-status">
@@ -69,12 +69,15 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
             <span class="status-dot" aria-hidden="true" />
             {headline}
           </p>
-          <p class="muted">{describeClusterDetails(live)}</p>
-          <LastFailover live={live} />
+          {live.link === 'lost' ? (
+            <DisconnectedNotice live={live} />
+          ) : (
+            <p class="muted">{describeClusterDetails(live)}</p>
+          )}
+          {live.link !== 'lost' && <LastFailover live={live} />}
           {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
         </div>
       )}
-      {live.link === 'lost' && <DisconnectedNotice live={live} />}
       {problems.length > 0 && <DeclarationProblems problems={problems} />}
     </header>
   );
@@ -192,7 +195,7 @@ function DisconnectedNotice({ live: { problem, snapshot, receivedAt } }: { live:
   const now = useNow(1_000);
   const snapshotAgeSeconds = (now - receivedAt) / 1_000;
   return (
-    <p class="banner" data-testid="lost">
+    <p class="lost-notice" data-testid="lost" title={problem ?? undefined}>
       <strong role="alert">{problem}</strong>{' '}
       {snapshot !== null && `Showing the cluster as it was ${formatUptime(snapshotAgeSeconds)} ago. `}
       Reconnecting automatically.

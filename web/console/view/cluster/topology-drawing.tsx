@@ -1,6 +1,6 @@
 import type { NodeState, TopologyState } from '../../graphql/operations.js';
-import { formatTimeSpan, formatLag } from '../../state/format.js';
-import { describeTopology, hasQuorum, describeNodeRole, truncateMiddle } from '../../state/messages.js';
+import { formatLag } from '../../state/format.js';
+import { describeTopology, describeNodeRole, truncateMiddle } from '../../state/messages.js';
 import {
   type Canvas,
   type Point,
@@ -9,16 +9,10 @@ import {
   chooseCanvas,
   layOutNodes,
 } from '../../state/topology-layout.js';
-import { useMediaQuery, useNow } from '../hooks.js';
-
-interface Props {
-  readonly topology: TopologyState;
-  /** When the leader was lost, on the browser's clock. Null if there is a leader, or if the time is unknown. */
-  readonly leaderlessSince: number | null;
-}
+import { useMediaQuery } from '../hooks.js';
 
 /** Draws one replica set: a box for each node, and an arrow for each replication stream from one node to another. */
-export function TopologyDrawing({ topology, leaderlessSince }: Props) {
+export function TopologyDrawing({ topology }: { readonly topology: TopologyState }) {
   const { nodes } = topology;
   const isNarrowScreen = useMediaQuery('(max-width: 640px)');
   const canvas = chooseCanvas(nodes.length, isNarrowScreen ? 'narrow' : 'wide');
@@ -44,9 +38,6 @@ export function TopologyDrawing({ topology, leaderlessSince }: Props) {
         const center = centers[index];
         return center && <NodeBox key={node.name} node={node} center={center} canvas={canvas} />;
       })}
-      {topology.leader === null && (
-        <NoLeaderNotice canvas={canvas} topology={topology} leaderlessSince={leaderlessSince} />
-      )}
     </svg>
   );
 }
@@ -158,37 +149,4 @@ function formatNodeCaption(node: NodeState, boxWidth: number): string {
 
   const isTermKnown = node.reachable && node.term !== null;
   return isTermKnown && hasRoomForDetails ? `${role} · term ${node.term}` : role;
-}
-
-const stopwatchIntervalMs = 100;
-const maxNarrowCanvasWidth = 500;
-const noticeLayout = { wideWidth: 230, narrowWidth: 190, height: 58, offsetBelowCenter: 14 };
-
-/** A badge in the middle of the drawing that says why there is no leader, and for how long. */
-function NoLeaderNotice({ canvas, topology, leaderlessSince }: Props & { canvas: Canvas }) {
-  const now = useNow(stopwatchIntervalMs);
-  const isElecting = hasQuorum(topology);
-
-  const { wideWidth, narrowWidth, height, offsetBelowCenter } = noticeLayout;
-  const width = canvas.width > maxNarrowCanvasWidth ? wideWidth : narrowWidth;
-  const left = (canvas.width - width) / 2;
-  const top = (canvas.height - height) / 2 + offsetBelowCenter;
-
-  return (
-    <g
-      class={`no-leader ${isElecting ? 'electing' : 'no-quorum'}`}
-      data-testid="no-leader"
-      transform={`translate(${left} ${top})`}
-    >
-      <rect width={width} height={height} rx={height / 2} />
-      <text class="status" x={width / 2} y="25" text-anchor="middle">
-        {isElecting ? 'Election in progress' : 'Quorum lost'}
-      </text>
-      <text class="duration" x={width / 2} y="44" text-anchor="middle">
-        {leaderlessSince === null
-          ? 'no leader yet'
-          : `no leader for ${formatTimeSpan(now - leaderlessSince)}`}
-      </text>
-    </g>
-  );
 }

@@ -7,6 +7,7 @@ import { describeArchive, isArchiveBehind } from '../../state/archive.js';
 import { findLeaderlessStart, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeError, listHealthNotices } from '../../state/messages.js';
 import { findDeviatingNodes } from '../../state/releases.js';
+import { NoLeaderNotice } from './no-leader-notice.js';
 import { DeviationNotice, type NodeActions, NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
 import { TopologyDrawing } from './topology-drawing.js';
@@ -35,14 +36,27 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
 
   return (
     <section class="panel topology" aria-labelledby="topology-title">
-      <h2 id="topology-title" tabIndex={-1}>
-        Topology{snapshot?.topology.shard != null && ` of ${snapshot.topology.shard}`}
-      </h2>
+      <div class="topology-heading">
+        <h2 id="topology-title" tabIndex={-1}>
+          Topology{snapshot?.topology.shard != null && ` of ${snapshot.topology.shard}`}
+        </h2>
+        {snapshot?.topology.leader === null && (
+          <NoLeaderNotice topology={snapshot.topology} leaderlessSince={findLeaderlessStart(live)} />
+        )}
+      </div>
       {snapshot === null ? (
         <TopologyPlaceholder link={live.link} />
       ) : (
         <>
-          <TopologyDrawing topology={snapshot.topology} leaderlessSince={findLeaderlessStart(live)} />
+          <TopologyDrawing topology={snapshot.topology} />
+          <NodeTable
+            snapshot={snapshot}
+            deviating={deviating}
+            localNodes={localNodes}
+            canManage={canManage}
+            actions={actions}
+          />
+          {/* Notices come after the table, so that they do not move its buttons. */}
           {problem !== null && (
             <p class="problem" role="alert">
               {problem}
@@ -53,13 +67,6 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
               {explanation}
             </p>
           ))}
-          <NodeTable
-            snapshot={snapshot}
-            deviating={deviating}
-            localNodes={localNodes}
-            canManage={canManage}
-            actions={actions}
-          />
           <DeviationNotice deviating={deviating} />
           <StreamTable topology={snapshot.topology} />
           <ArchiveLine archive={snapshot.topology.archive} />
@@ -69,7 +76,7 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
   );
 }
 
-/** Shows the age of the continuous backup. An archive that is behind has a notice above the nodes instead. */
+/** Shows the age of the continuous backup. An archive that is behind has a warning instead. */
 function ArchiveLine({ archive }: { archive: ArchiveState | null }) {
   if (archive === null || isArchiveBehind(archive)) return null;
   return <p class="notice muted">{describeArchive(archive)}</p>;

@@ -3,7 +3,7 @@ import { type SpaceDescription, camelCaseToWords } from '../../../spaces.js';
 import { getLastBookmark } from '../../api/mutate.js';
 import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { type ConsoleAddress, firstPage, serializeSearchAndFilter } from '../../state/address.js';
+import { type ConsoleAddress, firstPage } from '../../state/address.js';
 import {
   type GroupingChoice,
   resolveGroupingChoice,
@@ -12,14 +12,13 @@ import {
   describeHiddenValues,
 } from '../../state/groups.js';
 import { buildReadVariable, buildListVariables } from '../../state/list-request.js';
-import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
 import { listTableSearches } from '../../state/list-variants.js';
 import '../../style/groups.css';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
-import { PendingNotice } from '../pending-notice.js';
 import { RecordFilterForm } from '../records/record-filter.js';
+import { useActivityReport, type ViewActivity } from '../records/status-line.js';
 import type { RecordsState } from '../records/use-records.js';
 import { type DropDownOptions, Select } from '../select.js';
 import { GroupTable } from './group-table.js';
@@ -32,10 +31,10 @@ interface Props {
   readonly address: ConsoleAddress;
   /** The state of the ordinary list of rows, which is loaded with the same filter. */
   readonly records: RecordsState;
-  readonly live: LiveState;
   /** A counter whose change reloads the groups. */
   readonly revision: number;
   readonly onReload: () => void;
+  readonly onActivity: (activity: ViewActivity) => void;
 }
 
 /** Builds the variables of the GraphQL query for one page of groups, with the same filter as the list of rows. */
@@ -49,7 +48,7 @@ function buildGroupVariables({ spaces, space, address, records }: Props, page: n
 
 /** Aggregates the rows that match the current filter, like SQL's GROUP BY: the controls, and a table of the groups. */
 export function GroupsPanel(props: Props) {
-  const { spaces, space, address, records, live, revision, onReload } = props;
+  const { spaces, space, address, records, revision, onReload } = props;
   const [timeZone, setTimeZone] = useState(() => new Intl.DateTimeFormat().resolvedOptions().timeZone);
   // The sample is taken once, so that a filter or a live update does not change the default key.
   const [firstRows, setFirstRows] = useState<readonly ApiRow[] | null>(null);
@@ -72,6 +71,7 @@ export function GroupsPanel(props: Props) {
     onUnknownZone: () => setTimeZone('UTC'),
   });
   const isBusy = records.isLoading || (isListLoaded && isLoading);
+  useActivityReport(props.onActivity, { isLoading: isBusy, interruption: null });
 
   const hasListFailed = !records.isLoading && records.page === null;
   const result = hasListFailed ? records.error : (loaded?.result ?? null);
@@ -87,7 +87,6 @@ export function GroupsPanel(props: Props) {
       <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
       <GroupingForm {...grouping} />
       {hiddenValuesNote !== '' && <p class="notice">{hiddenValuesNote}</p>}
-      {isBusy && <PendingNotice key={serializeSearchAndFilter(address)} live={live} action="Loading" />}
       {error !== null && !isBusy && (
         <p class="problem" role="alert">
           {describeError(error)}{' '}

@@ -42,13 +42,7 @@ export function ReadSourceSelect({ address, nodes, isSharded, answeredBy }: Prop
 
   return (
     <div class="source" title={chosenOption?.tooltip}>
-      <span aria-hidden="true">Read from</span>
-      <Select
-        aria-label="Read from"
-        value={chosenValue}
-        options={options.map(({ value, label }) => [value, label])}
-        onInput={switchToSource}
-      />
+      {/* The text comes first, so that a change of its length does not move the control. */}
       <p class="answered" role="status" data-testid="answered-by">
         {answeredBy !== null && (
           <>
@@ -57,6 +51,13 @@ export function ReadSourceSelect({ address, nodes, isSharded, answeredBy }: Prop
           </>
         )}
       </p>
+      <span aria-hidden="true">Read from</span>
+      <Select
+        aria-label="Read from"
+        value={chosenValue}
+        options={options.map(({ value, label }) => [value, label])}
+        onInput={switchToSource}
+      />
     </div>
   );
 }

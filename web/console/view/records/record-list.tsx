@@ -1,8 +1,6 @@
-import { serializeSearchAndFilter } from '../../state/address.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
-import { PendingNotice } from '../pending-notice.js';
 import { useCellEdits } from '../table/cell-edits.js';
 import { ColumnChooser, getVisibleColumns } from '../table/columns.js';
 import { Pager, PageSizeSelect } from '../table/pager.js';
@@ -29,6 +27,8 @@ interface Props extends ConsoleListRequest {
   readonly selection: RowSelection;
   /** The current state of the cluster, and of the connection to it. */
   readonly live: LiveState;
+  /** Shows the outcome of an action. */
+  readonly setStatus: (message: string) => void;
   readonly onReload: () => void;
 }
 
@@ -37,7 +37,7 @@ interface Props extends ConsoleListRequest {
  * are listed.
  */
 export function RecordList(props: Props) {
-  const { spaces, space, address, records, selection, live, onReload } = props;
+  const { spaces, space, address, records, selection, onReload } = props;
   const { page, isLoading, error } = records;
   const request = { spaces, space, address };
   const columns = getVisibleColumns(space, address);
@@ -60,8 +60,6 @@ export function RecordList(props: Props) {
       </div>
       {page !== null && <FallbackSearchNotice {...request} page={page} />}
       {isLoaded && <IndirectColumnsNotice {...request} page={page} />}
-      {/* The key restarts the notice with each character that is typed into the search or a filter. */}
-      {isLoading && <PendingNotice key={serializeSearchAndFilter(address)} live={live} action="Loading" />}
       {error !== null && <ListErrorNotice {...request} error={error} onReload={onReload} />}
       {!isLoading && <UnsavedElsewhere space={space} address={address} columns={columns} rows={held.rows} />}
       <div ref={steadyContainer}>
@@ -93,6 +91,7 @@ function ListFooter({
   selection,
   live,
   held,
+  setStatus,
   onReload,
 }: Props & { readonly held: HeldRows }) {
   const { page, isLoading } = records;
@@ -109,6 +108,7 @@ function ListFooter({
           space={space}
           selection={selection}
           live={live}
+          setStatus={setStatus}
           onReload={onReload}
         />
         {held.isOutdated && (

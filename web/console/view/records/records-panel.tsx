@@ -19,8 +19,8 @@ import { closeDialog, navigate } from '../navigation.js';
 import { recordDialogWrite } from '../table/undo-steps.js';
 import { Tabs } from '../tabs.js';
 import { getVisibleColumns } from '../table/columns.js';
-import { FeedStatus } from './feed-status.js';
 import { RecordList } from './record-list.js';
+import { noActivity, StatusLine } from './status-line.js';
 import { useLinkNotice } from './use-link-notice.js';
 import { type RecordsState, useRecords } from './use-records.js';
 import { useRestartCount } from './use-restart-count.js';
@@ -45,7 +45,7 @@ interface Props {
 
 /** Shows the data of one space as a list, as groups or as a single row, and the dialogs that change rows. */
 export function RecordsPanel(props: Props) {
-  const { spaces, space, live, setStatus } = props;
+  const { spaces, space, live, status, setStatus } = props;
   const updated = updateAddress(props);
   const { address } = updated;
   const [reloadCount, setReloadCount] = useState(0);
@@ -58,6 +58,9 @@ export function RecordsPanel(props: Props) {
   const records = useRecords(listRequest, restartCount);
   const linkNotice = useLinkNotice(props.address, updated, records.error);
   const selection = useSelection(address, records.page?.nodes ?? []);
+
+  const view = chooseView(address);
+  const [activity, setActivity] = useState(noActivity);
 
   // The dialog for one row is part of the URL. The dialog that removes the checked rows is local state.
   const isRowDialogOpen = requestsPermittedDialog(address, space);
@@ -79,9 +82,8 @@ export function RecordsPanel(props: Props) {
   }, [isRowDialogOpen, isRemovingSelection]);
 
   function renderView() {
-    const view = chooseView(address);
-    const viewProps = { spaces, space, address, live };
-    if (view === 'row') return <RowPage {...viewProps} />;
+    const viewProps = { spaces, space, address };
+    if (view === 'row') return <RowPage {...viewProps} onActivity={setActivity} />;
     if (view === 'groups') {
       return (
         <GroupsPanel
@@ -90,15 +92,32 @@ export function RecordsPanel(props: Props) {
           records={records}
           revision={reloadCount}
           onReload={reload}
+          onActivity={setActivity}
         />
       );
     }
-    return <RecordList {...viewProps} records={records} selection={selection} onReload={reload} />;
+    return (
+      <RecordList
+        {...viewProps}
+        live={live}
+        records={records}
+        selection={selection}
+        setStatus={setStatus}
+        onReload={reload}
+      />
+    );
   }
 
   return (
     <>
       <TitleRow {...props} address={address} records={records} onReload={reload} />
+      <StatusLine
+        address={address}
+        live={live}
+        list={view === 'list' ? records : null}
+        activity={activity}
+        status={status}
+      />
       {linkNotice !== null && (
         <p class="notice outdated-link" role="alert">
           {linkNotice}
@@ -133,10 +152,9 @@ interface TitleRowProps extends Props {
   readonly onReload: () => void;
 }
 
-/** The heading of the panel, with the number of rows, the status, and the actions for the whole space. */
-function TitleRow({ spaces, space, address, live, records, status, setStatus, onReload }: TitleRowProps) {
-  const view = chooseView(address);
-  const showsManyRows = view !== 'row';
+/** The heading of the panel, with the number of rows and the actions for the whole space. */
+function TitleRow({ spaces, space, address, records, setStatus, onReload }: TitleRowProps) {
+  const showsManyRows = chooseView(address) !== 'row';
   const totalCount = records.page?.totalCount;
 
   function finishFileAction(message: string): void {
@@ -158,10 +176,6 @@ function TitleRow({ spaces, space, address, live, records, status, setStatus, on
       >
         {showsManyRows && totalCount !== undefined && formatRowCount(space, totalCount)}
       </span>
-      {view === 'list' && <FeedStatus live={live} records={records} />}
-      <p class="muted success" role="status">
-        {status}
-      </p>
       {space.isReadOnly && <span class="muted">Read-only</span>}
       {showsManyRows && <ViewTabs address={address} />}
       {showsManyRows && (

@@ -41,8 +41,8 @@ export function RemoveDialog(props: Props) {
           {explainError(error)}
         </p>
       )}
-      {isPending && <PendingNotice live={live} action="Removing" />}
       <div class="buttons">
+        {isPending && <PendingNotice live={live} action="Removing" />}
         <button type="button" onClick={close}>
           {isPending ? 'Stop waiting' : 'Cancel'}
         </button>

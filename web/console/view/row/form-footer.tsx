@@ -122,8 +122,8 @@ export function FormFooter({ space, row, live, reloadRow, form, onRebase, onClos
           Saving deletes {deleted}.
         </p>
       )}
-      {isPending && <PendingNotice live={live} action="Saving" />}
       <div class="buttons">
+        {isPending && <PendingNotice live={live} action="Saving" />}
         <button type="button" onClick={onClose}>
           {isPending ? 'Stop waiting' : 'Cancel'}
         </button>

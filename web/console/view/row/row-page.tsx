@@ -9,12 +9,11 @@ import { formatConsoleAddress, unescapeRowId } from '../../state/address.js';
 import { findChildLists } from '../../state/child-forms.js';
 import { allowsAction } from '../../state/denials.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
-import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
 import { formatRowLabel } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
-import { PendingNotice } from '../pending-notice.js';
+import { useActivityReport, type ViewActivity } from '../records/status-line.js';
 import { useRowWithDenials } from '../use-denials.js';
 import { ChildRows } from './child-rows.js';
 import { PlaceInTree } from './place-in-tree.js';
@@ -23,7 +22,7 @@ import { FieldValues } from './row-value.js';
 import '../../style/row.css';
 
 interface Props extends ConsoleListRequest {
-  readonly live: LiveState;
+  readonly onActivity: (activity: ViewActivity) => void;
 }
 
 /**
@@ -35,15 +34,15 @@ export function RowPage(props: Props) {
   return <RowPageContent key={`${props.space.many} ${props.address.row}`} {...props} />;
 }
 
-function RowPageContent({ live, ...request }: Props) {
+function RowPageContent({ onActivity, ...request }: Props) {
   const { spaces, space } = request;
   const { isLoading, family, error, interruption } = useFamily(request);
   const row = useRowWithDenials(space, family?.row ?? null);
+  useActivityReport(onActivity, { isLoading, interruption: row === null ? null : interruption });
 
   return (
     <article class="row-page" aria-labelledby="row-title" aria-busy={isLoading}>
       <RowHeader {...request} row={row} />
-      {isLoading && <PendingNotice live={live} action="Loading" />}
       {error !== null && (
         <p class="problem" role="alert">
           {describeError(error)}
@@ -56,7 +55,6 @@ function RowPageContent({ live, ...request }: Props) {
       )}
       {row !== null && (
         <>
-          {interruption !== null && <p class="muted">Not live: {interruption}</p>}
           {family?.tree && <PlaceInTree {...request} row={row} place={family.tree} />}
           <FieldValues {...request} row={row} />
           {findChildLists(space, spaces).map((list) => (

@@ -9,14 +9,15 @@ const SetFieldDialog = lazy(async () => (await import('./set-field-dialog.js')).
 
 interface Props extends Pick<Grid, 'space' | 'selection'> {
   readonly live: LiveState;
+  /** Shows the outcome of an action. */
+  readonly setStatus: (message: string) => void;
   readonly onReload: () => void;
 }
 
 /** The buttons that act on all checked rows of the table: set a field, or remove the rows. */
-export function SelectionActions({ space, selection, live, onReload }: Props) {
+export function SelectionActions({ space, selection, live, setStatus, onReload }: Props) {
   const { rows } = selection;
   const [isDialogOpen, setIsDialogOpen] = useState(false);
-  const [status, setStatus] = useState('');
 
   // The first field is split off because the dialog takes a non-empty list.
   const [firstField, ...otherFields] = space.fields.filter((field) => field.can.update);
@@ -46,7 +47,6 @@ export function SelectionActions({ space, selection, live, onReload }: Props) {
           Remove {rows.length} selected
         </Button>
       )}
-      <span role="status">{status}</span>
       {isDialogOpen && canUpdate && (
         <SetFieldDialog
           space={space}

@@ -106,8 +106,8 @@ export function SetFieldDialog(props: Props) {
             {failure}
           </p>
         )}
-        {isPending && <PendingNotice live={live} action="Saving" />}
         <div class="buttons">
+          {isPending && <PendingNotice live={live} action="Saving" />}
           <button type="button" onClick={close}>
             {isPending ? 'Stop waiting' : 'Cancel'}
           </button>
