@@ -107,7 +107,8 @@ roles_cfg:
             default: { claim: sub }
           - { name: author_id, type: unsigned, references: users, inverse: followers }
 
-# The rest is what `employee-gateway init` writes, with its comments there. These passwords are for one machine.
+# The rest is as `employee-gateway init` writes it, but with fixed ports and passwords, and without its comments.
+# These passwords are for one machine.
 credentials:
   users:
     admin:

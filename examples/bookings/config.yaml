@@ -157,7 +157,8 @@ roles_cfg:
           - { name: name, type: string }
           - { name: content, type: varbinary, max: 65536 }
 
-# The rest is what `employee-gateway init` writes, with its comments there. These passwords are for one machine.
+# The rest is as `employee-gateway init` writes it, but with fixed ports and passwords, and without its comments.
+# These passwords are for one machine.
 credentials:
   users:
     admin:

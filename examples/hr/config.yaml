@@ -116,7 +116,8 @@ roles_cfg:
           - { name: old_values, type: map, is_nullable: true }
           - { name: new_values, type: map }
 
-# The rest is what `employee-gateway init` writes, with its comments there. These passwords are for one machine.
+# The rest is as `employee-gateway init` writes it, but with fixed ports and passwords, and without its comments.
+# These passwords are for one machine.
 credentials:
   users:
     admin:

@@ -26,7 +26,8 @@ interface ParserListeners {
 
 const overviewFooter = `
 Run employee-gateway help <command> for its options and an example.
-Settings are environment variables; only start and token also read .env.
+Settings are environment variables. start, token, types and schema also read
+.env. Commands that work on nodes or backups read it only while start runs.
 Without CLUSTER_CONFIG, config.yaml is in this folder or above, or an example.
 Documentation: ${packageRoot}docs`;
 

@@ -29,7 +29,7 @@ interface StartedRun {
 const maxEvents = 30;
 
 const resumedNotice =
-  'The connection was lost, and the subscription has resumed. Unless it selects `cursor`, events in between can be missing.';
+  'The connection was lost, and the subscription has resumed. A subscription to changes continues without a gap.';
 
 const runsBySessionId = new Map<string, StartedRun>();
 const disconnectedSessionIds = new Set<string>();

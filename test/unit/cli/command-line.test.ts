@@ -122,3 +122,15 @@ describe('mistakes', () => {
     expect(readReply('plan --password=hunter2', 'invalid')).not.toContain('hunter2');
   });
 });
+
+test('the overview names each command that always reads .env, and says when the others do', () => {
+  const help = readReply('--help').replaceAll('\n', ' ');
+  const [, readers = ''] = /variables\. (.*) also read \.env/.exec(help) ?? [];
+  const withProjectSettings = [...commandsByName].filter(
+    ([, command]) => command.projectSettings === 'always',
+  );
+  // These two load the file themselves.
+  const expected = ['start', 'token', ...withProjectSettings.map(([name]) => name)];
+  expect(readers.split(/, | and /)).toEqual(expected);
+  expect(help).toContain('only while start runs');
+});
