@@ -3,7 +3,7 @@ import { holdEachPhase, type RebuildPhase } from '../testkit/held-rebuild.js';
 import type { PrivateCluster } from '../testkit/private-cluster.js';
 import { waitFor } from '../testkit/wait-for.js';
 import type { Check } from './checks/check.js';
-import { compareRows } from './checks/compare-rows.js';
+import { compareRows } from './compare-rows.js';
 import type { RunContext } from './drill.js';
 import { spareField, type Target } from './open-cluster.js';
 

@@ -19,7 +19,7 @@ import { ArchiveTrial } from './archive/archive-trial.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './checks/action.js';
 import type { Check } from './checks/check.js';
-import { checkSameRows } from './checks/compare-rows.js';
+import { checkSameRows } from './compare-rows.js';
 import { LiveLists } from './clients/live-lists.js';
 import { startLiveQueries } from './clients/live-queries.js';
 import { ClockTrial, gatewayHost } from './clocks/clock-trial.js';

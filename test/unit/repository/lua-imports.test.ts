@@ -13,6 +13,7 @@ const order = [
   'container',
   'records/operator',
   'records',
+  'records/comparison',
   'records/schema',
   'records/rebuild',
   'records/sharding',

@@ -307,7 +307,9 @@ describe('the checks of the cluster', () => {
     expect(problemsOf(facts())).toEqual([]);
     expect(new Set(runChecks(all, facts()).map(({ item }) => item))).toEqual(
       new Set(
-        Object.keys(all).filter((item) => !(item in shardingChecks) && !['expiry', 'rebuild'].includes(item)),
+        Object.keys(all).filter(
+          (item) => !(item in shardingChecks) && !['expiry', 'rebuild', 'start-hook'].includes(item),
+        ),
       ),
     );
   });

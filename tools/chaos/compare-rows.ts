@@ -1,11 +1,11 @@
-import { gatherClusterFacts } from '../../../src/admin/checks/cluster-facts.js';
-import { type CheckFinding, runChecks } from '../../../src/admin/checks/findings.js';
-import { compareNodes } from '../../../src/admin/checks/rows/compare-nodes.js';
-import { rowChecks } from '../../../src/admin/checks/rows/row-checks.js';
-import { systemClock } from '../../../src/base/clock.js';
-import type { Configuration } from '../../../src/config/configuration.js';
-import type { Target } from '../open-cluster.js';
-import type { Check } from './check.js';
+import { gatherClusterFacts } from '../../src/admin/checks/cluster-facts.js';
+import { type CheckFinding, runChecks } from '../../src/admin/checks/findings.js';
+import { compareNodes } from '../../src/admin/checks/rows/compare-nodes.js';
+import { rowChecks } from '../../src/admin/checks/rows/row-checks.js';
+import { systemClock } from '../../src/base/clock.js';
+import type { Configuration } from '../../src/config/configuration.js';
+import type { Target } from './open-cluster.js';
+import type { Check } from './checks/check.js';
 
 /** Compares all rows of the nodes, as `check --rows` does. */
 export async function compareRows(configuration: Configuration): Promise<readonly CheckFinding[]> {
