@@ -1,9 +1,8 @@
-// @module-tag before-release: in the gate, the generated lives and chaos kill the leader in each phase of a rebuild.
+// @module-tag before-release: the gate has interruptions.test.ts.
 import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { WallClocks } from '../../../../tools/testkit/wall-clocks.js';
 import { needs } from '../../../support/needs.js';
-import { waitForLinks } from '../../../support/replication.js';
 import { patience } from '../project.js';
 import { books, rowCount, useRebuiltProject } from './rebuilt-project.js';
 
@@ -45,21 +44,7 @@ describe('a rebuild on one node', needs('Tarantool 3'), () => {
 });
 
 describe('a rebuild on three nodes', needs('Tarantool 3'), () => {
-  const { beginRelease, cluster, lua, plan, send } = useRebuiltProject({});
-
-  test('has the first write of the next leader, also on the killed leader', async () => {
-    const { complete } = await beginRelease(books({ title: { index: true } }));
-    const killed = await cluster().waitForLeader();
-    await cluster().kill(killed);
-    await send('mutation { updateBook(input: { id: 1, title: "After the kill" }) { bookmark } }');
-    await cluster().restart(killed);
-    await waitForLinks(cluster());
-    await complete();
-
-    const findTitle = `local index = box.space.books.index.title return index and index:count('After the kill') == 1`;
-    expect(await lua(findTitle)).toBe(true);
-    await waitFor('the killed leader has the index', () => cluster().evaluate(killed, findTitle), patience);
-  });
+  const { beginRelease, cluster, plan } = useRebuiltProject({});
 
   test('is repeated if its swap is rolled back', async () => {
     const { complete } = await beginRelease(books({ pages: { index: true } }));

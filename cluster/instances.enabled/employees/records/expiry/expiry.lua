@@ -3,6 +3,7 @@
 -- Each space has two scans (expiry/scans.lua), which take turns. The live scan follows the clock and never returns, so rows that
 -- cannot be removed do not delay it, however many they are. The full scan begins again and again with the earliest time. It finds all
 -- other due rows: those that were refused before, were written with a past time, have come with a bucket, or predate this leader.
+local binding = require('records.catalog.binding')
 local eligibility = require('records.expiry.eligibility')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
@@ -44,7 +45,8 @@ local function may_remove()
     return leadership.may_write() and not pause.is_on() and not readiness.problem() and ownership.requests() ~= nil
 end
 
--- Returns the spaces whose rows may be removed now, and a function that tells after a yield whether that still holds.
+-- Returns the spaces whose rows may be removed now, and a function that tells after a yield whether that still holds. It does not
+-- after a change of the schema, because a rebuild can have replaced the indexes of these spaces.
 ---@return table<string, ExpiringSpace>
 ---@return fun(): boolean
 local function list_active()
@@ -57,8 +59,10 @@ local function list_active()
 
     local hash = own_file.hash
     local term = leadership.term()
+    local schema_version = binding.schema_version()
     return active, function()
-        return own_file.hash == hash and leadership.term() == term and may_remove()
+        local is_unchanged = own_file.hash == hash and leadership.term() == term and binding.schema_version() == schema_version
+        return is_unchanged and may_remove()
     end
 end
 
@@ -98,7 +102,7 @@ local function sweep_space(expiring, is_allowed)
         progress.full_begins_at = 0
     end
 
-    if fiber.clock() < progress.full_begins_at then
+    if fiber.clock() < progress.full_begins_at or not is_allowed() then
         return has_more
     elseif scans.advance(progress.full, expiring, is_allowed) then
         return true
@@ -155,11 +159,13 @@ function expiry.remove_due()
     local deadline = fiber.clock() + STALL_SECONDS
     while true do
         -- A removal can free a row that the same scan has found in use, so only a scan without removals is the last.
+        local schema_version = binding.schema_version()
         local removed, postponed = scan_all()
+        local was_interrupted = binding.schema_version() ~= schema_version or is_leader_held_up()
         count = count + removed
         if removed > 0 then
             deadline = fiber.clock() + STALL_SECONDS
-        elseif postponed == 0 and not is_leader_held_up() then
+        elseif postponed == 0 and not was_interrupted then
             return count
         elseif fiber.clock() > deadline then
             error(('Expired rows could not be removed within %d s: see employee-gateway check'):format(STALL_SECONDS), 0)
