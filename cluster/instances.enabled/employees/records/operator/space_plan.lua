@@ -20,6 +20,7 @@ local space_plan = {}
 
 local FIELD_NOT_DECLARED = 'spaces.%s: %s is no longer declared, and keeps its values. '
     .. 'To rename it, add "renamed_from: %s" to the new field. To erase its values, add "removed: [%s]" to the space'
+local DUPLICATES_STAY = '%s. `check` fails until you correct them. Only then the leader builds the index %s%s'
 local NULLS_REPLACED = '%s gets its default in place of null in %s; to keep the nulls, declare is_nullable: true'
 
 -- The last argument of catalog.conflicts(). A plan ignores the conflicts that the release itself resolves, such as a changed type.
@@ -104,13 +105,6 @@ local function plan_new_fields(plan, space)
     end
 end
 
--- Plans the indexes that schema/space_schema.lua would build.
-local function plan_new_indexes(plan, space)
-    for _, index in ipairs(layout.list_missing_indexes(space)) do
-        add_step(plan, space, {text = 'build the index ' .. index.name, work = 'pause', index_numbers = index.numbers})
-    end
-end
-
 -- Plans the full-text indexes that schema/word_schema.lua would drop and build.
 local function plan_word_index(plan, space)
     local wanted_name = word_indexes.define(space)
@@ -131,6 +125,42 @@ end
 -- True if the field is already stored, with a type that fits its declaration.
 local function is_stored(field)
     return field.entry ~= nil and not field.is_incompatible
+end
+
+-- Returns a message that names rows with equal values in a unique key, or nil. With the sort index, the leader finds the same rows.
+local function find_duplicates(space, fields)
+    local sorted = layout.find_index(box.space[space.name], layout.sort_index(space, fields))
+    if sorted ~= nil then
+        return contradictions.in_unique(space, fields, sorted)
+    end
+    return contradictions.in_unique_by_scan(space, fields)
+end
+
+-- Warns of duplicates in the new unique keys. They can stay, but prevent the unique index. Returns the set of the names of such indexes.
+local function warn_of_duplicates(plan, space)
+    local box_space = box.space[space.name]
+    local is_prevented = {}
+    for _, fields in ipairs(space.unique) do
+        local index = layout.unique_index(fields)
+        local is_new = fun.all(is_stored, fields) and layout.find_index(box_space, index) == nil
+        local duplicates = is_new and find_duplicates(space, fields)
+        if duplicates then
+            local consequence = orders.is_large_here(box_space) and ', which takes a rebuild of its own' or ''
+            add_problem(plan.warnings, space, fields[1].number, DUPLICATES_STAY:format(duplicates, index.name, consequence))
+            is_prevented[index.name] = true
+        end
+    end
+    return is_prevented
+end
+
+-- Plans the indexes that schema/space_schema.lua would build.
+local function plan_new_indexes(plan, space)
+    local is_prevented = warn_of_duplicates(plan, space)
+    for _, index in ipairs(layout.list_missing_indexes(space)) do
+        if not is_prevented[index.name] then
+            add_step(plan, space, {text = 'build the index ' .. index.name, work = 'pause', index_numbers = index.numbers})
+        end
+    end
 end
 
 -- True if the field is an enum that forbids a value which the running declaration allows.
@@ -169,24 +199,13 @@ local function warn_of_replaced_nulls(plan, space, field, running_field)
     add_problem(plan.warnings, space, field.number, row_names and NULLS_REPLACED:format(field.name, row_names))
 end
 
--- Checks the stored rows against all new constraints. Duplicates in a new unique key can stay, so they are only a warning.
+-- Checks the stored rows against the new constraints of single fields.
 local function plan_constraints(plan, space)
-    local box_space = box.space[space.name]
     local running = find_running_space(space)
     for _, field in ipairs(space.listed) do
         if is_stored(field) then
             plan_field_constraints(plan, space, field, running.fields[field.number])
             warn_of_replaced_nulls(plan, space, field, running.fields[field.number])
-        end
-    end
-
-    for _, fields in ipairs(space.unique) do
-        if fun.all(is_stored, fields) and layout.find_index(box_space, layout.unique_index(fields)) == nil then
-            local message = contradictions.in_unique_by_scan(space, fields)
-            if message ~= nil and orders.is_large_here(box_space) then
-                message = message .. '. Correct them first: `check` fails while they stay, and a later correction causes a second rebuild'
-            end
-            add_problem(plan.warnings, space, fields[1].number, message)
         end
     end
 end
