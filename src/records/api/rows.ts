@@ -58,7 +58,7 @@ extend type Query {
         {
           requires: listPermissionsToSelect(field),
           usesFields: [field],
-          ...guardWithReadRule(space, field, createFieldResolver(field)),
+          ...guardWithReadRule(space, field, createFieldResolver(space, field)),
           ...buildFieldDeprecation(field),
         },
       ]),
@@ -106,11 +106,37 @@ export function guardWithReadRule(space: Space, field: SpaceField, resolve: RowR
 }
 
 /**
+ * Returns the error for a row without a value in a required field, or null for any other row. Nodes that start with a file that
+ * requires the field cannot change such rows.
+ */
+function findMissingValue(row: Row, space: Space, field: SpaceField): InvalidStoredValueError | null {
+  if (Row.readOrDefault(row, field) !== null) return null;
+  // Custom code can return a row without a key.
+  if (space.key.some((part) => Row.raw(row, part) === null)) return null;
+  const remedy = 'set it there, or declare is_nullable: true or a default';
+  const problem = `is missing in the row ${row.id} of ${space.name}, but the field is required: ${remedy}`;
+  return new InvalidStoredValueError(field, problem);
+}
+
+/** True if the schema promises a value in each row. */
+function isAlwaysSent(field: SpaceField): boolean {
+  const canBeWithheld = field.readRule !== null || field.permission !== null;
+  return !canBeWithheld && printNonNullMarker(field) !== '';
+}
+
+/**
  * Returns the resolver of a stored field. If the value needs no conversion, the resolver also has the property `read`:
  * a fast path that the executor calls with only the row, and that returns errors instead of throwing them.
  */
-function createFieldResolver(field: SpaceField): (row: Row) => unknown {
-  if (!isSentAsStored(field)) return (row) => readOutputValue(row, field);
+function createFieldResolver(space: Space, field: SpaceField): (row: Row) => unknown {
+  const needsValue = isAlwaysSent(field) && !field.defaultsToNow;
+  if (!isSentAsStored(field)) {
+    return (row) => {
+      const isMissing = needsValue && Row.raw(row, field) === null;
+      const error = isMissing ? findMissingValue(row, space, field) : null;
+      return error ?? readOutputValue(row, field);
+    };
+  }
   // A row that is older than a field has no value for it, and gets the field's default. `default: now` is no constant, so such a
   // row lacks a value until the leader fills it in. In that case, `readOutputValue` throws the error "has no time yet".
   if (field.defaultsToNow) return (row) => Row.read(row, field) ?? readOutputValue(row, field);
@@ -118,6 +144,7 @@ function createFieldResolver(field: SpaceField): (row: Row) => unknown {
   const readStored = Row.readerOf(field);
   const read = (row: Row): unknown => {
     const value = readStored(row);
+    if (value === null && needsValue) return findMissingValue(row, space, field);
     // A row from the history can predate a change of the field's type. The database then sends `{}` or `{ former }`.
     const hasWrongType =
       typeof value === 'object' && value !== null && ('former' in value || isDeepStrictEqual(value, {}));
