@@ -41,7 +41,7 @@ export interface NodeStepsOptions {
 /** The outcome of one call. A step that is not done was interrupted, and can be repeated. */
 type Attempt<Result> =
   | { readonly isDone: true; readonly result: Result }
-  | { readonly isDone: false; readonly reasons: readonly string[] };
+  | { readonly isDone: false; readonly reasons: readonly string[]; readonly waitsForIndex?: boolean };
 
 type Shard = ObservedShards['all'][number];
 
@@ -147,6 +147,7 @@ export class NodeSteps {
     const wait = { text: `a leader of ${shard.name}`, timeoutMs: this.#timeoutMs };
     const triedTerms = new Set<number>();
     let lastReasons: readonly string[] = ['it does not accept writes'];
+    let waitsForIndex = false;
 
     for (;;) {
       const { leader, term } = shard.replicaSet.view;
@@ -155,6 +156,7 @@ export class NodeSteps {
         if (attempt.isDone) return { node: leader, result: attempt.result, isRepeated: triedTerms.size > 0 };
 
         lastReasons = attempt.reasons;
+        waitsForIndex = attempt.waitsForIndex === true;
         // The timeout restarts at the first failure of each new leader.
         const isNewLeader = !triedTerms.has(term);
         if (isNewLeader && triedTerms.size < maxTimeoutRestarts) waits.reset();
@@ -162,6 +164,8 @@ export class NodeSteps {
       }
 
       const timedOut = waits.update([wait], performance.now());
+      if (timedOut.length > 0 && waitsForIndex)
+        throw new OperatorError('Repeat this command when the index is built', lastReasons);
       if (timedOut.length > 0) throw createNoLeaderError(shard, lastReasons);
       await this.pause();
     }
@@ -235,6 +239,8 @@ export class NodeSteps {
       return { isDone: true, result: call.parseOutput(node, output) };
     } catch (error) {
       this.signal.throwIfAborted();
+      if (error instanceof StepRefusedError && error.code === 'CONSTRAINT_PENDING')
+        return { isDone: false, reasons: error.problems, waitsForIndex: true };
       if (error instanceof OperatorError && canRepeatAfter(error))
         return { isDone: false, reasons: error.problems };
       if (error instanceof StepRefusedError) throw error;

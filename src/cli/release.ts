@@ -90,9 +90,20 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
       );
       return exitCodes.failure;
     }
-    terminal.say(terminal.paint('green', `Released ${hash}`));
+    const reservation = describeReservation(plan, outcome);
+    if (reservation === null) terminal.say(terminal.paint('green', `Released ${hash}`));
+    else terminal.say(terminal.paint('yellow', `Released ${hash}, but ${reservation}`));
     return exitCodes.success;
   });
+}
+
+/** Says what of a complete release is not as config.yaml declares it. Null if everything is. */
+function describeReservation({ warnings }: ReleasePlan, { problems }: ReleaseOutcome): string | null {
+  if (problems.length > 0)
+    return 'the spaces do not match the file: employee-gateway check fails until the problems above are solved';
+  // Only a plan tests the stored rows against checks, limits and patterns. A warning has no kind, so it is recognized by its words.
+  const hasViolations = warnings.some((warning) => warning.includes(' is violated by '));
+  return hasViolations ? 'stored rows violate a constraint: see the warnings of the plan' : null;
 }
 
 /** Returns a line for each node, older declaration and step that keeps the release from being complete. */

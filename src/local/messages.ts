@@ -6,6 +6,7 @@ import type { ErrorLine } from '../observability/log.js';
 import type { LeadershipEvent, ReplicaSetView } from '../replicaset/view.js';
 import { describeSicknessReason } from '../tarantool/health-text.js';
 import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
+import { needsRelease, stoppedBuildAdvice } from '../tarantool/rebuild-progress.js';
 import { type Paint, alignColumns } from '../base/terminal.js';
 import type { ExitedNode } from './local-nodes.js';
 import type { NodeExit } from './node-process.js';
@@ -130,10 +131,13 @@ export function describeDeclarationProblems(
   configPath: string,
 ): string {
   if (problems.length === 0) return `The spaces in ${configPath} have no problems any more`;
+  const hasStoppedBuild = problems.some(({ message }) => needsRelease(message));
   return [
     `The spaces in ${configPath} have problems. Everything else works.`,
     ...problems.map((problem) => `  - ${describeDeclarationProblem(problem)}`),
-    'Change the declaration, or correct any rows that are named: the leader then continues by itself',
+    hasStoppedBuild
+      ? `Change the declaration, or ${stoppedBuildAdvice}`
+      : 'Change the declaration, or correct any rows that are named: the leader then continues by itself',
   ].join('\n');
 }
 

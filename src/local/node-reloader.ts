@@ -37,7 +37,7 @@ const timeouts = {
 };
 
 const unfinishedStartWarning =
-  'The nodes are still applying config.yaml. Until that is done, a new unique key can get duplicates, and a new index is not used';
+  'The nodes are still applying config.yaml. Until that is done, a new index is not used, and writes that could break a new unique key or reference wait';
 
 /** Reloads the gateway. The function must call `reloadNodes`, and switch to the new configuration only after that call has resolved. */
 type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;

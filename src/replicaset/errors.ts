@@ -18,10 +18,10 @@ export class ClusterUnavailableError extends Error {
   readonly term: number;
   readonly lastLeader: string | null;
   readonly waitedMs: number;
-  /** True if there was a leader when the deadline ended the request. */
+  /** True if there was a leader when the deadline ended the request, and that leader has given no reason for the wait. */
   readonly hasExpiredWithLeader: boolean;
 
-  /** `summary` is shown to clients, so it must reveal nothing but node names and numbers. */
+  /** `summary` is shown to clients, so it must reveal nothing but numbers, and names of nodes, spaces and fields. */
   constructor(options: {
     summary: string;
     term: number;

@@ -36,6 +36,8 @@ export interface RoutedRequest {
   /** `admitted` once the request was sent or queued. A full queue refuses only `new` requests. */
   admission: QueuedRequest['admission'];
   lastFailure: NodeError | null;
+  /** Why a write has last had to wait for an index. It outlasts a later failure, such as that of an attempt that came too late. */
+  pendingReason: string | null;
   /** The number of consecutive failures with the code of `lastFailure`. */
   failuresInRow: number;
   /** The revision that the view had at the first of these consecutive failures. Tells which status polls have ended since. */
@@ -74,6 +76,7 @@ export function createRequest(
     attempts: 0,
     admission: 'new',
     lastFailure: null,
+    pendingReason: null,
     failuresInRow: 0,
     firstFailureRevision: 0,
     failedAttempts: noFailedAttempts,
@@ -96,6 +99,7 @@ export function recordFailedAttempt(
     request.firstFailureRevision = revision;
   }
   request.lastFailure = error;
+  if (error.code === 'CONSTRAINT_PENDING') request.pendingReason = error.message;
   if (request.kind === 'read') return;
 
   const { node, code, outcome, message } = error;
@@ -188,13 +192,14 @@ export const createStoppingFailure = (request: RoutedRequest): RequestFailure =>
 
 /** Explains why a request has reached its deadline. */
 export function describeTimeout(
-  { startedAt, deadlineAt }: RoutedRequest,
+  { startedAt, deadlineAt, pendingReason }: RoutedRequest,
   { state, leader }: ReplicaSetView,
 ): string {
   // The mutations of one GraphQL operation share a deadline, and earlier mutations can use up all the time.
   if (startedAt >= deadlineAt) return 'The deadline of the operation had already passed';
 
   const timeout = `${Math.round(deadlineAt - startedAt)} ms`;
+  if (leader !== null && pendingReason !== null) return `${pendingReason}. The write has waited ${timeout}`;
   if (leader !== null) return `No reply within ${timeout}`;
   if (state === 'no-quorum') return `No leader within ${timeout}: no majority of the nodes responds`;
   if (state === 'split') return `No leader within ${timeout}: two nodes claim to lead`;
@@ -204,7 +209,7 @@ export function describeTimeout(
 /** Creates the error for a request that no node has served. `now` is monotonic. */
 export function createUnavailableError(
   summary: string,
-  { startedAt, lastFailure }: RoutedRequest,
+  { startedAt, lastFailure, pendingReason }: RoutedRequest,
   { view, now, hasExpired }: { view: ReplicaSetView; now: number; hasExpired: boolean },
 ): ClusterUnavailableError {
   // Beside a leader, the disk of a follower is rarely the cause.
@@ -214,7 +219,7 @@ export function createUnavailableError(
     term: view.term,
     lastLeader: view.leader ?? view.previousLeader,
     waitedMs: Math.round(now - startedAt),
-    hasExpiredWithLeader: hasExpired && view.leader !== null,
+    hasExpiredWithLeader: hasExpired && view.leader !== null && pendingReason === null,
     cause: lastFailure ?? undefined,
   });
 }

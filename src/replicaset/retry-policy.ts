@@ -19,17 +19,21 @@ interface Failure {
  * | decision | meaning |
  * | --- | --- |
  * | `retry` | after the backoff, choose a node again and repeat the call; if no node is available, wait in the queue |
+ * | `last attempt` | wait for the deadline without a further call |
  * | `expired` | the deadline has passed |
  * | `refused` | the node has no capacity, and will not have any soon |
  * | `defect` | retries have not helped: the caller gets the error of the node |
  */
 export type RetryDecision =
   | { readonly kind: 'retry'; readonly backoffMs: number }
+  | { readonly kind: 'last attempt' }
   | { readonly kind: 'expired' }
   | { readonly kind: 'refused' }
   | { readonly kind: 'defect' };
 
 const maxBackoffMs = 50;
+/** An index can take minutes, and thousands of writes can wait for it. Their calls must leave the leader time to build it. */
+const maxSlowBackoffMs = 250;
 /**
  * The limit for the rule `retry a few times`. It is more than 1, because a node that is stopping can report odd errors for some
  * milliseconds. Earlier failures with other codes, as in a failover, do not count.
@@ -43,6 +47,7 @@ const retryRules = {
   NOT_CONNECTED: 'retry',
   TRY_AGAIN: 'retry',
   QUORUM_UNCONFIRMED: 'retry',
+  CONSTRAINT_PENDING: 'retry slowly',
   // A follower lacks a write that the read must see. The next attempt goes to the leader, which knows whether that write exists.
   BEHIND: 'retry',
   // A new node opens its port before it has users and passwords.
@@ -74,10 +79,18 @@ export function decideRetry({ code, attempt, inRow, timeLeftMs, wasSetUp = false
   if (rule === 'retry until set up' && hasFailedAgainAfterStartup) return { kind: 'defect' };
   if (rule === 'expire' || timeLeftMs <= 0) return { kind: 'expired' };
   if (rule === 'refuse') return { kind: 'refused' };
-  return { kind: 'retry', backoffMs: computeBackoffMs(attempt) };
+  if (rule === 'retry slowly') return decideSlowRetry(attempt, timeLeftMs);
+  return { kind: 'retry', backoffMs: computeBackoffMs(attempt, maxBackoffMs) };
+}
+
+/** A write that is in flight at its deadline has an unknown outcome. So a call is made only if twice the backoff is left for its reply. */
+function decideSlowRetry(attempt: number, timeLeftMs: number): RetryDecision {
+  const backoffMs = computeBackoffMs(attempt, maxSlowBackoffMs);
+  const replyTimeMs = timeLeftMs - backoffMs;
+  return replyTimeMs < 2 * backoffMs ? { kind: 'last attempt' } : { kind: 'retry', backoffMs };
 }
 
 /** Returns 0 before the first retry, since another node may lead already; then 1, 2, 4 ms and so on. */
-function computeBackoffMs(attempt: number): number {
-  return attempt === 1 ? 0 : Math.min(maxBackoffMs, 2 ** (attempt - 2));
+function computeBackoffMs(attempt: number, maxMs: number): number {
+  return attempt === 1 ? 0 : Math.min(maxMs, 2 ** (attempt - 2));
 }

@@ -369,7 +369,8 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     if (error.code === 'READ_ONLY') {
       tracker.observe({ kind: 'refused', node: error.node, asOf: viewRevision, reason: error.message });
     }
-    probe(error.node);
+    // A pending constraint says nothing about the state of the node.
+    if (error.code !== 'CONSTRAINT_PENDING') probe(error.node);
   }
 
   /** Resolves when the request must be retried; else throws a RequestFailure. */
@@ -381,6 +382,9 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
       case 'retry':
         if (decision.backoffMs > 0) await sleep(Math.min(decision.backoffMs, timeLeftMs));
         return;
+      case 'last attempt':
+        await sleep(timeLeftMs);
+        throw this.#createExpiredFailure(request);
       case 'expired':
         throw this.#createExpiredFailure(request);
       case 'refused':

@@ -24,6 +24,8 @@ const nodeErrorCodes = [
   'READ_ONLY',
   /** A temporary problem of the node, such as a conflict or a full queue. */
   'TRY_AGAIN',
+  /** The write could break a unique key or a reference whose index is not built yet. The message is meant for clients. */
+  'CONSTRAINT_PENDING',
   /** The node has no memory for the write. */
   'OUT_OF_MEMORY',
   /** The write reached the node after its deadline. */

@@ -30,6 +30,8 @@ export interface NodeDiagnosis {
   readonly expiry?: readonly ExpiryReport[] | undefined;
   /** Only a leader reports it, while it rebuilds a space. */
   readonly rebuild?: RebuildProgress | undefined;
+  /** The constraints whose indexes are not built. Only a leader reports them, from version 0.9 on. */
+  readonly pendingConstraints?: readonly PendingConstraint[] | undefined;
   /** Tarantool's `election_fencing_mode`; null if the node does not report it. */
   readonly fencing: string | null;
   /** The number of nodes that confirm a write; null if this version of Tarantool does not report it. */
@@ -50,6 +52,14 @@ export interface ClockReport {
   readonly isInDoubt: boolean;
   /** Both in seconds. */
   readonly lastStep?: { readonly seconds: number; readonly age: number } | undefined;
+}
+
+/** A unique key or a reference that cannot be checked yet. Writes that could break it wait. */
+export interface PendingConstraint {
+  /** Such as `the unique key code of books`. */
+  readonly name: string;
+  /** True if the leader has given up the index until the next release. */
+  readonly hasStopped: boolean;
 }
 
 /** What keeps the expired rows of one space from being removed. */
@@ -89,6 +99,10 @@ const expirySchema = z.object({
   refused: refusedRowsSchema.optional(),
 });
 
+const pendingConstraintSchema = z
+  .object({ name: z.string(), has_stopped: z.boolean() })
+  .transform(({ name, has_stopped }) => ({ name, hasStopped: has_stopped }));
+
 const clockSchema = z
   .object({
     correction: z.number(),
@@ -118,6 +132,7 @@ const diagnosisSchema = z
     sharding_conflict: shortString.optional(),
     expiry: z.array(expirySchema).optional(),
     rebuild: rebuildProgressSchema.optional(),
+    pending_constraints: z.array(pendingConstraintSchema).optional(),
     fencing: orNull(shortString),
     quorum: orNull(nonNegative),
     replication_timeout: nonNegative,
@@ -130,6 +145,7 @@ const diagnosisSchema = z
       time,
       public_rights,
       sharding_conflict,
+      pending_constraints,
       replication_timeout,
       election_timeout,
       net_msg_max,
@@ -139,6 +155,7 @@ const diagnosisSchema = z
       ...otherFields,
       publicRights: public_rights,
       shardingConflict: sharding_conflict,
+      pendingConstraints: pending_constraints,
       wallTimeMs: time * 1000,
       replicationTimeoutSeconds: replication_timeout,
       electionTimeoutSeconds: election_timeout,

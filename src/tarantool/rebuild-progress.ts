@@ -18,3 +18,8 @@ export function describeRebuild({ space, copied_rows, rows, seconds_left }: Rebu
   if (seconds_left === undefined || seconds_left === 0) return text;
   return `${text}, about ${formatDuration(Math.ceil(seconds_left))} left`;
 }
+
+/** True for a problem of the schema that the leader has given up until the next release: records/rebuild/failures.lua. */
+export const needsRelease = (problem: string): boolean => problem.endsWith('The next release tries again');
+
+export const stoppedBuildAdvice = 'remove the cause, and run employee-gateway release';

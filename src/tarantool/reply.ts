@@ -51,6 +51,9 @@ function createReportedError(
 ): NodeError {
   const { code, message } = value;
   const text = typeof message === 'string' ? message.slice(0, maxTextLength) : 'No message';
+  // The code in such a reply is TRY_AGAIN, which older gateways know.
+  if (value['pending_constraint'] !== undefined)
+    return new NodeError('CONSTRAINT_PENDING', { ...options, message: text });
   return isNodeErrorCode(code)
     ? new NodeError(code, { ...options, message: text })
     : new NodeError('NODE_FAILURE', { ...options, message: `${text} (code ${describeValue(code)})` });

@@ -2,6 +2,7 @@ import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { NodeError } from '../../tarantool/errors.js';
 import type { NodeDiagnosis, PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
+import { needsRelease, stoppedBuildAdvice } from '../../tarantool/rebuild-progress.js';
 import { clockCheck } from './clock-check.js';
 import {
   type ClusterFacts,
@@ -133,7 +134,9 @@ function checkSchema(facts: ClusterFacts): readonly CheckVerdict[] {
 
   const fix =
     'correct the rows, and the leader continues by itself; or change the declaration in config.yaml (docs/spaces.md)';
-  return [...problems].toSorted().map((problem) => error(problem, fix));
+  return [...problems]
+    .toSorted()
+    .map((problem) => error(problem, needsRelease(problem) ? stoppedBuildAdvice : fix));
 }
 
 /** Compares the schema version of the stored data with the version that the code on the nodes expects. */

@@ -2,8 +2,9 @@ import { formatMebibytes } from '../../base/quantities.js';
 import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { listOtherDeclarations } from '../../observability/other-declarations.js';
+import type { PendingConstraint } from '../../tarantool/node-diagnosis.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
-import { describeRebuild } from '../../tarantool/rebuild-progress.js';
+import { describeRebuild, stoppedBuildAdvice } from '../../tarantool/rebuild-progress.js';
 import { archiveCheck } from './archive-check.js';
 import { type ClusterFacts, listDiagnosedNodes, listReachableNodes } from './cluster-facts.js';
 import { expiryCheck } from './expiry-checks.js';
@@ -35,7 +36,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   archive: archiveCheck,
   expiry: expiryCheck,
   rebuild: {
-    rule: 'While a space is rebuilt, the gateways keep the former declaration. Shows the progress.',
+    rule: 'No write waits for the index of a new unique key or reference. Shows the progress of a rebuild.',
     run: checkRebuilds,
   },
   disk: {
@@ -80,15 +81,24 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
 function checkRebuilds(facts: ClusterFacts): readonly CheckVerdict[] {
   const declarations = listReachableNodes(facts).flatMap(({ status }) => status.declaration ?? []);
   const doGatewaysWait = listOtherDeclarations(declarations).length > 0;
-  return listDiagnosedNodes(facts).flatMap(({ name, diagnosis }) => {
-    if (!diagnosis.rebuild) return [];
-    const text = `${name} is ${describeRebuild(diagnosis.rebuild)}`;
-    if (doGatewaysWait) return ok(text);
+  return listDiagnosedNodes(facts).flatMap(({ name, diagnosis: { rebuild, pendingConstraints } }) => {
+    const warnings = doGatewaysWait ? [] : (pendingConstraints ?? []).map(warnOfWaitingWrites);
+    if (!rebuild) return warnings;
+
+    const text = `${name} is ${describeRebuild(rebuild)}`;
+    const holdsBackWrites = pendingConstraints !== undefined;
+    if (doGatewaysWait || holdsBackWrites) return [ok(text), ...warnings];
     return warning(
-      `${text}; until then, a new unique key can get duplicates`,
-      'if there is such a key, admit clients only after employee-gateway release has ended',
+      `${text}; until then, its older version lets writes break a new unique key or reference`,
+      'if there is such a constraint, admit clients only after employee-gateway release has ended',
     );
   });
+}
+
+function warnOfWaitingWrites({ name, hasStopped }: PendingConstraint): CheckVerdict {
+  const text = `writes that could break ${name} wait, and fail at their deadline`;
+  if (hasStopped) return warning(`${text}: the build of its index has stopped`, stoppedBuildAdvice);
+  return warning(`${text}: its index is not built yet`, 'employee-gateway release waits for the index');
 }
 
 /** Judges the mode of the write-ahead log: `fsync`, `write`, `none`, or `unknown` for nodes too old to report it. */

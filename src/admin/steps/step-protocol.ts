@@ -21,6 +21,8 @@ export const stepRefusalCodes = [
   'RELOADING',
   // A failover, a conflict or an unconfirmed commit has ended the step.
   'INTERRUPTED',
+  // The step could break a constraint whose index is not built yet.
+  'CONSTRAINT_PENDING',
   // Any other failure. Only this code ends the command.
   'FAILED',
 ] as const;

@@ -192,7 +192,8 @@ export const errorCodeGroups = {
   },
   cluster: {
     CLUSTER_UNAVAILABLE: {
-      cause: 'The leader or the requested node was not available in time, or the gateway is stopping.',
+      cause:
+        'The leader or the requested node was not available in time, the gateway is stopping, or the write needs [an index that is not built yet](releases.md#constraints-that-wait-for-their-index).',
       remedy: 'Retry. If the error persists, check `topology`.',
       retryable: true,
     },

@@ -35,8 +35,10 @@ test(
       config.addIn([...spacesPath, 'books', 'fields'], optionalText('rack'));
     });
     const secondRun = place.start();
-    await secondRun.waitForOutput(/can get duplicates.*\nPreparing the nodes: rebuilding books: 50 %/);
-    await place.run(['check']).waitForOutput(/warning +rebuild .* 50 %.*can get duplicates/);
+    await secondRun.waitForOutput(
+      /unique key or reference wait\nPreparing the nodes: rebuilding books: 50 %/,
+    );
+    await place.run(['check']).waitForOutput(/ok +rebuild .* 50 %/);
     await place.run(['wait']).waitForOutput(/is still changing its spaces/);
     const release = place.run(['release']);
     await release.waitForOutput(/Preparing the nodes \.\.\. \d+ s, rebuilding books: 50 %/);

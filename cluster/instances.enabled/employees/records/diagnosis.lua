@@ -4,6 +4,7 @@ local clock = require('clock')
 local expiry = require('records.expiry.expiry')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
+local pending_reasons = require('records.rebuild.pending_reasons')
 local problems = require('records.declaration.problems')
 local public_role = require('records.schema.public_role')
 local rebuild_progress = require('records.rebuild.progress')
@@ -68,6 +69,7 @@ local function diagnosis()
         sharding_conflict = shard.conflict(),
         expiry = expiry.report(),
         rebuild = rebuild_progress.report(),
+        pending_constraints = pending_reasons.report(),
         fencing = leadership.fencing(),
         quorum = box.info.synchro and box.info.synchro.quorum,
         replication_timeout = box.cfg.replication_timeout,

@@ -22,6 +22,7 @@ local log = require('log')
 local older_leaders = require('records.compat.older_leaders')
 local outcomes = require('records.storage.outcomes')
 local own_file = require('records.releases.own_file')
+local pending_reasons = require('records.rebuild.pending_reasons')
 local problems = require('records.declaration.problems')
 local process = require('replicaset.process')
 local read_changes = require('records.read.changes')
@@ -78,7 +79,7 @@ local function write_or_serve_queue(request, ...)
     elseif failed_keys.is_request(request) then
         return failed_keys.serve(request)
     end
-    return write.write(request, ...)
+    return pending_reasons.complete(write.write(request, ...))
 end
 
 -- The questions of a sick leader have no function of their own, because an existing config.yaml would not grant it.

@@ -12,6 +12,7 @@ const table = {
   NOT_READY: 'retry',
   READ_ONLY: 'retry',
   TRY_AGAIN: 'retry',
+  CONSTRAINT_PENDING: 'retry',
   OUT_OF_MEMORY: 'refused',
   DEADLINE_PASSED: 'retry',
   QUORUM_UNCONFIRMED: 'retry',
@@ -41,6 +42,12 @@ describe('after a failed call', () => {
       return decision.kind === 'retry' ? decision.backoffMs : null;
     });
     expect(backoffs).toEqual([0, 1, 2, 4, 8, 16, 32, 50, 50, 50]);
+  });
+
+  it('a write that waits for an index is repeated more slowly, and is not in flight at its deadline', () => {
+    const failure = { code: 'CONSTRAINT_PENDING', attempt: 20, inRow: 20 } as const;
+    expect(decideRetry({ ...failure, timeLeftMs: 750 })).toEqual({ kind: 'retry', backoffMs: 250 });
+    expect(decideRetry({ ...failure, timeLeftMs: 749 })).toEqual({ kind: 'last attempt' });
   });
 
   it.each(['BAD_REPLY', 'NODE_FAILURE', 'UNSUPPORTED'] as const)(

@@ -331,6 +331,19 @@ describe('a request for the leader', () => {
     expect(ending.reply).toBe(done);
   });
 
+  it('names the pending constraint at its deadline, also if its last attempt came too late', async () => {
+    await cluster.start(...aLeads);
+    failing('a', 'CONSTRAINT_PENDING');
+    const ending = write({ forMs: 5_000 });
+    await pass(4_000);
+    failing('a', 'DEADLINE_PASSED');
+    await pass(1_100);
+    expect(ending.error).toMatchObject({
+      name: 'ClusterUnavailableError',
+      message: expect.stringContaining('The write has waited 5000 ms'),
+    });
+  });
+
   it('fails at once if the node is out of memory, unless an earlier attempt may have been applied', async () => {
     await cluster.start(...aLeads);
     const calledAt = failing('a', 'OUT_OF_MEMORY');

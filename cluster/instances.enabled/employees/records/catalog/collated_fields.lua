@@ -42,6 +42,18 @@ function collated_fields.as_stored(declared)
     end)
 end
 
+-- Takes some fields of a result of as_stored(). Returns copies with their declared collations, or nil if each field has its collation.
+function collated_fields.with_awaited_collations(fields)
+    local copies = {}
+    local is_any_awaited = false
+    for i, field in ipairs(fields) do
+        copies[i] = table.copy(field)
+        collated_fields.set_collation(copies[i], field.origin.collation)
+        is_any_awaited = is_any_awaited or (field.collation == nil and field.origin.collation ~= nil)
+    end
+    return is_any_awaited and copies or nil
+end
+
 -- What this node stores as the leader. It does not undo the change of another leader, whose declaration is newer: during
 -- a release, the order would change with each election.
 function collated_fields.as_wanted(declared)

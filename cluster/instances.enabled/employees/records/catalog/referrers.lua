@@ -2,6 +2,8 @@
 -- keys. The removal of a row uses them to find the dependent rows, and to apply the declared `on_remove` action, such as a cascade.
 local buckets = require('records.catalog.buckets')
 local indexes = require('records.catalog.indexes')
+local ownership = require('records.catalog.ownership')
+local pending_constraints = require('records.catalog.pending_constraints')
 local problems = require('records.declaration.problems')
 
 local referrers = {}
@@ -80,6 +82,28 @@ local function choose_actions(declared)
     return actions, action_problems
 end
 
+-- Returns the referrer for the field at a position of a Tarantool space. `entry` has the name and the nullability of the field.
+---@return Referrer
+local function new_referrer(stored_space, number, entry, target)
+    local key = target.key[1]
+    local field = {name = entry.name, number = number, type = key.type, type_name = key.type_name, is_nullable = entry.is_nullable}
+    return {space = stored_space, field = field, handle = indexes.beginning_with(stored_space, {field})}
+end
+
+-- Completes a referrer, and adds it to the `referrers` of its target.
+---@param referrer Referrer
+local function register(referrer, target, served, actions)
+    local space = served[referrer.space.name]
+    local number = referrer.field.number
+    referrer.served = space
+    -- While a field changes its target, it refers to two spaces. Its `on_remove` is only about the declared one.
+    if space ~= nil and space.fields[number].references == target.name then
+        referrer.on_remove = actions[space.name][number]
+    end
+    table.insert(target.referrers, referrer)
+    target.has_dependents = target.has_dependents or referrer.on_remove ~= nil
+end
+
 -- Adds each referring field of a Tarantool space to the `referrers` of its target.
 local function register_references(stored_space, format, served, actions)
     local space = served[stored_space.name]
@@ -90,23 +114,43 @@ local function register_references(stored_space, format, served, actions)
     for number, entry in ipairs(entries) do
         local target = served[entry.references]
         if target ~= nil then
-            local key = target.key[1]
-            local field = {name = entry.name, number = number, type = key.type, type_name = key.type_name, is_nullable = entry.is_nullable}
-            local on_remove = space and actions[stored_space.name][number]
-            table.insert(target.referrers, {
-                space = stored_space,
-                field = field,
-                handle = indexes.beginning_with(stored_space, {field}),
-                served = space,
-                on_remove = on_remove,
-            })
-            target.has_dependents = target.has_dependents or on_remove ~= nil
+            register(new_referrer(stored_space, number, entry, target), target, served, actions)
         end
     end
 end
 
--- Fills `referrers` and `has_dependents` of the served spaces. Both arguments are {stored name -> space}. Returns a problem for
--- each `on_remove` that cannot be applied.
+-- Adds a declared reference that the format does not have yet: as a referrer if an index finds all of its rows, else as pending.
+---@param space BoundSpace
+---@param field BoundField
+local function register_new_reference(space, field, served, actions)
+    local target = served[field.references]
+    local referrer = field.entry and new_referrer(box.space[space.name], field.number, field.entry, target)
+    -- The leader stores the default in older rows just before it records the reference.
+    local is_default_unindexed = field.default ~= nil and (field.entry == nil or field.entry.references == nil)
+    if referrer ~= nil and referrer.handle ~= nil and not is_default_unindexed then
+        register(referrer, target, served, actions)
+    elseif field.entry ~= nil or (is_default_unindexed and served[space.name] ~= nil) then
+        table.insert(target.pending_referrers, pending_constraints.new_reference(space, field))
+    end
+end
+
+-- The leader records a reference in the format only after it has built the index, which can take a rebuild.
+---@param space BoundSpace
+local function register_new_references(space, served, actions)
+    if box.space[space.name] == nil or ownership.is_existing(space) then
+        return
+    end
+    for _, field in ipairs(space.fields) do
+        local is_declared = served[field.references] ~= nil and not field.is_hidden and not field.is_incompatible
+        local is_recorded = field.entry ~= nil and field.entry.references == field.references
+        if is_declared and not is_recorded then
+            register_new_reference(space, field, served, actions)
+        end
+    end
+end
+
+-- Fills `referrers`, `pending_referrers` and `has_dependents` of the served spaces. Both arguments are {stored name -> space}.
+-- Returns a problem for each `on_remove` that cannot be applied.
 function referrers.add(served, declared)
     local actions, action_problems = choose_actions(declared)
     for _, row in box.space._space:pairs() do
@@ -114,6 +158,9 @@ function referrers.add(served, declared)
         if stored_space ~= nil then
             register_references(stored_space, row.format, served, actions)
         end
+    end
+    for _, space in pairs(declared) do
+        register_new_references(space, served, actions)
     end
     return action_problems
 end

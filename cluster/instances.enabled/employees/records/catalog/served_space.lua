@@ -4,8 +4,10 @@
 --   pending_by_name     the declared fields that are hidden only because the leader is still filling them
 --   catalog, columns    see catalog/catalog.lua
 --   indexes, orders     for reads: catalog/indexes.lua, and the cache of read/orders.lua; `join_indexes` is that of read/relations.lua
---   unique_keys         a list of {handle, fields, name}; for an index that is not declared, with its `definition`
+--   unique_keys         a list of {handle, fields, name}; for an index that is not declared, with its `definition`. A declared key
+--                       without an index has `pending` in place of `handle`: catalog/pending_constraints.lua
 --   referrers           catalog/referrers.lua; `has_dependents` is true if any of them has `on_remove`
+--   pending_referrers   the references to this space that cannot be checked yet: catalog/pending_constraints.lua
 --   timed_fields        for values/stamps.lua; also those that the leader is still filling, so that no new row lacks them
 --   author_fields       for values/authors.lua
 --   reference_fields    the fields with `references`
@@ -23,6 +25,7 @@ local collated_fields = require('records.catalog.collated_fields')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
+local pending_constraints = require('records.catalog.pending_constraints')
 
 local served_space = {}
 
@@ -50,11 +53,25 @@ local function undeclared_key(space, handle)
 end
 
 -- A declared key is checked with any index of its fields: duplicates can prevent the unique one (schema/contradictions.lua).
+-- Nil for a key without an index in a space of another program, which then has a `write_obstacle`.
+local function declared_key(space, existing, fields)
+    local key = unique_key(indexes.beginning_with(existing, fields), fields)
+    if key.handle ~= nil then
+        return key
+    elseif space.is_existing then
+        return nil
+    end
+    key.pending = pending_constraints.new_unique_key(space, fields)
+    return key
+end
+
 local function unique_keys_of(space, existing)
     local keys, is_declared, format = {}, {}, existing:format()
     for _, fields in ipairs(space.unique) do
-        local handle = indexes.beginning_with(existing, fields)
-        keys[#keys + 1] = handle and unique_key(handle, fields)
+        keys[#keys + 1] = declared_key(space, existing, fields)
+        -- A new collation makes more values equal, so the key must also hold by that collation.
+        local collated = collated_fields.with_awaited_collations(fields)
+        keys[#keys + 1] = collated and declared_key(space, existing, collated)
         is_declared[indexes.stored_names_of(fields, ' ')] = not space.is_existing
     end
     for _, handle in ipairs(indexes.handles(existing)) do
@@ -70,6 +87,7 @@ local function new(space, existing, count)
     space.pending_by_name, space.join_indexes = {}, {}
     space.author_fields = {}
     space.reference_fields = {}
+    space.pending_referrers = {}
     for number, field in ipairs(space.fields) do
         if field.is_incompatible then
             field = binding.hidden_field(number, field.entry)

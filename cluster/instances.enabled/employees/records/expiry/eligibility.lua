@@ -58,6 +58,8 @@ local function examine(space, catalog)
         return {name = name, hindrance = 'the space has no tree index that begins with ' .. space.expires.name}
     elseif not is_released(space) then
         return {name = name, hindrance = eligibility.WAITS_FOR_RELEASE}
+    elseif served.pending_referrers[1] ~= nil then
+        return {name = name, hindrance = served.pending_referrers[1].name .. ' has no index yet'}
     end
     return {name = name, space = served, index = index}
 end

@@ -13,6 +13,8 @@ local CODES = {
     RELOADING = 'RELOADING',
     -- A failover, a conflict or an unconfirmed commit has ended the step.
     INTERRUPTED = 'INTERRUPTED',
+    -- The step could break a constraint whose index is not built yet.
+    CONSTRAINT_PENDING = 'CONSTRAINT_PENDING',
     FAILED = 'FAILED',
 }
 
@@ -73,7 +75,9 @@ function steps.writing_on_leader(step)
         end
 
         local err = result
-        if is_transient_error(err) or not leadership.may_write() then
+        if getmetatable(err) == Refusal then
+            error(err)
+        elseif is_transient_error(err) or not leadership.may_write() then
             steps.refuse(CODES.INTERRUPTED, LEGACY_RETRY_MESSAGE)
         end
         -- Code that also serves gateways fails by raising a table, the reply for the gateway. The operator needs only its message.

@@ -11,6 +11,8 @@ local fibers = require('replicaset.fibers')
 local indexes = require('records.catalog.indexes')
 local log = require('records.changes.log')
 local pause = require('records.tasks.pause')
+local pending_constraints = require('records.catalog.pending_constraints')
+local pending_reasons = require('records.rebuild.pending_reasons')
 local recorder = require('records.changes.recorder')
 local rejections = require('records.write.rejections')
 local row_constraints = require('records.write.row_constraints')
@@ -316,7 +318,14 @@ undo.apply = steps.writing_on_leader(function(request)
         end
     end
 
-    return fibers.finally(release_buckets, restore_rows, request, hold_bucket)
+    local succeeded, result = pcall(fibers.finally, release_buckets, restore_rows, request, hold_bucket)
+    if succeeded then
+        return result
+    elseif pending_constraints.is_refusal(result) then
+        box.rollback()
+        steps.refuse(steps.CODES.CONSTRAINT_PENDING, pending_reasons.complete(result).message)
+    end
+    error(result, 0)
 end)
 
 ---@param requested RequestedRow

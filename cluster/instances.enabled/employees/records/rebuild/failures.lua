@@ -43,12 +43,19 @@ function failures.describe(err)
     return is_duplicate and 'two rows have the same value in a unique index' or tostring(err)
 end
 
+--- Returns the recorded failure of a space, or nil.
+---@param space_name string
+---@return string?
+function failures.find(space_name)
+    return read_messages()[space_name]
+end
+
 ---@param space_name string
 function failures.has(space_name)
     return read_messages()[space_name] ~= nil
 end
 
---- Raises the recorded failure of a space, if it has one.
+--- Raises the recorded failure of a space, if it has one. src/tarantool/rebuild-progress.ts knows such a problem by its end.
 ---@param space_name string
 function failures.raise_if_recorded(space_name)
     local message = read_messages()[space_name]

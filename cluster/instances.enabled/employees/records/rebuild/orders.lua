@@ -50,6 +50,8 @@ local current, previous = {}, {}
 local choices = {}
 ---@type table<string, boolean>
 local is_expecting = {}
+---@type string? The stored name of the large space whose direct build is running.
+local directly_built
 
 ---@param min_rows integer? The setting `rebuild_min_rows`.
 function orders.configure(min_rows)
@@ -168,9 +170,16 @@ end
 -- The failure is recorded in advance, because the build can depose the leader.
 local function build_once(space_name, build)
     failures.record(space_name, INTERRUPTED)
+    directly_built = space_name
     local succeeded, err = pcall(build)
+    directly_built = nil
     failures.record(space_name, not succeeded and failures.describe(err) or nil)
     failures.raise_if_recorded(space_name)
+end
+
+---@param space_name string
+function orders.is_building_directly(space_name)
+    return directly_built == space_name
 end
 
 --- Makes a change for which Tarantool reads all rows. Either calls `build_directly`, or orders a rebuild and raises DEFERRED.

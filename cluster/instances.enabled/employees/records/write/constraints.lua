@@ -4,8 +4,10 @@
 -- A transaction cannot read both memtx and vinyl, so references between them are checked before it.
 local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
+local field_values = require('records.constraints.field_values')
 local indexes = require('records.catalog.indexes')
 local needs = require('records.catalog.needs')
+local pending_constraints = require('records.catalog.pending_constraints')
 local rejections = require('records.write.rejections')
 local row_constraints = require('records.write.row_constraints')
 local time_hints = require('records.catalog.time_hints')
@@ -55,8 +57,26 @@ local function extracted_keys(definition, row)
     return is_valid and {key} or {}
 end
 
--- Another row with the same values in a unique key, or nil.
+-- True if a write gives a row new values in a key, and none is null. A default counts, because the build of the index stores it.
+local function can_become_duplicate(fields, row, previous)
+    local has_changed = false
+    for _, field in ipairs(fields) do
+        if field_values.get(row, field) == nil then
+            return false
+        end
+        has_changed = has_changed or field_values.has_changed(field, row, previous)
+    end
+    return has_changed
+end
+
+-- Another row with the same values in a unique key, or nil. Raises a PendingRefusal if only a missing index could tell.
 function constraints.find_duplicate(space, unique, row, previous)
+    if unique.pending ~= nil then
+        if can_become_duplicate(unique.fields, row, previous) then
+            pending_constraints.refuse(unique.pending)
+        end
+        return nil
+    end
     local handle = unique.handle
     local keys = unique.definition and extracted_keys(unique.definition, row)
         or is_new(unique.fields, row, previous) and keys_of(unique.fields, row) or NONE
@@ -150,7 +170,9 @@ function constraints.check_indexes(space, row, previous, write)
     local obstacle = time_hints.obstacle(space, row)
     local rejection = obstacle and rejections.invalid(obstacle)
     for _, unique in ipairs(space.unique_keys) do
-        local other = constraints.find_duplicate(space, unique, row, previous)
+        -- A row that is rejected anyway need not wait for an index.
+        local is_needed = unique.pending == nil or rejection == nil
+        local other = is_needed and constraints.find_duplicate(space, unique, row, previous) or nil
         if other ~= nil and not (guard and constraints.refers_to_hidden_row(space, unique.fields, row, previous, write)) then
             local duplicate = rejections.of_row(space, '_EXISTS', {field = unique.name})
             if guard == nil or guard:shows_other(space.name, other) then

@@ -8,6 +8,7 @@ local binary = require('records.values.binary')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
+local pending_constraints = require('records.catalog.pending_constraints')
 local rejections = require('records.write.rejections')
 local row_constraints = require('records.write.row_constraints')
 local spaces = require('records.catalog.spaces')
@@ -114,7 +115,11 @@ local function clear_reference(space, planned_row, field, removal)
     return obstacle
 end
 
+-- Each removal ends here: that of a client, a cascade, an undo and an expiry.
 local function delete_row(space, row)
+    if space.pending_referrers[1] ~= nil then
+        pending_constraints.refuse(space.pending_referrers[1])
+    end
     -- Vinyl finds the row only by the bytes that it has stored.
     box.space[space.name]:delete(space.key_definition:extract_key(row))
 end

@@ -28,14 +28,27 @@ local function new_row_finder(space, field_names)
     if names == indexes.names_of(space.key, ', ') then
         return function(row) return new_rows.find_same(space, row) end
     end
+    -- While a key gets a collation, it is listed twice: without and with that collation.
+    local keys = {}
     for _, unique in ipairs(space.unique_keys) do
         -- Only a unique index that config.yaml does not declare has a `definition` (catalog/served_space.lua).
         local is_declared = unique.definition == nil
         if is_declared and names == indexes.names_of(unique.fields, ', ') then
-            return function(row) return constraints.find_duplicate(space, unique, row) end
+            table.insert(keys, unique)
         end
     end
-    validation.refuse('an upsert of %s by %s', space.name, names)
+    if #keys == 0 then
+        validation.refuse('an upsert of %s by %s', space.name, names)
+    end
+    return function(row)
+        for _, unique in ipairs(keys) do
+            local stored_row = constraints.find_duplicate(space, unique, row)
+            if stored_row ~= nil then
+                return stored_row
+            end
+        end
+        return nil
+    end
 end
 
 -- Returns {the value as it is stored}, for a choice that is {a value from the gateway}.
