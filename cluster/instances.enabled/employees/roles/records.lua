@@ -24,6 +24,7 @@ local log_order = require('replicaset.log_order')
 local older_leaders = require('records.compat.older_leaders')
 local outcomes = require('records.storage.outcomes')
 local own_file = require('records.releases.own_file')
+local pending_reasons = require('records.rebuild.pending_reasons')
 local problems = require('records.declaration.problems')
 local process = require('replicaset.process')
 local read_changes = require('records.read.changes')
@@ -80,7 +81,7 @@ local function write_or_serve_queue(request, ...)
     elseif failed_keys.is_request(request) then
         return failed_keys.serve(request)
     end
-    return write.write(request, ...)
+    return pending_reasons.complete(write.write(request, ...))
 end
 
 -- The comparison of nodes has no function of its own, because an existing config.yaml would not grant it.
