@@ -45,6 +45,9 @@ interface TaskCall {
   readonly log: ReadLog;
 }
 
+/** Returns the id of the task with `each` that a task is, or that has set its row aside. */
+export const getTraversalId = ({ id, each }: ClaimedTask): string => each?.traversal_id ?? id;
+
 /** Opens a store under the rules of the task's caller, if it has one. */
 export function openTaskStore({ openStore, clock, caller, kind }: AttemptContext, timeoutMs: number): Store {
   const store = openStore(clock.now() + timeoutMs, caller?.restored);
@@ -118,7 +121,8 @@ export async function commitTask(
   if (completion.batch !== undefined) keyParts.push(completion.batch);
 
   const origin = { kind: 'operation', name, args: {}, hasFailed: false } as const;
-  const completes = { id, attempt, depth, ...completion };
+  const traversalId = task.each && getTraversalId(task);
+  const completes = { id, attempt, depth, traversalId, ...completion };
   const write = { mode: 'code' as const, ...work, origin, completes, keepsTimes: !kind.touch };
   const key = keyParts.join(' ');
   const readsAndChecks = [...work.reads, ...filterChecks].toSorted((a, b) => a.stepCount - b.stepCount);

@@ -69,7 +69,18 @@ export class EnqueuedTasks {
     const storedJson =
       kind.as === 'caller' ? joinWithCaller(this.#admitCaller(kind, dueAtMs), argsJson) : argsJson;
     warnOfLostRules(this.#user, kind);
-    this.#tasks.push({ kind: kind.name, argsJson: storedJson, hasEach, dueAtMs, maxQueued, maxQueuedBytes });
+    // A user means the rows that exist now. With `at`, the user means those of that time.
+    const isSelection = kind.as === 'caller' && dueAtMs === undefined;
+    const start = isSelection && kind.each !== undefined ? { space: kind.each.space } : undefined;
+    this.#tasks.push({
+      kind: kind.name,
+      argsJson: storedJson,
+      hasEach,
+      dueAtMs,
+      start,
+      maxQueued,
+      maxQueuedBytes,
+    });
   }
 
   #admitCaller(kind: TaskKind, dueAtMs = 0): KeptCaller {

@@ -1,7 +1,10 @@
 import { z } from 'zod';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
+import type { ReplicaSetView } from '../../replicaset/view.js';
+import { findLeaderStatus } from '../../shards/observed-shards.js';
 import type { Reply } from '../../tarantool/reply.js';
+import type { Id } from '../model/ids.js';
 import type { NewTask, QueueLimits, TaskCompletion, TaskProgress } from '../query/tasks.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 import { type AdminArguments, adminReplySchemas, rowCountsSchema } from './task-admin-calls.js';
@@ -37,6 +40,19 @@ export const encodeWriteTasks = (enqueued: readonly NewTask[], completion: TaskC
   ...(completion && { completed: encodeCompletion(completion) }),
 });
 
+/** Builds `task_starts` for the extras of a write: `GivenStart` in records/tasks/in_write.lua. */
+export const encodeTaskStarts = (enqueued: readonly NewTask[]) =>
+  enqueued.flatMap(({ start }, index) => {
+    if (start === undefined) return [];
+    const { space, positions = {} } = start;
+    return [{ index, hash: space.declarationHash ?? null, space: space.name, positions }];
+  });
+
+const logPositionSchema = z.tuple([z.number(), z.number()]);
+
+/** `EachStart` in records/tasks/later_rows.lua. */
+const eachStartSchema = z.object({ at: z.number(), positions: z.record(z.string(), logPositionSchema) });
+
 const progressSchema = z.object({ version: z.number(), position: z.string(), counts: rowCountsSchema });
 
 /** The row of a task with `each` that has become a task of its own. */
@@ -69,6 +85,9 @@ const claimedTaskSchema = z.object({
       progress: progressSchema.optional(),
       earlier_attempts: z.number().optional(),
       row: taskRowSchema.optional(),
+      traversal_id: z.string().optional(),
+      start: eachStartSchema.optional(),
+      has_due_time: z.boolean().optional(),
     })
     .optional(),
   /** The time of a schedule, in milliseconds. */
@@ -124,6 +143,19 @@ interface ForwardingRecord extends AttemptId {
   readonly batch?: number | undefined;
 }
 
+interface DeclaredSpace {
+  readonly hash: string | null;
+  readonly space: string;
+}
+
+/** `LaterRowsRequest` in records/tasks/later_rows.lua. */
+interface LaterRowsRequest extends DeclaredSpace {
+  readonly id: string;
+  readonly rows: readonly Id[];
+  readonly max_id?: number;
+  readonly start?: z.infer<typeof eachStartSchema>;
+}
+
 interface QueueArguments extends AdminArguments {
   wait: KindsRequest;
   claim: KindsRequest & { readonly claim_id: string };
@@ -140,6 +172,9 @@ interface QueueArguments extends AdminArguments {
   forget: ForwardingRecord;
   advance: AdvanceRequest;
   finish: { readonly id: string };
+  find_log_end: DeclaredSpace;
+  find_later_rows: LaterRowsRequest;
+  release_later_rows: { readonly id: string };
 }
 
 const replySchemas = {
@@ -153,6 +188,14 @@ const replySchemas = {
   forget: z.object({}),
   advance: z.object({ has_lease: z.boolean(), is_full: z.boolean().default(false) }),
   finish: z.object({}),
+  find_log_end: z.object({ shard: z.string(), position: logPositionSchema.optional() }),
+  find_later_rows: z.object({
+    later: z.array(z.number()),
+    is_behind: z.boolean(),
+    is_recorded: z.boolean(),
+    has_new_gap: z.boolean(),
+  }),
+  release_later_rows: z.object({}),
   ...adminReplySchemas,
 } satisfies Record<keyof QueueArguments, z.ZodType>;
 
@@ -164,6 +207,12 @@ export interface QueueRequest<Name extends QueueOperation> {
   readonly arguments: QueueArguments[Name];
   /** If set, a shard without this bucket rejects the request with WRONG_BUCKET. */
   readonly bucket?: number;
+}
+
+/** True if the leader is too old for `find_log_end`, and for the requests about later rows. It would report them as a failure. */
+export function lacksLaterRows(view: ReplicaSetView): boolean {
+  const status = findLeaderStatus(view);
+  return status !== null && status.knowsLaterRows !== true;
 }
 
 /** Sends a request to the leader. All requests are idempotent, so they are repeated like reads. Rejects like `ReplicaSet.read`. */

@@ -27,7 +27,7 @@ import {
 import type { StoredValue } from '../values/stored-value.js';
 import { encodeRepeatedRead, encodeUsedFields } from './repeated-reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
-import { encodeWriteTasks } from './task-calls.js';
+import { encodeTaskStarts, encodeWriteTasks } from './task-calls.js';
 import {
   encodeClientWrite,
   encodeComputedSteps,
@@ -215,8 +215,17 @@ function encodeExtras(write: Write): object {
     ...('turn' in write && write.turn !== undefined && { turn: encodeTurn(write.turn) }),
     ...(write.mode === 'dryRun' && write.openRun !== undefined && { open_run: write.openRun }),
     ...('keepsTimes' in write && write.keepsTimes && { keeps_times: true }),
+    ...(write.mode === 'code' && encodeTaskExtras(write)),
     ...(write.mode === 'import' && encodeImportExtras(write)),
     ...(write.mode === 'trial' && write.skipsTransitions && { skips_transitions: true }),
+  };
+}
+
+function encodeTaskExtras({ enqueued = [], completes }: CodeWrite): object {
+  const starts = encodeTaskStarts(enqueued);
+  return {
+    ...(starts.length > 0 && { task_starts: starts }),
+    ...(completes?.traversalId !== undefined && { traversal_id: completes.traversalId }),
   };
 }
 

@@ -1,4 +1,5 @@
 import { StoreError } from '../model/errors.js';
+import type { Space } from '../model/space.js';
 
 /* The tasks that a write enqueues or completes. records/tasks/queue.lua explains their states. */
 
@@ -9,6 +10,9 @@ export interface QueueLimits {
   readonly maxQueuedBytes: number | undefined;
 }
 
+/** The number and the time of the last entry in a change log, by the name of its shard. */
+export type LogPositions = Readonly<Record<string, readonly [number, number]>>;
+
 export interface NewTask extends QueueLimits {
   /** The name under which the project exports the task. */
   readonly kind: string;
@@ -16,6 +20,8 @@ export interface NewTask extends QueueLimits {
   readonly hasEach: boolean;
   /** Milliseconds since 1970. Undefined for a task that is due at once. */
   readonly dueAtMs: number | undefined;
+  /** Set if the task visits only the rows that this space has at the commit. Only a sharded cluster needs `positions`. */
+  readonly start?: { readonly space: Space; readonly positions?: LogPositions } | undefined;
 }
 
 /** The rows of a task with `each`. `failed` and `retried` rows have become tasks of their own. */
@@ -46,6 +52,8 @@ export interface TaskCompletion {
   /** Set if the write completes only some rows of a task with `each`. Counts the writes of the attempt. */
   readonly batch?: number;
   readonly progress?: TaskProgress;
+  /** The task with `each` that must not visit the rows which this write adds. */
+  readonly traversalId?: string | undefined;
 }
 
 /** A kind of task has reached its limit. Nothing was applied, and the request can be repeated. */

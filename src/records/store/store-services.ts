@@ -57,7 +57,7 @@ export function createStoreServices(
     read: (read) => reader.read(read, operation),
   });
   const shardedWrites =
-    router && new ShardedWrites(router, { spaces, openUnrestricted, judge: reader.judge });
+    router && new ShardedWrites(router, { spaces, openUnrestricted, judge: reader.judge, clock });
 
   const feed = new ChangeFeed({ replicaSet: home, clock, isReplaced });
   const shardedFeed = router && new ShardedFeed(router, clock, isReplaced);

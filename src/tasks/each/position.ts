@@ -8,6 +8,8 @@ const storedSchema = z.object({
   last: z.string().nullable(),
   after: z.string().nullable(),
   open: z.array(z.string()),
+  /** An older gateway drops this key. */
+  marksOwnRows: z.boolean().default(false),
 });
 
 /** Rows that need nothing more from the traversal, by the count that they raise. */
@@ -22,13 +24,16 @@ export class Position {
   after: RowKey | null;
   /** The rows up to `after` that are not settled. They are from at most two pages. */
   readonly open: Set<RowKey>;
+  /** False if an older gateway has worked on the task, and so has not marked the rows that the task has added: later-rows.ts. */
+  readonly marksOwnRows: boolean;
   readonly #spaceName: string;
   #counts: RowCounts;
 
-  constructor({ space, last, after, open }: z.infer<typeof storedSchema>, counts: RowCounts) {
+  constructor({ space, last, after, open, marksOwnRows }: z.infer<typeof storedSchema>, counts: RowCounts) {
     this.last = last;
     this.after = after;
     this.open = new Set(open);
+    this.marksOwnRows = marksOwnRows;
     this.#spaceName = space;
     this.#counts = counts;
   }
@@ -37,7 +42,10 @@ export class Position {
   static async findStart(source: RowSource): Promise<Position> {
     const [last, total] = await Promise.all([source.findLastKey(), source.count()]);
     const counts = { done: 0, failed: 0, retried: 0, ...(total !== undefined && { total }) };
-    return new Position({ space: source.space.name, last, after: null, open: [] }, counts);
+    return new Position(
+      { space: source.space.name, last, after: null, open: [], marksOwnRows: true },
+      counts,
+    );
   }
 
   /** @throws TypeError if the progress is about another space */
@@ -62,7 +70,8 @@ export class Position {
   encodeWith(settled: SettledRows): Omit<TaskProgress, 'version'> {
     const settledKeys = new Set(listKeys(settled));
     const open = [...this.open].filter((key) => !settledKeys.has(key));
-    const position = JSON.stringify({ space: this.#spaceName, last: this.last, after: this.after, open });
+    const { last, after, marksOwnRows } = this;
+    const position = JSON.stringify({ space: this.#spaceName, last, after, open, marksOwnRows });
     return { position, counts: this.#countWith(settled) };
   }
 

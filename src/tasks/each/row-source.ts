@@ -28,6 +28,7 @@ import { unmaskRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { openTaskStore, type AttemptContext } from '../task-call.js';
 import { planFilterChecks } from './filter-checks.js';
+import { LaterRows } from './later-rows.js';
 
 /** The primary key of a row as JSON. The gateway cannot order such keys: only the nodes know their collations. */
 export type RowKey = string;
@@ -71,6 +72,7 @@ export class RowSource {
   readonly plannedCheck: Read | null;
   /** The stored fields of a row that decide whether it matches. */
   readonly testedFields: readonly SpaceField[];
+  readonly laterRows: LaterRows;
   readonly #fields: Projection;
   readonly #context: AttemptContext;
   readonly #filter: RowFilter;
@@ -90,6 +92,7 @@ export class RowSource {
     this.space = space;
     this.args = args;
     this.derived = derived;
+    this.laterRows = new LaterRows(context, space);
     this.#fields = projectWithDerived(space, derived);
     this.#context = context;
     this.#ruleStore = this.#openStore();
@@ -139,14 +142,27 @@ export class RowSource {
     }
   }
 
-  /** Resolves to null if the row is gone, or no longer matches. */
+  /** Resolves to null if the row is gone, no longer matches, or was replaced by a later row. */
   async readRow(key: RowKey): Promise<KeyedRow | null> {
+    const found = await this.#readMatchingRow(key);
+    if (found === null) return null;
+    const [entry = null] = await this.laterRows.exclude([found]);
+    return entry;
+  }
+
+  /** Leaves out later rows. `range.last` must be the last key of the traversal. */
+  async readPage(range: KeyRange): Promise<RowPage> {
+    const { rows, end } = await this.#readMatchingPage(range);
+    return { rows: await this.laterRows.exclude(rows, range.last), end };
+  }
+
+  async #readMatchingRow(key: RowKey): Promise<KeyedRow | null> {
     const filter = intersectFilters([createIdFilter(this.space, this.#parseKey(key)), this.#filter]);
     const [row] = await this.#readRows({ filter });
     return row === undefined ? null : { key, row };
   }
 
-  async readPage(range: KeyRange): Promise<RowPage> {
+  async #readMatchingPage(range: KeyRange): Promise<RowPage> {
     try {
       return await this.#readFirstRows(this.#needsWindows ? await this.#findWindow(range) : range);
     } catch (error) {
@@ -155,7 +171,7 @@ export class RowSource {
         this.#pageRows = Math.ceil(this.#pageRows / 8);
       else if (isTooExpensive(error) && !this.#needsWindows) this.#needsWindows = true;
       else throw error;
-      return this.readPage(range);
+      return this.#readMatchingPage(range);
     }
   }
 
@@ -170,7 +186,7 @@ export class RowSource {
     if (endOfFullPage !== undefined) return { rows, end: endOfFullPage.key };
 
     // The bounds of a read are exclusive.
-    const lastRow = await this.readRow(range.last);
+    const lastRow = await this.#readMatchingRow(range.last);
     return { rows: lastRow === null ? rows : [...rows, lastRow], end: range.last };
   }
 

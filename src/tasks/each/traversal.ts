@@ -14,7 +14,8 @@ import { Settlement, type TraversalScope } from './settlement.js';
 import { WrittenRows } from './written-rows.js';
 
 /*
- * A task with `each` is one stored task that traverses a space by primary key. It calls its function for one row after the other.
+ * A task with `each` is one stored task that traverses a space by primary key. It calls its function for one row after the other,
+ * except for the rows that came later (later-rows.ts).
  *
  *   state of a row   meaning                                            next
  *   ahead            it follows the position (position.ts)              open, when its function is called
@@ -43,6 +44,7 @@ export async function traverse(
   const writer = new ProgressWriter(context);
   const stored = await writer.recover();
   const position = stored === undefined ? await Position.findStart(source) : Position.parse(stored, source);
+  if (!position.marksOwnRows) source.laterRows.noteOlderGateway();
   const hasOnDone = context.kind.onDone !== undefined;
   if (hasOnDone && stored !== undefined && position.isAtEnd) return position.counts;
   if (stored === undefined) await writer.advance(position.encodeWith({}));
@@ -50,6 +52,7 @@ export async function traverse(
   await new Slice({ ...scope, position, writer }).run();
   const next = position.isAtEnd && !hasOnDone ? 'complete' : 'yield';
   await writer.advance(position.encodeWith({}), { next });
+  if (position.isAtEnd) await source.laterRows.release();
   return null;
 }
 

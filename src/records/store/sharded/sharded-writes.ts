@@ -1,3 +1,4 @@
+import type { Clock } from '../../../base/clock.js';
 import { toOutcomeUnknownError, type FailedAttempts } from '../../../replicaset/errors.js';
 import type { ReplicaSetRequestOptions } from '../../../replicaset/replica-set.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
@@ -33,6 +34,7 @@ import type { TextJudge } from '../text-judge.js';
 import { findBucketForRead, findBucketForRow, findBucketForStep } from './row-buckets.js';
 import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
+import { completeTaskStarts } from './task-starts.js';
 import { hasCrossShardRules, rewriteRulesForOneShard } from './write-rules.js';
 
 /**
@@ -55,6 +57,7 @@ interface ShardedWriteScope {
   /** Opens a reader that applies no row-level rules. */
   readonly openUnrestricted: (operation: StoreOperation) => RowReadable;
   readonly judge: TextJudge;
+  readonly clock: Clock;
 }
 
 /**
@@ -86,7 +89,13 @@ export class ShardedWrites {
       if (stored?.status !== 'ok') throw error;
       return stored;
     }
-    return this.#sendPrepared(prepared, write, options);
+    return this.#sendPrepared(prepared, await this.#addTaskStarts(write, options), options);
+  }
+
+  async #addTaskStarts(write: Write, options: SendOptions): Promise<Write> {
+    if (write.mode !== 'code' || write.enqueued === undefined) return write;
+    const scope = { ...options, shards: this.#router.shards.all, clock: this.#scope.clock };
+    return { ...write, enqueued: await completeTaskStarts(write.enqueued, scope) };
   }
 
   /** A retry needs nothing from other shards if the first attempt was applied. Null if its own shard cannot tell. */

@@ -12,7 +12,7 @@ local SEQUENCE_MAX = 2 ^ 53 - 1
 local CLAIM_PREFIX = 'records_owns_'
 local IS_INTERNAL = {
     election_terms = true, _bucket = true, ['records.changes'] = true, ['records.handovers'] = true, ['records.node'] = true,
-    ['records.tasks'] = true, ['records.task_kinds'] = true,
+    ['records.tasks'] = true, ['records.task_kinds'] = true, ['records.later_rows'] = true,
 }
 
 function ownership.is_own_sequence(sequence)

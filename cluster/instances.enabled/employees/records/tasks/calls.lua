@@ -8,6 +8,7 @@ local fiber = require('fiber')
 local followers = require('records.tasks.followers')
 local forwarding = require('records.tasks.forwarding')
 local inspection = require('records.tasks.inspection')
+local later_rows = require('records.tasks.later_rows')
 local leadership = require('replicaset.leadership')
 local leases = require('records.tasks.leases')
 local long_writes = require('records.storage.long_writes')
@@ -37,6 +38,8 @@ local TRANSACTIONS = {
     forget = forwarding.forget,
     finish = forwarding.finish,
     advance = progress.advance,
+    find_later_rows = later_rows.find,
+    release_later_rows = later_rows.release,
     start = admin.start,
     change_one = admin.change_one,
     change_batch = admin.change_batch,
@@ -52,6 +55,7 @@ local READS = {
     watch = inspection.watch,
     find_unrecorded = inspection.find_unrecorded,
     list_followers = followers.list,
+    find_log_end = later_rows.find_log_end,
 }
 
 -- The transactions of operators, which must not create the spaces in a project without tasks.

@@ -1,4 +1,6 @@
--- A job of storage/sweeper.lua: removes failed tasks and fences (tasks/forwarding.lua) when their time has passed.
+-- A job of storage/sweeper.lua: removes failed tasks, fences (tasks/forwarding.lua) and the marks of later rows when their time
+-- has passed.
+local later_rows = require('records.tasks.later_rows')
 local leadership = require('replicaset.leadership')
 local pause = require('records.tasks.pause')
 local storage = require('records.tasks.storage')
@@ -36,7 +38,8 @@ function cleanup.sweep()
     for _, kind in ipairs(box.space[storage.KINDS]:pairs():totable()) do
         count = count + remove_expired(kind.name, 'failed')
     end
-    return count >= sweeper.BATCH
+    local has_more_marks = later_rows.sweep()
+    return has_more_marks or count >= sweeper.BATCH
 end
 
 return cleanup

@@ -2,8 +2,10 @@
 -- happen in the transaction of the write, so all of it is committed, or nothing.
 local buckets = require('records.catalog.buckets')
 local forwarding = require('records.tasks.forwarding')
+local later_rows = require('records.tasks.later_rows')
 local progress = require('records.tasks.progress')
 local queue = require('records.tasks.queue')
+local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
 local validation = require('records.values.validation')
 
@@ -26,6 +28,12 @@ local in_write = {}
 ---@class WriteTasks The key `tasks` of a write.
 ---@field enqueued EnqueuedTask[]
 ---@field completed CompletedTask?
+
+---@class GivenStart Asks for the start of a task with `each`. It is in the `extras` of a write, which older nodes ignore.
+---@field index integer The task in `enqueued`, from 0.
+---@field hash string? That of the gateway's declaration.
+---@field space string The space that the task traverses.
+---@field positions table<string, LogPosition>? With sharding: where the logs of the shards have ended just before the write.
 
 local TASKS = validation.set({'enqueued', 'completed'})
 local ENQUEUED = validation.set({'kind', 'args', 'due_at', 'max_rows', 'max_bytes', 'has_each'})
@@ -63,7 +71,7 @@ local function complete(completed, bucket)
     return is_next
 end
 
--- Returns a rejection, or nil. `bucket` is that of the write; nil stands for the home bucket.
+-- Returns a rejection, or nil and the new tasks. `bucket` is that of the write; nil stands for the home bucket.
 ---@param tasks WriteTasks
 function in_write.apply(tasks, bucket)
     bucket = bucket or buckets.HOME
@@ -72,7 +80,8 @@ function in_write.apply(tasks, bucket)
         return {status = 'rejected', code = 'LEASE_LOST'}
     end
 
-    for _, task in ipairs(tasks.enqueued) do
+    local added = {}
+    for i, task in ipairs(tasks.enqueued) do
         if queue.is_full(task.kind, task) then
             -- Raised, so that it is not stored as the outcome, and a retry can succeed.
             error({status = 'rejected', code = 'TASK_QUEUE_FULL', task = task.kind}, 0)
@@ -80,9 +89,22 @@ function in_write.apply(tasks, bucket)
         local is_delayed = task.due_at ~= nil and task.due_at >= task_clock.now() + NEW_CHAIN_DELAY_MS
         local continues_chain = completed ~= nil and not is_delayed
         local depth = continues_chain and completed.depth or 0
-        queue.add({kind = task.kind, payload = queue.build_payload(task), due_at = task.due_at, depth = depth, bucket = bucket})
+        local payload = queue.build_payload(task)
+        added[i] = queue.add({kind = task.kind, payload = payload, due_at = task.due_at, depth = depth, bucket = bucket})
     end
-    return nil
+    return nil, added
+end
+
+-- Stores the starts of new tasks. Must follow the steps of the write.
+---@param added Task[]
+---@param starts GivenStart[]
+function in_write.store_starts(added, starts)
+    for _, given in ipairs(starts) do
+        local task = added[given.index + 1]
+        local payload = task.payload
+        payload.each.start = later_rows.build_start(given)
+        storage.tasks():update(task.id, {{'=', 'payload', payload}, {'=', 'size', queue.measure(payload)}})
+    end
 end
 
 return in_write

@@ -12,6 +12,9 @@ local progress = {}
 ---@field progress Progress? Absent before the first batch, and in the task of one row.
 ---@field earlier_attempts integer? The attempts up to the last that has yielded. They are not shown.
 ---@field row {id: string, key: string}? Set in the task of one row. `id` is for operators, and `key` for gateways.
+---@field traversal_id string? In the task of one row: the task that has set the row aside.
+---@field start EachStart? Set if the task visits only the rows that existed when it was enqueued: tasks/later_rows.lua.
+---@field has_due_time boolean? True if the task was enqueued with `at`, and so needs no start.
 
 ---@class Progress
 ---@field version integer Counts from 1.
@@ -57,7 +60,10 @@ end
 ---@param task Task
 ---@param given SetAsideRow
 local function set_aside(task, given)
-    local payload = {each = {args = task.payload.each.args, row = given.row}}
+    local each = task.payload.each
+    local payload = {
+        each = {args = each.args, row = given.row, traversal_id = task.id, start = each.start, has_due_time = each.has_due_time},
+    }
     queue.add({id = given.id, kind = task.kind, payload = payload, depth = task.depth, bucket = task.bucket_id})
     local added = storage.tasks():update(given.id, {{'=', 'attempt', 1}, {'=', 'first_run_at', task_clock.now()}})
     queue.fail(added, given.failure, given.retry_for_ms)

@@ -24,6 +24,7 @@
 -- head, a new or retried task becomes blocked instead of waiting. That task gets the bucket of the head, so both move together.
 --
 -- A pause (pause.lua) is not a state: tasks keep their states, and gateways cannot claim them.
+local later_rows = require('records.tasks.later_rows')
 local msgpack = require('msgpack')
 local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
@@ -119,13 +120,14 @@ end
 ---@param enqueued EnqueuedTask
 function queue.build_payload(enqueued)
     if enqueued.has_each then
-        return {each = {args = enqueued.args}}
+        return {each = {args = enqueued.args, has_due_time = enqueued.due_at ~= nil or nil}}
     end
     return {args = enqueued.args}
 end
 
 -- Adds a task, whatever the limits of its kind.
 ---@param new NewTask
+---@return Task
 function queue.add(new)
     local now = task_clock.now()
     local state = 'waiting'
@@ -146,7 +148,7 @@ function queue.add(new)
     local first_run_at = 0
     local claim_id = ''
     local forwarded = box.NULL
-    storage.tasks():insert({
+    return storage.tasks():insert({
         new.id or uuid.str(), new.kind, state, due_at, attempt, now, first_run_at, new.depth or 0, new.lane or '', sequence,
         queue.measure(new.payload), new.payload, claim_id, new.failure or box.NULL, forwarded, bucket,
     })
@@ -156,6 +158,7 @@ end
 ---@param task Task
 function queue.remove(task)
     storage.tasks():delete(task.id)
+    later_rows.release({id = task.id})
     advance_lane(task)
 end
 

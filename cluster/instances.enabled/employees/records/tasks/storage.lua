@@ -1,4 +1,4 @@
--- The two spaces of tasks. They are created when a project first uses tasks, so other projects pay nothing.
+-- The spaces of tasks. They are created when a project first uses tasks, so other projects pay nothing.
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local internal_spaces = require('records.storage.internal_spaces')
@@ -7,6 +7,7 @@ local vshard = require('records.catalog.vshard')
 local storage = {
     TASKS = 'records.tasks',
     KINDS = 'records.task_kinds',
+    LATER_ROWS = 'records.later_rows',
     -- Signaled after each commit that can give a gateway something to do.
     changed = fiber.cond(),
 }
@@ -56,17 +57,25 @@ local EXTRAS = #KIND_FORMAT + 1
 ---@field failed_bytes integer? The part of `bytes` that the failed tasks have.
 ---@field starts_anew boolean? True from `tasks skip` until the kind reads the change log again.
 
+-- Of LATER_ROWS: tasks/later_rows.lua. Its rows do not move with buckets.
+local LATER_ROW_FORMAT = {{'task_id', 'string'}, {'key', 'string'}, {'traversal', 'any', is_nullable = true}}
+
 -- The space that has the trigger count_change().
 local counted_space
 local is_creating = false
 
--- Returns nil until a leader has completed both spaces.
+-- Returns nil until a leader has completed TASKS and KINDS.
 function storage.tasks()
     local space = box.space[storage.TASKS]
     if space == nil or space.index.lane == nil then
         return nil
     end
     return space
+end
+
+-- Returns nil until a leader has completed the space. Older versions have only the other two.
+function storage.later_rows()
+    return internal_spaces.find(storage.LATER_ROWS)
 end
 
 -- Returns the row of a kind. For a kind without a row, returns a table with the same fields.
@@ -158,6 +167,9 @@ function storage.create()
     local kinds = internal_spaces.create(storage.KINDS, {format = KIND_FORMAT})
     kinds:create_index('name', {parts = {'name'}, if_not_exists = true})
 
+    local later_rows = internal_spaces.create(storage.LATER_ROWS, {format = LATER_ROW_FORMAT})
+    later_rows:create_index('key', {parts = {'task_id', 'key'}, if_not_exists = true})
+
     local tasks = internal_spaces.create(storage.TASKS, {format = TASK_FORMAT})
     attach_trigger(tasks)
     tasks:create_index('id', {parts = {'id'}, if_not_exists = true})
@@ -180,7 +192,7 @@ end
 -- reply that makes the gateway try again.
 function storage.open()
     local tasks = storage.tasks()
-    if tasks ~= nil and not is_creating then
+    if tasks ~= nil and storage.later_rows() ~= nil and not is_creating then
         attach_trigger(tasks)
         return nil
     end

@@ -55,8 +55,9 @@ local function apply_code_write(write)
     turns.check(write)
     local verify_reads = new_read_verifier(write)
     local rejection = verify_reads(0) or authorize(write)
+    local new_tasks
     if not rejection and write.request.tasks ~= nil then
-        rejection = tasks_in_write.apply(write.request.tasks, write.bucket)
+        rejection, new_tasks = tasks_in_write.apply(write.request.tasks, write.bucket)
     end
     if rejection then
         return to_outcome(write, rejection)
@@ -70,6 +71,7 @@ local function apply_code_write(write)
     end
     if reply.status == 'ok' then
         reply.response = write.request.response
+        tasks_in_write.store_starts(new_tasks or {}, write.extras.task_starts or {})
     end
     return to_outcome(write, reply)
 end

@@ -6,6 +6,7 @@ local children = require('records.write.children')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
+local later_rows = require('records.tasks.later_rows')
 local orders = require('records.read.orders')
 local problems = require('records.declaration.problems')
 local rejections = require('records.write.rejections')
@@ -176,6 +177,9 @@ local function add_row(space, write)
     rejection = added and not has_key(space, row) and row_constraints.check_generated_id(space, added)
     if rejection then
         return nil, rejection
+    end
+    if added ~= nil and write.traversal_id ~= nil then
+        later_rows.note_added(write.traversal_id, space, added)
     end
     return added
 end

@@ -101,7 +101,7 @@ end
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
 -- `author` is {subject, operation, depth of a task}: an argument, because older nodes ignore those, and refuse unknown keys. So is
 -- `extras`: {presets, used_fields, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references, open_run,
--- closes_run, turn}, which src/records/query/write.ts describes.
+-- closes_run, turn, task_starts, traversal_id}, which src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
     extras = extras or {}
     local expires_at = options ~= nil and options.expires_at
@@ -145,6 +145,7 @@ local function serve(request, options, hash, author, extras)
         authors = step.authors, is_trial = request.is_trial, keeps_times = extras.keeps_times,
         keeps_unchanged_authors = extras.keeps_unchanged_authors,
         skips_transitions = extras.skips_transitions, completes_references = extras.completes_references,
+        traversal_id = extras.traversal_id,
     })
     local mode = modes.choose(request)
     local write = {

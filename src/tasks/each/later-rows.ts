@@ -1,0 +1,139 @@
+import { z } from 'zod';
+import { claimFirstOccurrence } from '../../base/first-occurrence.js';
+import { readRowId, type Row } from '../../records/model/row.js';
+import type { Space } from '../../records/model/space.js';
+import { lacksLaterRows, type QueueReply, type QueueRequest } from '../../records/protocol/task-calls.js';
+import { getNewRowValues, type WriteStep } from '../../records/query/write.js';
+import type { Shard } from '../../shards/shards.js';
+import { createTimeoutError } from '../failures.js';
+import { type AttemptContext, getTraversalId } from '../task-call.js';
+
+/*
+ * The key of a new row can fall ahead of a traversal. A task with `each` skips such "later rows": those that it has added itself, and
+ * with a `start`, all that were added since it was enqueued. The nodes remember them: records/tasks/later_rows.lua.
+ */
+
+type Lookup = QueueRequest<'find_later_rows'>['arguments'];
+
+const integerKeySchema = z.tuple([z.int()]);
+
+/** Returns the id in the key of a row (row-source.ts), if the space has integer ids. */
+function findIntegerId({ key: [field] }: Space, key: string | undefined): number | undefined {
+  const isInteger = field.type === 'unsigned' || field.type === 'integer';
+  if (!isInteger || key === undefined) return undefined;
+  return integerKeySchema.safeParse(JSON.parse(key)).data?.[0];
+}
+
+/** Finds the later rows of one attempt, and warns if they cannot be known. */
+export class LaterRows {
+  readonly #context: AttemptContext;
+  readonly #space: Space;
+  /** True if an older version can have added rows for the task without marking them. */
+  #lacksOwnRows = false;
+
+  constructor(context: AttemptContext, space: Space) {
+    this.#context = context;
+    this.#space = space;
+  }
+
+  /**
+   * Resolves to the rows that are not later. The rows must have been read before this call. `lastKey` is the last key of the traversal.
+   * Rejects like a read.
+   */
+  async exclude<Entry extends { readonly row: Row }>(
+    entries: readonly Entry[],
+    lastKey?: string,
+  ): Promise<readonly Entry[]> {
+    const { task, queue } = this.#context;
+    const start = task.each?.start;
+    if (this.#needsStart && start === undefined) this.#warnOnce('an older version has stored it');
+    if (!this.#canHaveMarks) return entries;
+
+    const space = this.#space;
+    const maxId = findIntegerId(space, lastKey);
+    const lookup: Lookup = {
+      id: getTraversalId(task),
+      hash: space.declarationHash ?? null,
+      space: space.name,
+      rows: entries.map(({ row }) => readRowId(space, row)),
+      ...(maxId !== undefined && { max_id: maxId }),
+      ...(start !== undefined && { start }),
+    };
+    const indexesByShard = await Promise.all(queue.shards.all.map((shard) => this.#askShard(shard, lookup)));
+    const laterIndexes = new Set(indexesByShard.flat());
+    return entries.filter((_, index) => !laterIndexes.has(index));
+  }
+
+  /** Notes that an older gateway has worked on the task. */
+  noteOlderGateway(): void {
+    this.#lacksOwnRows = true;
+  }
+
+  /** Warns if the steps for a row show that the task adds rows, and some of its earlier rows can lack their marks. */
+  checkSteps(steps: readonly WriteStep[]): void {
+    if (!this.#lacksOwnRows) return;
+    const addsRows = steps.some((step) => step.space.name === this.#space.name && getNewRowValues(step));
+    if (addsRows) this.#warnOnce('an older version has run a part of it');
+  }
+
+  /** Frees the marks of a finished traversal. Never rejects, because the marks also expire. */
+  async release(): Promise<void> {
+    const { task, queue } = this.#context;
+    // The shard of the task frees its marks by itself.
+    if (queue.router === null || !this.#canHaveMarks) return;
+    const request = { id: getTraversalId(task) };
+    const shards = queue.shards.all.filter(({ replicaSet }) => !lacksLaterRows(replicaSet.view));
+    await Promise.allSettled(
+      shards.map((shard) => queue.callShard({ shard }, 'release_later_rows', request)),
+    );
+  }
+
+  get #needsStart(): boolean {
+    const { caller, task } = this.#context;
+    return caller !== undefined && task.each?.has_due_time !== true;
+  }
+
+  get #canHaveMarks(): boolean {
+    const { task, kind } = this.#context;
+    return task.each?.start !== undefined || kind.writes.some(({ name }) => name === this.#space.name);
+  }
+
+  /** Resolves to the indexes of the rows that the shard knows as later. */
+  async #askShard(shard: Shard, lookup: Lookup): Promise<readonly number[]> {
+    if (lacksLaterRows(shard.replicaSet.view)) {
+      this.#lacksOwnRows = true;
+      if (lookup.start !== undefined) this.#warnOnce('a leader has an older version');
+      return [];
+    }
+
+    const { queue, clock, kind, signal } = this.#context;
+    const deadlineAt = clock.now() + kind.timeoutMs;
+    while (true) {
+      const reply = await queue.callShard({ shard }, 'find_later_rows', lookup);
+      if (lookup.start !== undefined) this.#checkLog(reply);
+      if (!reply.is_behind) return reply.later;
+
+      signal.throwIfAborted();
+      // The next attempt continues in the log.
+      if (clock.now() >= deadlineAt) throw createTimeoutError(kind);
+    }
+  }
+
+  #checkLog(reply: QueueReply<'find_later_rows'>): void {
+    const { name } = this.#space;
+    if (!reply.is_recorded) this.#warnOnce(`the change log does not record ${name}`);
+    if (reply.has_new_gap) this.#warn(`the change log lacks some changes of ${name} since then`);
+  }
+
+  /** For a reason that all tasks of the kind can have. */
+  #warnOnce(reason: string): void {
+    if (claimFirstOccurrence(this.#context.kind, `later rows: ${reason}`)) this.#warn(reason);
+  }
+
+  #warn(reason: string): void {
+    const { kind, task } = this.#context;
+    process.emitWarning(
+      `${kind.place}: the task ${task.id} of ${kind.name} can visit rows that were added after it was enqueued, because ${reason}. Check what it has written`,
+    );
+  }
+}
