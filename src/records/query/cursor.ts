@@ -2,12 +2,16 @@ import { createHash } from 'node:crypto';
 import { BadInputError } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
 import type { SpaceField } from '../model/space.js';
+import { createEnumStamps, matchesEnumStamps } from './enum-stamps.js';
 import { parseSortKey, type RowSortKey, type Order } from './order.js';
 
 /*
  * A pagination cursor encodes a label of the list's order, a fingerprint of its filter, and the sort key of a row.
  * Unlike an offset, it stays valid when rows are added or removed, including its own row.
  */
+
+/** Precedes each stamp of enum-stamps.ts. Base64 ends at this character, so a gateway of version 0.8.0 reads the cursor without them. */
+const stampSeparator = '=';
 
 /** The list that a cursor belongs to, in either direction. */
 export interface CursorScope {
@@ -37,7 +41,8 @@ const isLabelForOrder = (label: string, order: Order): boolean =>
   label === formatOrderLabel(order, getStableName) || label === formatOrderLabel(order, getPresentName);
 
 export function encodeCursor(key: RowSortKey, { order, filterFingerprint }: CursorScope): string {
-  return encodeList([formatOrderLabel(order, getStableName), filterFingerprint, ...key]);
+  const list = encodeList([formatOrderLabel(order, getStableName), filterFingerprint, ...key]);
+  return [list, ...createEnumStamps(key, order)].join(stampSeparator);
 }
 
 /**
@@ -45,7 +50,8 @@ export function encodeCursor(key: RowSortKey, { order, filterFingerprint }: Curs
  * @throws BadInputError for anything that `encodeCursor` did not make for this list
  */
 export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' | 'before'): RowSortKey {
-  const [orderLabel, filterFingerprint, ...keyValues] = decodeList(cursor);
+  const [list = '', ...stamps] = cursor.split(stampSeparator);
+  const [orderLabel, filterFingerprint, ...keyValues] = decodeList(list);
   if (typeof orderLabel !== 'string' || typeof filterFingerprint !== 'string') {
     throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   }
@@ -54,6 +60,11 @@ export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' 
 
   const key = parseSortKey(keyValues, scope.order);
   if (key === null) throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
+  if (!matchesEnumStamps(stamps, key, scope.order))
+    throw new BadInputError(
+      field,
+      'must be a cursor from the same order: the values of an enum have changed',
+    );
   if (filterFingerprint !== scope.filterFingerprint) {
     throw new BadInputError(field, 'must be a cursor from the same filter');
   }

@@ -1,9 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { parsePageRequest, type PageArgs } from '../../../src/records/api/page.js';
 import { findSpace, type SpaceField } from '../../../src/records/model/space.js';
-import { decodeCursor, encodeCursor, fingerprintFilter } from '../../../src/records/query/cursor.js';
-import type { RowSortKey } from '../../../src/records/query/order.js';
-import { spaces } from '../../support/spaces.js';
+import {
+  decodeCursor,
+  decodeList,
+  encodeCursor,
+  fingerprintFilter,
+} from '../../../src/records/query/cursor.js';
+import { parseOrderVariants, type OrderBy, type RowSortKey } from '../../../src/records/query/order.js';
+import { declare, spaces } from '../../support/spaces.js';
 import { fieldWith, orderBy, spaceWith } from '../spaces/declared.js';
 
 const filterFingerprint = fingerprintFilter({});
@@ -100,4 +105,53 @@ test.each<[args: PageArgs, cursor: string, key: RowSortKey]>([
   ],
 ])('a cursor that version 0.2 made for %j is valid', (args, after, key) => {
   expect(parsePageRequest(findSpace('employees', spaces), { ...args, after }).after).toEqual(key);
+});
+
+describe.each<[string, OrderBy, RowSortKey]>([
+  ['an ordered enum', { field: 'LEVEL', direction: 'ASC' }, [2, 7]],
+  [
+    'an ordered enum in thenBy',
+    { field: 'SIZE', direction: 'ASC', thenBy: { field: 'LEVEL', direction: 'DESC' } },
+    [5, 2, 7],
+  ],
+  ['a derived ordered enum', { field: 'TEAM_LEVEL', direction: 'ASC' }, [2, 7]],
+])('a cursor of %s', (_name, given, key) => {
+  function scopeWith(values: string) {
+    const idField = { name: 'id', type: 'unsigned' };
+    const level = { name: 'level', type: 'string', values: values.split(' '), ordered: true };
+    const declared = declare({
+      teams: { fields: [idField, level] },
+      players: {
+        fields: [
+          idField,
+          level,
+          { name: 'size', type: 'unsigned' },
+          { name: 'team_id', type: 'unsigned', references: 'teams' },
+        ],
+        derived: { team_level: { from: 'team.level' } },
+      },
+    });
+    const [order = orderBy(id)] = parseOrderVariants(findSpace('players', declared), given);
+    return { order, filterFingerprint };
+  }
+  const cursor = encodeCursor(key, scopeWith('A B C D'));
+
+  test.each(['B A C D', 'A C B D', 'A B D C', 'X A B C D', 'B C D'])(
+    'is refused for the values %s',
+    (values) => {
+      expect(() => decodeCursor(cursor, scopeWith(values), 'after')).toThrow(
+        'after must be a cursor from the same order',
+      );
+    },
+  );
+
+  test.each(['A B C D', 'A B C D E', 'A B C'])('stays valid for the values %s', (values) => {
+    expect(decodeCursor(cursor, scopeWith(values), 'after')).toEqual(key);
+  });
+
+  test('is valid for version 0.8.0, whose cursors stay valid too', () => {
+    const list = decodeList(cursor);
+    expect(list).toEqual([expect.stringContaining('rank of '), filterFingerprint, ...key]);
+    expect(decodeCursor(forged(list), scopeWith('A B C D'), 'after')).toEqual(key);
+  });
 });
