@@ -109,9 +109,6 @@ export interface DeclarationStatus {
   readonly olderGatewayHosts?: readonly string[] | undefined;
   /** The recent gateways with another version than the node. Absent if there are none, and from nodes before version 0.7. */
   readonly gatewayVersions?: readonly { readonly host: string; readonly version: string }[] | undefined;
-  /** The names of renamed, hidden and erased fields. Absent if there are none, and from nodes before version 0.7. */
-  readonly formerFields?:
-    readonly { readonly space: string; readonly names: readonly string[] }[] | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: {
     readonly id: string;
@@ -250,7 +247,6 @@ const declarationSchema = z
       .array(z.object({ host: text, version: text }))
       .max(100)
       .optional(),
-    former_fields: z.array(z.object({ space: z.string(), names: z.array(z.string()) })).optional(),
     release: orNull(z.object({ id: text, hash: text, variant: text.optional() })),
     needs_outline: z.boolean().default(false),
   })
@@ -263,7 +259,6 @@ const declarationSchema = z
       has_gateways,
       older_gateways,
       gateway_versions,
-      former_fields,
       needs_outline,
       ...otherFields
     }) => ({
@@ -275,7 +270,6 @@ const declarationSchema = z
       hasGateways: has_gateways,
       olderGatewayHosts: older_gateways,
       gatewayVersions: gateway_versions,
-      formerFields: former_fields,
       needsOutline: needs_outline,
     }),
   );

@@ -125,7 +125,7 @@ export class Attempt {
 
     const author = change && { subject: change.subject ?? null, operation: change.operation ?? null };
     return callTask(this.#context, {
-      buildInput: (store) => buildTaskInput(task, kind, { spaces, store }),
+      buildInput: () => buildTaskInput(task, kind, spaces),
       run: { id, attempt, ...author },
       log: this.#createReadLog(),
     });

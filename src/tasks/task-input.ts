@@ -1,6 +1,6 @@
 import { isObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
-import { createAbsentFieldGuard, type FormerFieldSource } from '../extensions/database/absent-fields.js';
+import { createAbsentFieldGuard } from '../extensions/database/absent-fields.js';
 import { addFormerProperties } from '../extensions/database/plain-rows.js';
 import { restoreCaller, splitStoredArguments } from '../extensions/tasks/kept-caller.js';
 import { checkTaskFilters } from '../extensions/filter-arguments.js';
@@ -22,7 +22,7 @@ import type { AttemptContext } from './task-call.js';
 export function buildTaskInput(
   { args, at, change }: ClaimedTask,
   kind: TaskKind,
-  { spaces, store }: { readonly spaces: readonly Space[]; readonly store: FormerFieldSource },
+  spaces: readonly Space[],
 ): Input {
   const { on, times } = kind;
   // Either the task is older than the option `each`, or the leader is, and has left its input out.
@@ -30,7 +30,7 @@ export function buildTaskInput(
   if (args !== undefined && on === undefined && times === undefined) return parseStoredArguments(args, kind);
   if (at !== undefined && times !== undefined) return { at: new Date(at).toISOString() };
   if (change !== undefined && on !== undefined && isNameOfSpace(change.space, on.space))
-    return toPlainChange(change, findSpace(change.space, spaces), store);
+    return toPlainChange(change, findSpace(change.space, spaces));
 
   if (args === undefined && at === undefined && change === undefined)
     throw new OperationError('NO_INPUT', 'This task has no rows to run with: cancel it');
@@ -87,12 +87,8 @@ function toFormerPlainRow(space: Space, row: Row): Input {
   return plain;
 }
 
-function toPlainChange(
-  change: NonNullable<ClaimedTask['change']>,
-  space: Space,
-  store: FormerFieldSource,
-): Input {
-  const guard = createAbsentFieldGuard(space, store);
+function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space): Input {
+  const guard = createAbsentFieldGuard(space);
   function toPlain(values: readonly unknown[] | null | undefined): Input | null {
     const [row] = values == null ? [] : parseRows(space, [values], change.columns);
     if (row === undefined) return null;

@@ -81,7 +81,7 @@ export async function readGroups(
   // Every group has `sum`, even if it is empty.
   const kinds = totalKinds.filter((kind) => kind === 'sum' || options[kind] != null);
   const totals = kinds.map((kind) => ({ kind, grouping, fields: listSelectedFields(kind) }));
-  const guard = createAbsentFieldGuard(space, store);
+  const guard = createAbsentFieldGuard(space);
   const addOtherNames = (values: Input) => guard(addFormerProperties(space, values));
   return pickGroups(groups, request).map((group) => {
     const plain: Record<string, unknown> = {

@@ -7,7 +7,7 @@ import type { Input } from '../../records/query/inputs.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { fromPlainRow, toPlainRow } from '../values.js';
-import { createAbsentFieldGuard, type FormerFieldSource } from './absent-fields.js';
+import { createAbsentFieldGuard } from './absent-fields.js';
 import { recordDerivedValues } from './derived-values.js';
 import { createOverwritingSetter, toObservedPlainRow } from './observed-rows.js';
 
@@ -23,18 +23,15 @@ import { createOverwritingSetter, toObservedPlainRow } from './observed-rows.js'
  */
 const valuesAsReadKey = Symbol('the row as it was read');
 
-interface ConversionOptions<Source> {
-  readonly store: Source;
+interface ConversionOptions {
+  readonly store: Store;
   /** The derived fields that the code has asked for. The rows must have been read with these fields. */
   readonly derived?: readonly SpaceField[];
 }
 
 /** Returns a function that converts a row to the object that custom code gets. It evaluates no rule. */
-export function createRowConverter(
-  space: Space,
-  { store, derived = [] }: ConversionOptions<FormerFieldSource>,
-): (row: Row) => Input {
-  const guard = createAbsentFieldGuard(space, store);
+export function createRowConverter(space: Space, derived: readonly SpaceField[] = []): (row: Row) => Input {
+  const guard = createAbsentFieldGuard(space);
   return (row) => {
     const use = findFieldUse(row);
     const values = use ? toObservedPlainRow(space, row, { use, derived }) : toPlainRow(space, row, derived);
@@ -58,15 +55,11 @@ export class PlainRows {
   }
 
   /** Converts rows to plain objects, with null for fields that the rules of `store` hide. Evaluating a rule can need a read. */
-  async toPlain(
-    space: Space,
-    rows: readonly MaskedRow[],
-    options: ConversionOptions<Store>,
-  ): Promise<Input[]> {
+  async toPlain(space: Space, rows: readonly MaskedRow[], options: ConversionOptions): Promise<Input[]> {
     const { store } = options;
     const hasFieldRules = store.hasFieldRules(space);
     const revealedRows = await store.revealAll(space, rows);
-    const convert = createRowConverter(space, options);
+    const convert = createRowConverter(space, options.derived);
     return revealedRows.map((row) => {
       const plain = convert(row);
       if (hasFieldRules) {

@@ -119,7 +119,6 @@ export function parseSpace(
     constraints: [],
 
     renamedFrom: keys.renamed_from ?? null,
-    removedFields: (keys.removed ?? []).filter((removed) => typeof removed === 'string'),
     hasMutations: !isReadOnly && keys.mutations !== false,
     incrementName: avoidTakenNames('increment', fieldNames),
   };

@@ -179,8 +179,6 @@ export interface Space {
   readonly derived: readonly SpaceField[];
   /** Derived fields that the gateway adds to sort and aggregate by them. No client can select them. */
   readonly implicitFields: readonly SpaceField[];
-  /** The names in `removed`: the fields to erase. */
-  readonly removedFields: readonly string[];
   /** The primary key. */
   readonly key: NonEmptyFields;
   /** The indexes over several fields, without those of `unique`. */

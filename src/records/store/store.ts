@@ -1,5 +1,4 @@
 import type { ClosableGenerator } from '../../base/closable-generator.js';
-import { isNameOfSpace } from '../model/former-names.js';
 import { toReadPermission } from '../model/permissions.js';
 import { getRowClass, type Row } from '../model/row.js';
 import type { Rule } from '../model/rule.js';
@@ -130,15 +129,6 @@ export class Store {
 
   get isSelectOnly(): boolean {
     return this.#services.cluster.isSelectOnly === true;
-  }
-
-  /** Returns the names that fields of a space had earlier, as config.yaml spelled them. A name can be in use again. */
-  listFormerFieldNames(space: Space): readonly string[] {
-    const { nodes } = this.#services.cluster.home.view;
-    if (!nodes.some(({ status }) => status?.declaration?.formerFields?.length)) return space.removedFields;
-    const reported = nodes.flatMap(({ status }) => status?.declaration?.formerFields ?? []);
-    const storedNames = reported.flatMap((entry) => (isNameOfSpace(entry.space, space) ? entry.names : []));
-    return [...new Set([...space.removedFields, ...storedNames])];
   }
 
   /** Returns a store of the same caller for another operation, such as one event of a subscription. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { route } from '../../../src/extensions/api.js';
 import { warnOfDoubledFields } from '../../../src/extensions/database/plain-rows.js';
 import { parseRoute } from '../../../src/extensions/routes/route.js';
@@ -24,6 +24,8 @@ const declared = route(
     const { workers } = Object(db);
     const row = await workers.get(1);
     const [group] = await workers.groups({ sum: ['pay'] });
+    if (source === 'copy')
+      return Response.json([row, group.sum].map((plain) => isDeepStrictEqual(plain, { ...plain })));
     if (source === 'presence') {
       const isEqual = isDeepStrictEqual(row, await workers.get(1));
       return Response.json({ isIn: name in row, isOwn: Object.hasOwn(row, name), isEqual });
@@ -44,20 +46,6 @@ beforeAll(async () => {
     routes: [parsed],
     rows: new FakeRecords(spaces, { workers: [[1, 5]] }),
   });
-
-  const formerFields = [
-    { space: 'workers', names: ['salary', 'income', 'wage', 'pay'] },
-    { space: 'tags', names: ['color'] },
-  ];
-  const declaration = {
-    hash: 'a',
-    ageSeconds: 1,
-    ofGateways: [],
-    release: null,
-    needsOutline: false,
-    formerFields,
-  };
-  gateway.replicaSet.observeNode(gateway.replicaSet.view.leader ?? '', {}, { declaration });
 });
 afterAll(() => gateway.stop());
 
@@ -65,15 +53,13 @@ const read = (path: string) => fetch(`${gateway.url}/routes/${path}`, { method: 
 
 test.each([
   ['row', 'faxNumber'],
-  ['row', 'salary'],
-  ['group', 'income'],
-])('a %s has undefined in its lost field %s, and warns once', async (source, name) => {
-  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  const responses = [await read(`${source}/${name}`), await read(`${source}/${name}`)];
-  for (const response of responses)
-    expect(await response.json()).toEqual({ row: { id: 1, pay: 5, wage: 5 } });
-  const warning = new RegExp(`lost-fields.test.ts:\\d+: ${name} is no longer a field of workers`);
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(warning)]]);
+  ['group', 'faxNumber'],
+])('a %s has undefined in its lost field %s', async (source, name) => {
+  expect(await (await read(`${source}/${name}`)).json()).toEqual({ row: { id: 1, pay: 5, wage: 5 } });
+});
+
+test('a row and a group of a space with a lost field equal their copies', async () => {
+  expect(await (await read('copy/faxNumber')).json()).toEqual([true, true]);
 });
 
 test('a row with lost fields can be awaited, copied, written and extended', async () => {

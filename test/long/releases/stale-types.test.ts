@@ -28,14 +28,12 @@ test('check and plan warn about types from before a rename, until the command ha
   expect((await command('check')).output).not.toContain(warning);
 });
 
-test('a release warns of a field with two names, and code that reads a lost name gets a warning', async () => {
+test('a release warns of a field with two names, and code that reads a lost name gets undefined', async () => {
   const folder = join(cluster().directory, 'operations');
   await mkdir(folder, { recursive: true });
   const source = `import { query, t } from 'employee-gateway';
-    const warnings = [];
-    process.on('warning', ({ message }) => warnings.push(message));
     export const read = query({ args: { name: t.string }, returns: t.string }, ({ name }, db) =>
-      db.workers.get(1).then((row) => String(row[name] ?? warnings)));`;
+      db.workers.get(1).then((row) => String(row[name])));`;
   await writeFile(join(folder, 'read.js'), source);
   await release({
     workers: {
@@ -51,10 +49,7 @@ test('a release warns of a field with two names, and code that reads a lost name
   expect(await send('{ read(name: "salary") }')).toEqual({ read: '5' });
 
   await release({ workers: { fields: fieldsOf('id:unsigned pay:unsigned') } });
-  for (const name of ['salary', 'fax', 'desk']) {
-    const read = expect.stringContaining(`${name} is no longer a field of workers`);
-    await expect
-      .poll(() => send(`{ read(name: "${name}") }`), { timeout: patience.timeoutMs })
-      .toEqual({ read });
-  }
+  await expect
+    .poll(() => send('{ read(name: "salary") }'), { timeout: patience.timeoutMs })
+    .toEqual({ read: 'undefined' });
 });

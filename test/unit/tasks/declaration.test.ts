@@ -59,8 +59,7 @@ test.each([
 test('a stored task gets an enum value that its arguments no longer declare', () => {
   const kind = declare({ args: { levels: t.list(t.enum('Level', ['LOW'])) } });
   const task = { id: '', kind: kind.name, attempt: 1, depth: 0, bucket: 1, args: '{"levels":["HIGH"]}' };
-  const store = { listFormerFieldNames: () => [] };
-  expect(buildTaskInput(task, kind, { spaces, store })).toEqual({ levels: ['HIGH'] });
+  expect(buildTaskInput(task, kind, spaces)).toEqual({ levels: ['HIGH'] });
 });
 
 test('two tasks cannot have one name', () => {

@@ -1,5 +1,5 @@
 -- Lists the names that the fields of each declared space had earlier: fields that are now renamed, hidden or erased. Only the stored
--- formats remember these names. A gateway needs them to stop custom code that still reads such a field.
+-- formats remember these names. Only gateways up to version 0.8.0 use them, to warn of custom code that still reads such a field.
 local binding = require('records.catalog.binding')
 local formats = require('records.catalog.formats')
 local spaces = require('records.catalog.spaces')
