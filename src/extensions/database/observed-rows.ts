@@ -13,13 +13,31 @@ import { copyPlainValues, readPlainValue } from '../values.js';
 
 const sourceKey = Symbol('the source of the values');
 
+/** The state is private, so that a deep freeze of the row cannot reach it. */
+class ValueSource {
+  readonly #row: Row;
+  readonly #use: FieldUse;
+  /** The values that were read, by position. Code can change a JSON value in place, so it must get the same object again. */
+  readonly #values: unknown[] = [];
+
+  constructor(row: Row, use: FieldUse) {
+    this.#row = row;
+    this.#use = use;
+  }
+
+  use(position: number, read: (row: Row) => unknown): unknown {
+    this.#use.isLock = false;
+    if (!(position in this.#values)) this.#values[position] = read(this.#row);
+    return this.#values[position];
+  }
+
+  assign(position: number, value: unknown): void {
+    this.#values[position] = value;
+  }
+}
+
 interface ObservedRow {
-  readonly [sourceKey]: {
-    readonly row: Row;
-    readonly use: FieldUse;
-    /** The values that were read, by position. Code can change a JSON value in place, so it must get the same object again. */
-    readonly values: unknown[];
-  };
+  readonly [sourceKey]: ValueSource;
 }
 
 /** Returns a setter that replaces its accessor by the assigned value. */
@@ -35,36 +53,37 @@ function createAccessor(name: string, position: number, read: (row: Row) => unkn
     configurable: true,
     enumerable: true,
     get(this: ObservedRow) {
-      const { row, use, values } = this[sourceKey];
-      use.isLock = false;
-      if (!(position in values)) values[position] = read(row);
-      return values[position];
+      return this[sourceKey].use(position, read);
     },
     set(this: ObservedRow, value: unknown) {
+      if (Object.isFrozen(this)) throw new TypeError(`Cannot assign to ${name} of a frozen row`);
       // The accessors of a sealed row cannot be replaced.
-      if (Object.isSealed(this)) this[sourceKey].values[position] = value;
+      if (Object.isSealed(this)) this[sourceKey].assign(position, value);
       else overwrite.call(this, value);
     },
   };
 }
 
-/** Lets `console.log` show values in place of accessors. */
-function copyValues(this: ObservedRow): object {
-  const entries = Object.keys(this).map((name) => {
-    try {
-      return [name, Reflect.get(this, name)];
-    } catch (invalidValue) {
-      return [name, String(invalidValue)];
-    }
-  });
-  return Object.fromEntries(entries);
-}
+/** A method has no prototype. That of a `function` refers back to it, and a deep freeze would follow that cycle without end. */
+const printing = {
+  /** Lets `console.log` show values in place of accessors. */
+  [inspect.custom](this: ObservedRow): object {
+    const entries = Object.keys(this).map((name) => {
+      try {
+        return [name, Reflect.get(this, name)];
+      } catch (invalidValue) {
+        return [name, String(invalidValue)];
+      }
+    });
+    return Object.fromEntries(entries);
+  },
+};
 
 /** Returns a function that creates an object with the accessors of a space. */
 const getRowFactory = memoize(({ fields }: Space): (() => Record<string, unknown>) => {
   const properties = new Map<string | symbol, PropertyDescriptor>([
     ['id', createAccessor('id', fields.length, (row) => row.id)],
-    [inspect.custom, { value: copyValues, configurable: true }],
+    [inspect.custom, { value: printing[inspect.custom], configurable: true }],
   ]);
   for (const field of fields) {
     const name = field.graphqlName;
@@ -96,6 +115,11 @@ export function toObservedPlainRow(
 
   const createRow = getRowFactory(space);
   const plain = createRow();
-  Object.defineProperty(plain, sourceKey, { value: { row, use, values: [] }, configurable: true });
+  // Without a writable property, a sealed row would also count as frozen.
+  Object.defineProperty(plain, sourceKey, {
+    value: new ValueSource(row, use),
+    configurable: true,
+    writable: true,
+  });
   return copyPlainValues(plain, row, derived);
 }

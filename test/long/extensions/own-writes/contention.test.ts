@@ -21,6 +21,7 @@ import {
 
 const spaces = {
   seats: { key: ['hall', 'seat'], fields: fieldsOf('hall:unsigned seat:unsigned') },
+  signs: { fields: fieldsOf('id:unsigned text:string style:any', { text: { renamed_from: 'words' } }) },
   shops: {
     fields: fieldsOf(
       'id:unsigned tax:decimal views:unsigned terms:string style:any level:unsigned code:string? name:string',
@@ -32,6 +33,13 @@ const spaces = {
     derived: { score: { multiply: ['level', 2] } },
   },
 };
+/** Follows all own properties, including symbols and functions. */
+function freezeDeeply<T>(value: T): T {
+  if (value !== Object(value)) return value;
+  for (const key of Reflect.ownKeys(Object(value))) freezeDeeply(Object(value)[key]);
+  return Object.freeze(value);
+}
+
 const longText = 'é'.repeat(100);
 const newShop = {
   tax: '1.5',
@@ -152,6 +160,24 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
     await update(id, newShop);
     expect(observed).toHaveLength(5);
     expect(observed).toEqual(await run(script, { mutation: 'unisolated' }));
+  });
+
+  test('an observed row can be frozen deeply, and then refuses assignments', async () => {
+    const id = await run((db: Parameters<Script<'signs'>>[0]) =>
+      db.signs.add({ text: 'A', style: { colors: [] } }),
+    );
+    const script: Script<'signs'> = async ({ signs }) => {
+      const row = Object(freezeDeeply(await signs.get(Number(id))));
+      await signs.update(row.id, { text: `${row.text}B` });
+      let refusal: unknown;
+      try {
+        row.text = 'C';
+      } catch (error) {
+        refusal = error;
+      }
+      return [row.words, Object.isFrozen(row.style.colors), refusal instanceof TypeError];
+    };
+    expect(await run(script)).toEqual(['A', true, true]);
   });
 
   test('a serializable query sees one moment in two runs, although each meets a write', async () => {
