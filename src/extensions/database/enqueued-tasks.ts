@@ -7,6 +7,7 @@ import type { NewTask } from '../../records/query/tasks.js';
 import type { DatabaseUser } from '../declaration.js';
 import { checkTaskFilters } from '../filter-arguments.js';
 import {
+  callerLifetimeMs,
   findMissingPermission,
   hasUnguardedBypass,
   joinWithCaller,
@@ -89,10 +90,7 @@ export class EnqueuedTasks {
       throw new TypeError(
         `${this.#user.name} has no caller, so it cannot enqueue ${kind.name}, which has as: 'caller'`,
       );
-    if (dueAtMs >= caller.expiresAt)
-      throw new TypeError(
-        `${kind.name} has as: 'caller', so it must be due within a day of the caller's request`,
-      );
+    if (dueAtMs >= caller.expiresAt) throw createLateTaskError(kind, caller);
     if (hasUnguardedBypass(caller, kind))
       throw new TypeError(
         `${kind.name} has rows, so the mutation or route that starts it must declare a permission; [] allows every client`,
@@ -108,6 +106,14 @@ export class EnqueuedTasks {
     this.#isFinished = true;
     return this.#tasks;
   }
+}
+
+/** The time often comes from a client, which can choose an earlier one. */
+function createLateTaskError({ name }: TaskKind, { expiresAt }: KeptCaller): Error {
+  const hours = callerLifetimeMs / 3_600_000;
+  const message = `${name} runs with its caller's rights, which last ${hours} hours: choose a time before ${new Date(expiresAt).toISOString()}`;
+  const extensions = { code: 'LIMIT_EXCEEDED', limit: 'callerLifetimeMs', max: callerLifetimeMs };
+  return new GraphQLError(message, { extensions });
 }
 
 /** Warns once if code under a caller's rules hands rows to a task that does not say whether it keeps these rules. */

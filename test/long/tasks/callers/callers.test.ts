@@ -179,8 +179,16 @@ describe("a task with as: 'caller'", () => {
     expect([await listFailures(), await listColumn('contacts', 0)]).toEqual([['TypeError'], [1, 2, 3, 4]]);
   });
 
-  test('cannot be enqueued without a caller, or for a time after its expiry', async () => {
-    expect(await users.ann.codesOf('mutation { tagNextWeek }')).toEqual(['INTERNAL_SERVER_ERROR']);
+  test('cannot be enqueued for a time after its expiry, and the error names the limit', async () => {
+    expect((await users.ann.post('mutation { tagNextWeek }')).errors).toMatchObject([
+      {
+        message: expect.stringContaining('which last 24 hours: choose a time before 20'),
+        extensions: { code: 'LIMIT_EXCEEDED', limit: 'callerLifetimeMs', max: 86_400_000 },
+      },
+    ]);
+  });
+
+  test('cannot be enqueued without a caller', async () => {
     await users.ann.post('mutation { startWithoutCaller }');
     await waitForTasks();
     expect([await listFailures(), await listColumn('contacts', 3)]).toEqual([
