@@ -4,7 +4,7 @@ import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
 import { parseId } from '../model/ids.js';
 import { toReadPermission, listPermissionsToSelect } from '../model/permissions.js';
-import { isSentAsStored, readOutputValue, Row } from '../model/row.js';
+import { findOverflowError, isSentAsStored, readOutputValue, Row } from '../model/row.js';
 import { flattenRule } from '../model/rule.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from '../model/space.js';
 import type { MaskedRow } from '../store/masks.js';
@@ -121,7 +121,8 @@ function createFieldResolver(field: SpaceField): (row: Row) => unknown {
     // A row from the history can predate a change of the field's type. The database then sends `{}` or `{ former }`.
     const hasWrongType =
       typeof value === 'object' && value !== null && ('former' in value || isDeepStrictEqual(value, {}));
-    return hasWrongType ? new InvalidStoredValueError(field) : value;
+    if (hasWrongType) return new InvalidStoredValueError(field);
+    return findOverflowError(value) ?? value;
   };
   return Object.assign(read, { read });
 }

@@ -1,12 +1,13 @@
 import 'reflect-metadata';
 import { GraphQLID, GraphQLInt } from 'graphql';
 import { ObjectType } from 'type-graphql';
+import { asObject, isObject } from '../../base/json.js';
 import { getFieldType, fieldTypes } from '../values/field-types.js';
 import { jsonScalar, parseStoredJson } from '../values/json.js';
 import { isAcceptedBy } from '../values/scalars.js';
 import { padToScale } from '../values/scale.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { InvalidStoredValueError } from './errors.js';
+import { InvalidStoredValueError, NodeLimitError } from './errors.js';
 import { getFormerNameMap } from './former-names.js';
 import { formatId, toIdPart, type Id } from './ids.js';
 import { hasSerialIds, isId, type Space, type SpaceField, isDerived } from './space.js';
@@ -186,9 +187,16 @@ export function isSentAsStored(field: SpaceField): boolean {
   return scalar !== jsonScalar;
 }
 
-/** Returns the value of a field, checked and converted for its GraphQL scalar. @throws InvalidStoredValueError */
+/** Returns the error that a node has sent in place of a derived value that exceeds its type: read/selections.lua. Null for other values. */
+export const findOverflowError = (value: unknown): NodeLimitError | null =>
+  isObject(value) && 'overflow' in value ? new NodeLimitError(asObject(value['overflow'])) : null;
+
+/** Returns the value of a field, checked and converted for its GraphQL scalar. @throws InvalidStoredValueError or NodeLimitError */
 export function readOutputValue(row: Row, field: SpaceField): unknown {
   if (Row.hides(row, field)) return null;
+
+  const overflow = isDerived(field) ? findOverflowError(Row.raw(row, field)) : null;
+  if (overflow !== null) throw overflow;
 
   const value = Row.readOrDefault(row, field);
   if (value === null) {

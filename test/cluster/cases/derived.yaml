@@ -92,6 +92,16 @@ spaces:
     derived:
       volume: { multiply: [side, side, side] }
     rows: [[1, ann, 2000001], [2, bob, 2000000000], [3, ann, 0]]
+  ratios:
+    fields:
+      - { name: id, type: unsigned }
+      - { name: divisor, type: decimal }
+      - { name: factor, type: double }
+    derived:
+      per: { divide: [100, divisor], scale: 2 }
+      twice: { multiply: [per, 2] }
+      huge: { multiply: [factor, factor] }
+    rows: [[1, '2', 0.5], [2, '0.000000000000000000000000000000000001', 1.5e+200], [3, '4', 0.5]]
   coffers:
     fields:
       - { name: id, type: unsigned }
@@ -332,7 +342,36 @@ cases:
       }
     - claims: *bob
       request: '{ cubes { nodes { volume } } }'
+      data: { cubes: { nodes: [{ volume: null }] } }
       errors: [{ code: LIMIT_EXCEEDED, limit: derivedValue }]
+  an overflow fails only its own value, and has the declared name:
+    request: '{ ratios { nodes { id per twice } } }'
+    data:
+      ratios:
+        nodes:
+          - { id: '1', per: '50.00', twice: '100.00' }
+          - { id: '2', per: null, twice: null }
+          - { id: '3', per: '25.00', twice: '50.00' }
+    errors:
+      - {
+          code: LIMIT_EXCEEDED,
+          path: [ratios, nodes, 1, per],
+          message: 'The derived field per of row 2 of ratios',
+        }
+      - {
+          code: LIMIT_EXCEEDED,
+          path: [ratios, nodes, 1, twice],
+          message: 'The derived field per of row 2 of ratios',
+        }
+  an overflow fails only its own value in a single row:
+    request: '{ ratio(id: 2) { id per huge } }'
+    data: { ratio: { id: '2', per: null, huge: null } }
+    errors:
+      - { code: LIMIT_EXCEEDED, limit: derivedValue, path: [ratio, per] }
+      - { code: LIMIT_EXCEEDED, limit: derivedValue, path: [ratio, huge] }
+  an overflow fails an order, and has the declared name:
+    request: '{ ratios(orderBy: { field: PER }) { nodes { id } } }'
+    errors: [{ code: LIMIT_EXCEEDED, message: 'The derived field per of row 2 of ratios' }]
   a tiny amount is rounded, and fails no sum or product:
     claims: *ann
     request: '{ coffer(id: 1) { total } coffers(filter: { id: { lt: 4 }, square: { eq: "0" } }) { nodes { id } } }'
@@ -348,7 +387,7 @@ cases:
           },
         ]
     - claims: *ann
-      request: '{ coffers { nodes { square } } }'
+      request: '{ coffers(first: 5) { nodes { square } } }'
       errors:
         [
           {
@@ -356,6 +395,10 @@ cases:
             message: 'The derived field square of row 5 of coffers exceeds the type decimal: correct the values from which it is computed',
           },
         ]
+    - claims: *ann
+      request: '{ coffer(id: 4) { id total } }'
+      data: { coffer: { id: '4', total: null } }
+      errors: [{ code: LIMIT_EXCEEDED, path: [coffer, total] }]
   a hidden reference counts as missing:
     claims: *ann
     request: '{ coffers(filter: { id: { in: [1, 2, 4, 5] } }) { nodes { inner nested placed size level } } }'

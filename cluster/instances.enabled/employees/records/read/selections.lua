@@ -1,4 +1,5 @@
 -- Converts rows for a reply. With a selection, only the fields that the gateway has named are decoded and sent.
+local arithmetic = require('records.values.arithmetic')
 local cursors = require('records.read.cursors')
 local row_values = require('records.values.row_values')
 local tuple_fields = require('records.values.tuple_fields')
@@ -13,6 +14,8 @@ local VALUE_BYTES = 8
 local SMALL_ROW_BYTES = 4096
 -- Stands for a declared field that the leader has not added yet.
 local NOT_STORED = {}
+-- The metatable of {overflow = {message, limit, max}}, which is sent in place of a derived value that exceeds its type.
+local OVERFLOW = {__serialize = 'map'}
 
 --- Returns the fields with these declared names, or nil for whole rows.
 ---@param names string[]?
@@ -41,6 +44,8 @@ function selections.read_value(space, field, row)
     end
     if rawequal(value, nil) then
         return box.NULL
+    elseif field.derivation ~= nil and getmetatable(value) == OVERFLOW then
+        return value
     elseif space.is_existing or field.type.text ~= nil then
         return wire.value(field.type, value)
     end
@@ -58,6 +63,20 @@ local function encode_selected(space, selection, row)
     return values, bytes
 end
 
+-- An overflow fails only this value. In a filter, an order or a total it fails the read, whose result would be wrong.
+local function read_selected(row, field)
+    if field.derivation == nil then
+        return (row_values.read(row, field))
+    end
+    local done, result = pcall(row_values.read, row, field)
+    if done then
+        return result
+    elseif not arithmetic.is_overflow(result) then
+        error(result, 0)
+    end
+    return setmetatable({overflow = {message = result.message, limit = result.limit, max = result.max}}, OVERFLOW)
+end
+
 --- Returns a table with the values that a reply needs of a row, derived ones included, by field number. Can yield.
 ---@param query Query
 ---@param key any[]? The key by which the row was sorted. Its values are not computed again, so that a cursor fits the order.
@@ -68,7 +87,7 @@ function selections.compute(query, row, key)
     end
     for _, field in ipairs(query.selection or {}) do
         if field ~= NOT_STORED and rawequal(values[field.number], nil) then
-            values[field.number] = row_values.read(row, field)
+            values[field.number] = read_selected(row, field)
         end
     end
     return values

@@ -8,6 +8,7 @@ local arithmetic = {
     MAX_DIGITS = 37,
 }
 
+local LIMIT = 'derivedValue'
 local MAX_EXACT_DOUBLE = 2 ^ 53
 local MIN_INT64 = decimal.new('-9223372036854775808')
 local MAX_INT64 = decimal.new('9223372036854775807')
@@ -95,9 +96,16 @@ end
 
 --- Raises the reply for a row whose derived field has no result. The caller must be allowed to see that row.
 function arithmetic.refuse(space, field, row)
+    -- A gateway names a step of a formula by words before the declared name, as in `unrounded price`.
+    local declared_name = field.name:match('%S+$')
     local message = ('The derived field %s of row %s of %s exceeds the type %s: correct the values from which it is computed')
-        :format(field.name, values.key_of(space.key, row), space.declared_name, field.type_name)
-    error({status = 'rejected', code = 'LIMIT_EXCEEDED', limit = 'derivedValue', max = arithmetic.MAX_DIGITS, message = message}, 0)
+        :format(declared_name, values.key_of(space.key, row), space.declared_name, field.type_name)
+    error({status = 'rejected', code = 'LIMIT_EXCEEDED', limit = LIMIT, max = arithmetic.MAX_DIGITS, message = message}, 0)
+end
+
+--- True for an error of arithmetic.refuse().
+function arithmetic.is_overflow(err)
+    return type(err) == 'table' and err.limit == LIMIT
 end
 
 return arithmetic
