@@ -1,8 +1,9 @@
 import { ClusterUnavailableError, NodeOutdatedError } from '../../replicaset/errors.js';
-import { ScanUnfinishedError } from '../model/errors.js';
 import { Row } from '../model/row.js';
 import type { ListKind, ListReply, PageReply, RepliesByKind } from '../protocol/read-replies.js';
 import type { ReadMode } from '../query/read-mode.js';
+import { createLateReadError } from './late-reads.js';
+import type { StoreOperation } from './operation.js';
 import { createNextStep, type ReadStep } from './read-step.js';
 
 /*
@@ -13,6 +14,7 @@ import { createNextStep, type ReadStep } from './read-step.js';
 /** One reply, with the parameters of its request (`step`). No two parts of a list cover the same rows. */
 export interface ListPart<Kind extends ListKind> {
   readonly step: ReadStep;
+  readonly operation: StoreOperation;
   readonly result: RepliesByKind[Kind];
   /**
    * Sends another request for the rows of this part. Returns several parts if the rows have moved to several
@@ -25,25 +27,32 @@ export interface ListPart<Kind extends ListKind> {
  * Throws if a list that a node has stopped early must not be continued with another call. The first call of a list needs
  * no such check, because `ReplicaSet` checks its deadline.
  */
-export function assertCanContinue(last: ListReply, mode: ReadMode, timeLeftMs: number): void {
+export function assertCanContinue(
+  last: ListReply,
+  mode: ReadMode,
+  { operation, now }: { readonly operation: StoreOperation; readonly now: number },
+): void {
   // A linearizable read must come from one call, because several calls are not one snapshot. Only an older node stops it early.
   if (mode.assurance === 'linearizable') throw new NodeOutdatedError(last.answeredBy);
-  if (timeLeftMs <= 0) throw new ScanUnfinishedError(last.missing_index);
+  if (now >= operation.deadlineAt) throw createLateReadError(operation, last.missing_index);
 }
 
 /**
  * The time that one call of a scan can need on a healthy cluster. If a call times out after less than this, the earlier
- * calls have used up the deadline. The error then blames the long scan, and not the cluster.
+ * calls have used up the deadline. The error then names where their time went.
  */
 const maxScanCallMs = 100;
 
 /** Sends the next request of a part. */
-async function continuePart<Kind extends ListKind>({ resume, result }: ListPart<Kind>, step: ReadStep) {
+async function continuePart<Kind extends ListKind>(
+  { resume, result, operation }: ListPart<Kind>,
+  step: ReadStep,
+) {
   try {
     return await resume(step);
   } catch (error) {
     throw error instanceof ClusterUnavailableError && error.waitedMs < maxScanCallMs
-      ? new ScanUnfinishedError(result.missing_index)
+      ? createLateReadError(operation, result.missing_index)
       : error;
   }
 }

@@ -1,5 +1,6 @@
 import type { ReadObserver } from '../../observability/operation-observer.js';
 import type { ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
+import type { ReplicaSetView } from '../../replicaset/view.js';
 import { BytesExceededError } from '../model/errors.js';
 import type { LogEndStamp } from '../query/position.js';
 import type { ExaminedRowsTally, Read, ReadKind, ReadResults } from '../query/read.js';
@@ -34,6 +35,10 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
    * were made.
    */
   groupBudget?: GroupBudget;
+  /** When the operation began its first read, on the monotonic clock. */
+  firstReadAt?: number;
+  /** The long waits for the cluster so far, and when and with which view the last one ended: late-reads.ts. */
+  longWaits?: { readonly totalMs: number; readonly endedAt: number; readonly view: ReplicaSetView };
   readonly observer?: ReadObserver | undefined;
   readonly meter?: Omit<ReadMeter, 'isEnforced'>;
   rowTotals?: RowTotals;

@@ -317,11 +317,11 @@ export class Reader {
     { step, operation }: StepScope,
   ): ListPart<Kind> {
     const resume: ListPart<Kind>['resume'] = async (nextStep) => {
-      assertCanContinue(result, read.mode, operation.deadlineAt - this.#cluster.clock.now());
+      assertCanContinue(result, read.mode, { operation, now: this.#cluster.clock.now() });
       const reply = await this.#home.read<Kind>(read, nextStep, operation);
       return [this.#toHomePart<Kind>(read, reply, { step: nextStep, operation })];
     };
-    return { step, result, resume };
+    return { step, operation, result, resume };
   }
 }
 

@@ -1,10 +1,13 @@
+import type { Clock } from '../../base/clock.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { createNoLeaderError } from '../../replicaset/errors.js';
+import { ScanUnfinishedError } from '../model/errors.js';
 import type { RepliesByKind } from '../protocol/read-replies.js';
 import type { Read, ReadKind } from '../query/read.js';
 import { BatchReader } from './batches/batch-reader.js';
 import { canReadBatches } from './batches/support.js';
 import { CustomCodeReader, type CustomCodeReaderOptions } from './custom-code-reader.js';
+import { createLateReadError, noteWait } from './late-reads.js';
 import type { StoreOperation } from './operation.js';
 import type { ReadStep } from './read-step.js';
 
@@ -12,18 +15,23 @@ interface ReaderOptions extends CustomCodeReaderOptions {
   readonly shardName: () => string;
 }
 
+/** Only the reply to a batch tells how long the node has worked. Any other call ends its scan well within this time. */
+const maxUnbatchedWorkMs = 250;
+
 /**
  * Sends the reads of one shard: through `BatchReader` if the nodes and the read support batches, otherwise through
  * `CustomCodeReader`. Each shard has its own reader, so that no read waits for a shard that it does not need.
  */
 export class ShardReader {
   readonly #replicaSet: Pick<ReplicaSetObserver, 'view'>;
+  readonly #clock: Clock;
   readonly #shardName: () => string;
   readonly #batches: BatchReader;
   readonly #customCode: CustomCodeReader;
 
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions) {
     this.#replicaSet = replicaSet;
+    this.#clock = options.clock;
     this.#shardName = options.shardName;
     this.#customCode = new CustomCodeReader(replicaSet, options);
     this.#batches = new BatchReader({ replicaSet, clock: options.clock, fallback: this.#customCode });
@@ -41,18 +49,39 @@ export class ShardReader {
   read(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
     if (operation.meter?.error) return Promise.reject(operation.meter.error);
     const { view } = this.#replicaSet;
-    const isBatched = step.merge === undefined && canReadBatches(view, read.mode);
-    const reader = isBatched ? this.#batches : this.#customCode;
+    operation.firstReadAt ??= this.#clock.now();
     const { onStamp } = operation;
-    if (onStamp === undefined) return reader.read(read, step, operation);
+    if (onStamp === undefined) return this.#send(read, step, operation);
 
     // Only live queries have `onStamp`. A limited number of them run at a time, so a query that waited for a leader would
     // hold up the other queries. It fails at once instead, and is retried later.
     if (view.leader === null) return Promise.reject(createNoLeaderError(view));
-    return reader.read(read, step, operation).then((reply) => {
+    return this.#send(read, step, operation).then((reply) => {
       if (reply.stamp === undefined) throw new TypeError('A reply without a stamp');
       onStamp(this.#shardName(), reply.stamp);
       return reply;
     });
+  }
+
+  #send(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
+    const isBatched = step.merge === undefined && canReadBatches(this.#replicaSet.view, read.mode);
+    if (isBatched) return this.#batches.read(read, step, operation);
+
+    const sentAt = this.#clock.now();
+    const noteEnd = () => {
+      const now = this.#clock.now();
+      noteWait(operation, { now, waitedMs: now - sentAt - maxUnbatchedWorkMs, view: this.#replicaSet.view });
+    };
+    return this.#customCode.read(read, step, operation).then(
+      (reply) => {
+        noteEnd();
+        return reply;
+      },
+      (error: unknown) => {
+        noteEnd();
+        // The shared call does not know the waits of this operation.
+        throw error instanceof ScanUnfinishedError ? createLateReadError(operation) : error;
+      },
+    );
   }
 }

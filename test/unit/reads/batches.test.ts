@@ -5,7 +5,11 @@ import { findField } from '../../../src/records/model/space.js';
 import { leaderMode, repeatableMode } from '../../../src/records/query/read-mode.js';
 import { createRowRead, type Read } from '../../../src/records/query/read.js';
 import type { Store } from '../../../src/records/store/store.js';
-import { NodeOutdatedError, NotAvailableError } from '../../../src/replicaset/errors.js';
+import {
+  ClusterUnavailableError,
+  NodeOutdatedError,
+  NotAvailableError,
+} from '../../../src/replicaset/errors.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import { isBatch } from '../../support/fakes/fake-batches.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
@@ -127,13 +131,46 @@ describe('a deferred list', () => {
   });
 
   test('names its index at the deadline', async () => {
-    answerWith(deferral, { results: [], is_timed_out: true });
+    answerWith(deferral, { results: [], is_timed_out: true, seconds: 3_600 });
     home.beforeCall = ({ options }) => clock.advance(1_000 * (Object(options).timeout ?? 0));
     await expect(as('ann').read(page(1))).rejects.toMatchObject({
       code: 'DEADLINE_EXCEEDED',
       message: expect.stringContaining('declare index: true for body'),
       details: missingIndex,
     });
+  });
+
+  test('does not blame its filter if a reply has taken nearly all of its time', async () => {
+    answerWith({ ...deferral, seconds: 0.005 }, { results: [], is_timed_out: true });
+    home.beforeCall = ({ deadlineAt }) => clock.advance(deadlineAt - 10 - clock.now());
+    await expect(as('ann').read(page(1))).rejects.toThrow(
+      /reads waited \d+ ms for a leader or for its reply/,
+    );
+  });
+
+  test.each([
+    ['blames its filter if its long call is late', () => {}, 'while rows were being examined'],
+    [
+      'does not blame its filter if the leader changes in its long call',
+      () => home.elect('instance002'),
+      'No reply',
+    ],
+  ])('%s', async (_name, meanwhile, message) => {
+    answerWith(deferral);
+    home.beforeCall = (call) => {
+      if (!isLong(call)) return;
+      const waitedMs = call.deadlineAt - clock.now();
+      clock.advance(waitedMs);
+      meanwhile();
+      throw new ClusterUnavailableError({
+        summary: 'No reply',
+        term: 1,
+        lastLeader: null,
+        waitedMs,
+        hasExpiredWithLeader: true,
+      });
+    };
+    await expect(as('ann').read(page(1))).rejects.toThrow(message);
   });
 
   test('shares its long call with equal lists', async () => {

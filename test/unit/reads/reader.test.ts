@@ -171,6 +171,12 @@ describe('a list', () => {
     expect(replicaSet.calls).toHaveLength(3);
   });
 
+  test('does not blame its filter if one call has waited until the deadline', async () => {
+    replicaSet.records.examinedPerCall = 3;
+    replicaSet.beforeCall = () => clock.advance(1_000);
+    await expect(scan({ filter: none })).rejects.toThrow('reads waited 750 ms for a leader or for its reply');
+  });
+
   test('fails if a node does not continue', async () => {
     respondWith({ status: 'ok', pages: [{ rows: [], scanned_to: [7] }] });
     await expect(scan()).rejects.toThrow('A scan that makes no progress');

@@ -1,13 +1,15 @@
 import type { Clock } from '../../../base/clock.js';
 import { ClusterUnavailableError, NodeOutdatedError, NotAvailableError } from '../../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../../replicaset/replica-set.js';
+import type { ReplicaSetView } from '../../../replicaset/view.js';
 import { NodeError } from '../../../tarantool/errors.js';
-import { BytesExceededError, ScanUnfinishedError, NodeLimitError } from '../../model/errors.js';
+import { BytesExceededError, NodeLimitError } from '../../model/errors.js';
 import { getBatch, type ReadCall } from '../../protocol/read-calls.js';
 import type { BatchAnswer } from '../../protocol/read-replies.js';
 import { combineCallOptions } from '../batcher.js';
 import type { CustomCodeReader } from '../custom-code-reader.js';
 import { splitIntoChunks } from '../joins/substitution.js';
+import { createLateReadError, noteWait } from '../late-reads.js';
 import type { StoreOperation } from '../operation.js';
 import type { ReadStep } from '../read-step.js';
 import { deliverAnswer } from './answers.js';
@@ -75,9 +77,13 @@ export class BatchSender {
   async #call(reads: readonly SharedRead[], call: ReadCall): Promise<void> {
     const space = reads[0]?.template.space;
     if (space === undefined) return;
+    const { replicaSet, clock } = this.#scope;
+    const sentAt = clock.now();
+    const viewAtSend = replicaSet.view;
     try {
       const request = reads.map(({ template, keys }) => template.buildRequest(keys));
-      const batch = await getBatch(this.#scope.replicaSet, { space, request }, call);
+      const batch = await getBatch(replicaSet, { space, request }, call);
+      this.#noteWaits(reads, batch.fields.answers, sentAt);
       reads.forEach((read, index) => {
         const answer = batch.fields.answers[index];
         if (answer === undefined) read.putBack();
@@ -85,7 +91,19 @@ export class BatchSender {
           for (const recipient of deliverAnswer(read, answer, batch)) this.#continueAsScan(recipient, answer);
       });
     } catch (error) {
-      await this.#recover(reads, call, error);
+      if (!isLateScan(call, error, [viewAtSend, replicaSet.view])) return this.#recover(reads, call, error);
+      for (const { job, lookup } of reads.flatMap(({ recipients }) => recipients))
+        lookup.reject(createLateReadError(job.operation, job.step.missingIndex));
+    }
+  }
+
+  #noteWaits(reads: readonly SharedRead[], answers: readonly BatchAnswer[], sentAt: number): void {
+    const { replicaSet, clock } = this.#scope;
+    const now = clock.now();
+    const examinedMs = answers.reduce((sum, { seconds }) => sum + 1_000 * seconds, 0);
+    const call = { now, waitedMs: now - sentAt - examinedMs, view: replicaSet.view };
+    for (const { recipients } of reads) {
+      for (const { job } of recipients) noteWait(job.operation, call);
     }
   }
 
@@ -94,7 +112,7 @@ export class BatchSender {
     const missingIndex = answer.missing_index ?? job.step.missingIndex;
     const timeLeftMs = job.deadlineAt - this.#scope.clock.now();
     const isOutOfTime = answer.is_timed_out === true && timeLeftMs < 2 * replyMarginMs;
-    if (isOutOfTime) lookup.reject(new ScanUnfinishedError(missingIndex));
+    if (isOutOfTime) lookup.reject(createLateReadError(job.operation, missingIndex));
     else if (lookup.read.isTentative === true) lookup.reject(createTentativeReadError(lookup.read));
     else this.#requeue(lookup, { ...job.step, missingIndex, isScan: true }, job.operation);
   }
@@ -112,7 +130,7 @@ export class BatchSender {
     for (const read of reads) {
       if (canBeCausedByOneRead && reads.length > 1) retries.push(read);
       else if (shouldHalve(read, error)) retries.push(...read.halve());
-      else read.reject(explainLateScan(read, error));
+      else read.reject(error);
     }
     await Promise.all(retries.map((read) => this.#call([read], call)));
   }
@@ -134,9 +152,13 @@ function shouldHalve({ keys, recipients }: SharedRead, error: unknown): boolean 
   return error instanceof NodeError && subjects.size > 1;
 }
 
-/** Blames the scan, and not the cluster, if a long call has reached its deadline while there was a leader. */
-function explainLateScan({ recipients }: SharedRead, error: unknown): unknown {
-  const step = recipients[0]?.job.step;
-  const hasExpired = error instanceof ClusterUnavailableError && error.hasExpiredWithLeader;
-  return hasExpired && step?.isScan === true ? new ScanUnfinishedError(step.missingIndex) : error;
+/** True if a long call has reached its deadline without a sign of an outage: no attempt has failed, and the same node has led throughout. */
+function isLateScan(
+  call: ReadCall,
+  error: unknown,
+  [before, after]: readonly [ReplicaSetView, ReplicaSetView],
+): boolean {
+  if (call.timeoutMs === undefined || !(error instanceof ClusterUnavailableError)) return false;
+  const hasSameLeader = before.leader === after.leader && before.term === after.term;
+  return error.hasExpiredWithLeader && error.cause === undefined && hasSameLeader;
 }

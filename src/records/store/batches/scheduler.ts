@@ -1,8 +1,9 @@
 import { joinWave } from '../../../base/waves.js';
 import { CancelledError, createNoLeaderError, OverloadedError } from '../../../replicaset/errors.js';
 import { SwapRemoveSet } from '../../../tarantool/swap-remove-set.js';
-import { ScanUnfinishedError, ShareExceededError } from '../../model/errors.js';
+import { ShareExceededError } from '../../model/errors.js';
 import { toReadModeKey } from '../../query/read-mode.js';
+import { createLateReadError } from '../late-reads.js';
 import type { BatchScope, BatchSender } from './batch-sender.js';
 import { FairQueue, maxWaitingPerCaller, type FairLimits, type Ticket } from './fair-queue.js';
 import type { ReadJob } from './job.js';
@@ -182,7 +183,8 @@ export class Scheduler {
 
   #findReasonToEnd(job: ReadJob): Error | null {
     if (isCancelled(job)) return new CancelledError('The operation was canceled');
-    if (this.#scope.clock.now() >= job.deadlineAt) return new ScanUnfinishedError(job.step.missingIndex);
+    if (this.#scope.clock.now() >= job.deadlineAt)
+      return createLateReadError(job.operation, job.step.missingIndex);
     return job.template.kind === 'groups' ? (job.operation.groupBudget?.error ?? null) : null;
   }
 

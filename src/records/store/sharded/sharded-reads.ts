@@ -131,11 +131,10 @@ export class ShardedReads {
     return replies.map((reply) => {
       // Continues a scan that the node has stopped early, for the buckets of this reply only.
       const resume: ListPart<Kind>['resume'] = async (nextStep) => {
-        const timeLeftMs = operation.deadlineAt - this.#options.clock.now();
-        assertCanContinue(reply.result, read.mode, timeLeftMs);
+        assertCanContinue(reply.result, read.mode, { operation, now: this.#options.clock.now() });
         return this.#scatter({ read, step: nextStep, operation }, reply);
       };
-      return Object.assign(reply, { step, resume });
+      return Object.assign(reply, { step, operation, resume });
     });
   }
 
