@@ -1,5 +1,6 @@
 import { BadInputError } from '../../base/errors.js';
 import type { Space } from '../model/space.js';
+import { findLabeledReference } from '../model/label.js';
 import { decodeCursor, fingerprintFilter, type CursorScope } from '../query/cursor.js';
 import { withEqualCondition, type RowFilter } from '../query/filter.js';
 import {
@@ -122,7 +123,7 @@ function assertIndexed(order: Order, variants: readonly Order[]): void {
   if (field === undefined) return;
 
   const isFirst = field === order.field;
-  if (field.derivation?.kind === 'rank')
+  if (field.derivation?.kind === 'rank' && findLabeledReference(field) === undefined)
     throw new BadInputError('orderBy', 'cannot have an enum with ordered: true in select-only mode');
   if (field.derivation !== undefined)
     throw new BadInputError(

@@ -76,7 +76,7 @@ export const spaceKeys = {
     shape: shapes.fieldNames,
     default: 'a field such as `name` or `title`, else the first string, else the id',
     description:
-      'The fields that name a row in the console, such as `[first_name, last_name]`. A change needs no release: send SIGHUP to the gateways.',
+      'The fields that name a row in the console, such as `[first_name, last_name]`. They also decide the [order by a reference](spaces.md#labels) to the row. A change needs no release: send SIGHUP to the gateways.',
   },
   mutations: {
     since: '0.5.0',

@@ -1,5 +1,5 @@
 import { fieldTypes, isIntegerType } from '../values/field-types.js';
-import { createDerivedField, createLookup, notInRows } from './derived.js';
+import { createDerivedField, createLookup, createRankField, getRankedField, notInRows } from './derived.js';
 import { snakeCase } from './names.js';
 import { findField, getRelationName, type Space, type SpaceField } from './space.js';
 
@@ -65,7 +65,7 @@ export function createLabelLookups(reference: SpaceField, target: Space): readon
   const labelFields = chooseLabelFields(target, ({ type }) => !fieldTypes[type].isUnordered);
   const operands = labelFields.length === 0 ? target.key : labelFields;
   const relation = { space: target.name, field: reference, isList: false, isRecursive: false };
-  return operands.map(({ name, renamedFrom }) => ({
+  const lookups = operands.map(({ name, renamedFrom }) => ({
     ...createDerivedField(createLookup(relation, findField(name, target)), {
       name: `label ${reference.name}.${name}`,
       index: notInRows,
@@ -74,10 +74,18 @@ export function createLabelLookups(reference: SpaceField, target: Space): readon
     // Cursors take this name, so they stay valid during a rename.
     renamedFrom: `label ${reference.renamedFrom ?? reference.name}.${renamedFrom ?? name}`,
   }));
+  return lookups.map((lookup) => (lookup.isOrdered === true ? createRankField(lookup) : lookup));
+}
+
+/** Returns the reference for which `createLabelLookups` has made an implicit field. Undefined for other implicit fields. */
+export function findLabeledReference(field: SpaceField): SpaceField | undefined {
+  const ranked = getRankedField(field);
+  // A declared field with `from` can have a rank field too.
+  if (ranked !== undefined && ranked.index !== notInRows) return undefined;
+  const { derivation } = ranked ?? field;
+  return derivation?.kind === 'related' ? derivation.relation.field : undefined;
 }
 
 /** Returns the implicit fields from `createLabelLookups`. Empty if the field is no reference, or if its label can be on another shard. */
 export const listLabelLookups = ({ implicitFields }: Space, { name }: SpaceField): readonly SpaceField[] =>
-  implicitFields.filter(
-    ({ derivation }) => derivation?.kind === 'related' && derivation.relation.field.name === name,
-  );
+  implicitFields.filter((field) => findLabeledReference(field)?.name === name);

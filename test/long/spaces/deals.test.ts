@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { encodeList, fingerprintFilter } from '../../../src/records/query/cursor.js';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
@@ -51,6 +52,30 @@ const spaces = {
       [3, 1, 1, 'NORMAL', null],
       [4, 2, 1, 'HIGH', '-1'],
       [5, 2, 1, 'HIGH', '-1.004', null, 'bob'],
+    ],
+  },
+  plans: {
+    label: ['tier'],
+    read: { id: { ne: 4 } },
+    fields: fieldsOf('id:unsigned tier:string', {
+      tier: { values: ['FREE', 'TEAM', 'BUSINESS'], ordered: true },
+    }),
+    rows: [
+      [1, 'BUSINESS'],
+      [2, 'FREE'],
+      [3, 'TEAM'],
+      [4, 'TEAM'],
+    ],
+  },
+  accounts: {
+    fields: fieldsOf('id:unsigned plan_id:unsigned?', { plan_id: { references: 'plans' } }),
+    derived: { tier: { from: 'plan.tier' } },
+    rows: [
+      [1, 1],
+      [2, 3],
+      [3, 2],
+      [4, 4],
+      [5, null],
     ],
   },
   archives: existing(fieldsOf('id:unsigned')),
@@ -138,6 +163,24 @@ describe('deals', alsoOnTarantool2, () => {
       return [...first, ...rest].map(({ id }) => id);
     });
     expect(ids).toEqual([5, 2, 3, 1, 4]);
+  });
+
+  test('a reference whose label is an ordered enum sorts as declared, and not alphabetically', async () => {
+    const order = 'orderBy: { field: PLAN }';
+    expect(await ask(`{ accounts(${order}) { nodes { id } } }`)).toEqual(['5', '4', '3', '2', '1']);
+    const [cursor] = await ask(`{ accounts(${order}, first: 3) { pageInfo { endCursor } } }`);
+    expect(await ask(`{ accounts(${order}, after: "${String(cursor)}") { nodes { id } } }`)).toEqual([
+      '2',
+      '1',
+    ]);
+  });
+
+  test('a cursor from the alphabetical order of such a label in version 0.8.0 is refused', async () => {
+    const cursor = encodeList(['label plan_id.tier,plan_id', fingerprintFilter({}), 'FREE', 2, 3]);
+    const { errors } = await ann.post(
+      `{ accounts(orderBy: { field: PLAN }, after: "${cursor}") { nodes { id } } }`,
+    );
+    expect(errors).toMatchObject([{ message: 'after must be a cursor from the same order' }]);
   });
 
   test('quotients and averages are rounded half away from zero, and are null without a divisor', async () => {
