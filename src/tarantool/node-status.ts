@@ -58,6 +58,8 @@ export interface NodeStatus {
   readonly canRelay?: boolean | undefined;
   /** True if `records.pages` takes batches of all kinds of reads; absent from older nodes. */
   readonly canReadBatches?: boolean | undefined;
+  /** True if the node remembers the rows that a task with `each` must skip; absent from older nodes. */
+  readonly knowsLaterRows?: boolean | undefined;
   /** Sorted by path; absent if there are no problems, and from older nodes. The list of the leader is the most complete. */
   readonly declarationProblems?: readonly ReportedDeclarationProblem[] | undefined;
   /** Absent unless the cluster is sharded. */
@@ -107,9 +109,6 @@ export interface DeclarationStatus {
   readonly olderGatewayHosts?: readonly string[] | undefined;
   /** The recent gateways with another version than the node. Absent if there are none, and from nodes before version 0.7. */
   readonly gatewayVersions?: readonly { readonly host: string; readonly version: string }[] | undefined;
-  /** The names of renamed, hidden and erased fields. Absent if there are none, and from nodes before version 0.7. */
-  readonly formerFields?:
-    readonly { readonly space: string; readonly names: readonly string[] }[] | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: {
     readonly id: string;
@@ -248,7 +247,6 @@ const declarationSchema = z
       .array(z.object({ host: text, version: text }))
       .max(100)
       .optional(),
-    former_fields: z.array(z.object({ space: z.string(), names: z.array(z.string()) })).optional(),
     release: orNull(z.object({ id: text, hash: text, variant: text.optional() })),
     needs_outline: z.boolean().default(false),
   })
@@ -261,7 +259,6 @@ const declarationSchema = z
       has_gateways,
       older_gateways,
       gateway_versions,
-      former_fields,
       needs_outline,
       ...otherFields
     }) => ({
@@ -273,7 +270,6 @@ const declarationSchema = z
       hasGateways: has_gateways,
       olderGatewayHosts: older_gateways,
       gatewayVersions: gateway_versions,
-      formerFields: former_fields,
       needsOutline: needs_outline,
     }),
   );
@@ -326,6 +322,7 @@ const statusSchema = z
     handover_term: term.optional(),
     package_version: text.optional(),
     read_batches: z.boolean().optional(),
+    knows_later_rows: z.boolean().optional(),
     can_relay: z.boolean().optional(),
     declaration: declarationSchema.optional(),
     declaration_problems: problemsSchema.nullish(),
@@ -350,6 +347,7 @@ const statusSchema = z
       package_version,
       can_relay,
       read_batches,
+      knows_later_rows,
       declaration_problems,
       buckets,
       fiber_failures,
@@ -361,6 +359,7 @@ const statusSchema = z
       packageVersion: package_version,
       canRelay: can_relay,
       canReadBatches: read_batches,
+      knowsLaterRows: knows_later_rows,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,

@@ -55,13 +55,14 @@ export async function callForRow(
   }
 
   const buildInput = async (store: Store) => {
-    const convert = createRowConverter(space, { store, derived });
+    const convert = createRowConverter(space, derived);
     const shownRow = store.hasFieldRules(space)
       ? await store.reveal(space, store.mask(space, givenRow))
       : givenRow;
     return { row: convert(shownRow), args };
   };
   const work = await callTask(context, { buildInput, run, log });
+  source.laterRows.checkSteps(work.steps);
   if (plannedCheck === null) return work;
   return { ...work, filterChecks: [createFilterCheck(plannedCheck, createFilterOfRow(space, row), 1)] };
 }
