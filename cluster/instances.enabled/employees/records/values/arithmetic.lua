@@ -1,5 +1,6 @@
 -- The arithmetic of derived fields. The whole part of a result of integers or decimals is exact, or else the result is nil.
 local decimal = require('decimal')
+local decimal_texts = require('records.values.decimal_texts')
 local types = require('records.values.types')
 local values = require('records.values.values')
 
@@ -68,7 +69,7 @@ function APPLY.integer(operator, a, b)
     if exact == nil or exact < MIN_INT64 or exact > MAX_INT64 then
         return nil
     end
-    return types.integer.parse(tostring(exact))
+    return types.integer.parse(decimal_texts.format(exact))
 end
 
 function APPLY.float(operator, a, b)

@@ -1,6 +1,7 @@
 -- Supports changing the declared type of a field. Numbers can become other numbers, and strings can become dates or times, and
 -- back. The type of the field in Tarantool is only widened, so the field has values of several types, which are converted when read.
 local decimal = require('decimal')
+local decimal_texts = require('records.values.decimal_texts')
 local ffi = require('ffi')
 local types = require('records.values.types')
 
@@ -36,7 +37,9 @@ end
 
 -- Returns the shortest string that reads back as exactly this number.
 local function format_number(value)
-    if not is_double(value) then
+    if decimal.is_decimal(value) then
+        return decimal_texts.format(value)
+    elseif not is_double(value) then
         -- LuaJIT prints a 64-bit integer with the suffix LL or ULL.
         return (tostring(value):gsub('U?LL$', ''))
     end

@@ -36,6 +36,7 @@
 local binary = require('records.values.binary')
 local byte_limits = require('records.values.byte_limits')
 local decimal = require('decimal')
+local decimal_texts = require('records.values.decimal_texts')
 local ffi = require('ffi')
 local json_types = require('records.values.json_types')
 local texts = require('records.values.texts')
@@ -167,7 +168,7 @@ local MIN_INT64, MAX_INT64 = decimal.new('-9223372036854775808'), decimal.new('9
 -- In decimals, because integers of 64 bits wrap around. parse() rejects what they cannot have.
 local function sum_of_integers(value, amount)
     local sum = decimal.new(integer_key(value)) + decimal.new(type(amount) == 'string' and amount or integer_key(amount))
-    return sum >= MIN_INT64 and tostring(sum) or nil
+    return sum >= MIN_INT64 and decimal_texts.format(sum) or nil
 end
 
 -- LuaJIT converts a negative number to unsigned when it compares it with an unsigned one.
@@ -357,8 +358,8 @@ types.decimal = {
     end,
     less = less,
     -- Adding zero turns -0 into 0, and 1E+2 into 100.
-    key = function(value) return tostring(decimal.trim(value + 0)) end,
-    text = tostring,
+    key = function(value) return decimal_texts.format(decimal.trim(value + 0)) end,
+    text = decimal_texts.format,
     is_declarable = function(value)
         local parsed = parse_decimal(value)
         return parsed ~= nil and decimal.precision(parsed) <= MAX_DIGITS and (type(value) == 'string' or is_exact(value))
