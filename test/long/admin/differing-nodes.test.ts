@@ -173,10 +173,12 @@ describe('Three nodes', () => {
     await operate(cluster(), `transfer ${node}`);
     await startWrites(cluster(), 'notes');
 
-    const others = cluster().names.filter((name) => name !== node);
-    const counted = `^error: ${node} differs from ${others.join(', ')} in the space notes: it has [\\d,]+ rows instead of [\\d,]+`;
+    const others = cluster()
+      .names.filter((name) => name !== node)
+      .join(', ');
+    const counted = `^error: the nodes differ in the space notes: [\\d,]+ rows on ${node}, but [\\d,]+ rows on ${others}`;
     expect(await check(cluster())).toEqual({ code: 1, findings: [expect.stringMatching(`${counted}$`)] });
-    const listed = `${counted}; rows with other values: 7; extra rows: 9; missing rows: 9001, 9002$`;
+    const listed = `${counted}; other values on ${node} than on ${others}: 7; missing on ${others}: 9; missing on ${node}: 9001, 9002$`;
     expect(await check(cluster(), ['--rows'])).toEqual({
       code: 1,
       findings: [expect.stringMatching(listed)],
@@ -198,12 +200,14 @@ describe('Three nodes', () => {
 
     const { findings } = await check(cluster(), ['--rows']);
     const keys = [1, 2, 3, 4, 5].map((rank) => `("a\\nb", ${rank})`).join(', ');
-    expect(
-      findings.map((finding) => finding.replace(/^error: (\w+) differs from .* in the space/, '$1')),
-    ).toEqual([
-      `${node} visits: missing rows: 9000`,
-      `${node} labels: it has 0 rows instead of 7; missing rows: ${keys}; further rows differ`,
-      `${node} secrets: it has 0 rows instead of 1`,
+    const others = cluster()
+      .names.filter((name) => name !== node)
+      .join(', ');
+    const prefix = 'error: the nodes differ in the space';
+    expect(findings).toEqual([
+      `${prefix} visits: missing on ${node}: 9000`,
+      `${prefix} labels: 0 rows on ${node}, but 7 rows on ${others}; missing on ${node}: ${keys} and more`,
+      `${prefix} secrets: 0 rows on ${node}, but 1 row on ${others}`,
     ]);
     const request = { compare: 'checksum', range: { space: 'secrets' } };
     expect(await cluster().call(node, 'records.diagnosis', request)).toEqual({

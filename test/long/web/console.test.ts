@@ -35,7 +35,7 @@ async function openLoaded() {
 describe('the page', needs('Chromium'), () => {
   test('loads without errors or requests to other hosts, under a strict Content-Security-Policy', async () => {
     const { page } = await openLoaded();
-    await page.locator('[data-testid=link]', { hasText: 'Live' }).waitFor();
+    await page.locator('[data-testid=link]', { hasText: 'Online' }).waitFor();
     const { headers } = await fetch(gateway.url);
     expect(headers.get('content-security-policy')).toMatch(
       /script-src 'self'( 'sha256-[\w+/]+=')?; style-src 'self';/,

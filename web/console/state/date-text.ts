@@ -15,7 +15,9 @@ export type DateText =
   | { readonly value?: undefined; readonly problem: string };
 
 const invalidDate: DateText = { problem: 'Must be a date, such as 2026-01-31.' };
-const invalidTime: DateText = { problem: 'Must be a date with a time, such as 2026-01-31 12:00.' };
+const invalidTime: DateText = {
+  problem: 'Must be a date with a time. Type each part, or paste text such as 2026-01-31 12:00.',
+};
 
 /** Reads a date in any spelling that the import takes. A time of day is allowed only if it is midnight. */
 export function readDate(typed: string): DateText {

@@ -228,7 +228,7 @@ export function describeError({ code, message, reason }: ApiError): string {
     case 'NO_RESPONSE':
       return 'Gateway unreachable.';
     case 'CLUSTER_UNAVAILABLE':
-      return 'No node responded in time. Nothing was changed.';
+      return `${message}.`;
     case 'OUTCOME_UNKNOWN':
       return 'The outcome is unknown. Try again: the change is applied only once.';
     case 'OVERLOADED':

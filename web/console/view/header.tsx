@@ -176,8 +176,8 @@ function describeClusterDetails({ snapshot, link }: LiveState): string {
 
 const linkLabels = {
   connecting: 'Connecting',
-  live: 'Live',
-  degraded: 'Live, with problems',
+  live: 'Online',
+  degraded: 'Online, with problems',
   lost: 'Connection lost',
 };
 

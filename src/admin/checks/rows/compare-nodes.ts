@@ -29,7 +29,7 @@ import {
   rowListSchema,
   type RowRange,
 } from './comparison-calls.js';
-import { type Deviation, findDeviations, findRowDeviations, type RowDeviation } from './deviations.js';
+import { findRowDifferences, groupNodes, type NodeGroup, type RowDifference } from './differences.js';
 
 /** `counts` compares the numbers of rows, and `contents` also their checksums. */
 export type ComparisonDepth = 'counts' | 'contents';
@@ -45,10 +45,10 @@ export interface ComparedSpace {
   /** Null for vinyl at the depth `counts`, and for the vinyl spaces of other programs. */
   depth: ComparisonDepth | null;
   rowCount: number;
-  /** A value of null stands for a node that lacks the space. */
-  counts: readonly Deviation<number | null>[];
-  /** At most `maxNamedRows` for each node, and one more if there are more. */
-  rows: RowDeviation[];
+  /** Empty unless the numbers of rows differ. Null stands for a node that lacks the space. */
+  counts: readonly NodeGroup<number | null>[];
+  /** At most `maxNamedRows` of each kind, and one more if there are more. */
+  rows: RowDifference[];
   /** Why the space, or a part of it, was not compared. */
   problem: string | null;
 }
@@ -77,7 +77,7 @@ export async function compareNodes(facts: ClusterFacts, options: ComparisonOptio
   const fitNames = facts.nodes
     .map(({ name }) => name)
     .filter((name) => !unfit.some((node) => node.name === name));
-  // Without a majority for a value, the first node counts as right.
+  // The first node is asked first for a mark, and its rows decide where a range ends.
   const ordered = fitNames.toSorted((one, other) => Number(other === leader) - Number(one === leader));
 
   const connections = await connect(facts, ordered);
@@ -173,9 +173,9 @@ function compareCounts(counted: CountedSpace, counts: Counts, problem: string | 
     countByNode.set(node, found?.count ?? null);
   }
 
-  const deviations = findDeviations(countByNode);
-  if (deviations.length > 0 && problem !== null) return { ...space, problem };
-  return { ...space, depth: 'counts', counts: deviations };
+  const groups = groupNodes(countByNode);
+  if (groups.length <= 1) return { ...space, depth: 'counts' };
+  return problem === null ? { ...space, depth: 'counts', counts: groups } : { ...space, problem };
 }
 
 /** Adds its results to `space`. Rejects with ComparisonRefusedError if the rest of the space cannot be compared. */
@@ -196,15 +196,15 @@ async function compareContents(
     const areEqual = [...sums.values()].every(
       (sum) => sum.checksum === first.checksum && sum.last === first.last,
     );
-    const deviations = areEqual ? [] : await findProvenDeviations(nodes, range);
-    if (deviations === null && attempt < maxAttempts) {
+    const differences = areEqual ? [] : await findProvenDifferences(nodes, range);
+    if (differences === null && attempt < maxAttempts) {
       attempt += 1;
       continue;
     }
-    if (deviations === null) space.problem = 'some rows seem to differ, but writes keep changing the space';
-    for (const deviation of deviations ?? []) {
-      const namedCount = space.rows.filter(({ node }) => node === deviation.node).length;
-      if (namedCount <= maxNamedRows) space.rows.push(deviation);
+    if (differences === null) space.problem = 'some rows seem to differ, but writes keep changing the space';
+    for (const difference of differences ?? []) {
+      const namedCount = space.rows.filter(({ kind }) => kind === difference.kind).length;
+      if (namedCount <= maxNamedRows) space.rows.push(difference);
     }
 
     space.rowCount += first.count;
@@ -217,17 +217,17 @@ async function compareContents(
 }
 
 /** Resolves to null if writes have prevented the proof. */
-async function findProvenDeviations(
+async function findProvenDifferences(
   nodes: ComparedNodes,
   range: RowRange,
-): Promise<readonly RowDeviation[] | null> {
+): Promise<readonly RowDifference[] | null> {
   const lists = await nodes.askAtMark(range, rowListSchema);
-  const deviations = findRowDeviations(lists);
-  if (deviations.length === 0) return [...lists.values()].some(({ isCut }) => isCut) ? null : [];
+  const differences = findRowDifferences(lists);
+  if (differences.length === 0) return [...lists.values()].some(({ isCut }) => isCut) ? null : [];
 
   const isVinyl = [...lists.values()].some(({ writeCount }) => writeCount !== undefined);
-  if (!isVinyl) return deviations;
-  return hasNoWritesBetween(lists, await nodes.askAtMark(range, rowListSchema)) ? deviations : null;
+  if (!isVinyl) return differences;
+  return hasNoWritesBetween(lists, await nodes.askAtMark(range, rowListSchema)) ? differences : null;
 }
 
 const hasNoWritesBetween = (earlier: ByNode<RowList>, later: ByNode<RowList>): boolean =>

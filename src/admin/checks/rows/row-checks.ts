@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/group-by.js';
-import { formatCount, formatQuantity } from '../../../base/quantities.js';
+import { formatQuantity } from '../../../base/quantities.js';
 import {
   type CheckFinding,
   type CheckVerdict,
@@ -9,7 +9,7 @@ import {
   warning,
 } from '../findings.js';
 import { type ComparedSpace, maxNamedRows, type NodeComparison } from './compare-nodes.js';
-import type { RowDeviation } from './deviations.js';
+import type { NodeGroup, RowDifference } from './differences.js';
 
 const seeRunbook = 'see "A node has other rows" in docs/runbook.md';
 /** A key can be a long string. */
@@ -39,44 +39,31 @@ function checkRows(comparison: NodeComparison): readonly CheckVerdict[] {
   if (isAlone) return depth === 'contents' ? [ok('the only node has no other to be compared with')] : [];
 
   const fix = depth === 'counts' ? `run check --rows for the keys, and ${seeRunbook}` : seeRunbook;
-  const errors = spaces.flatMap(describeDifferences).map((text) => error(text, fix));
+  const errors = spaces.flatMap((space) => describeDifferences(space) ?? []).map((text) => error(text, fix));
   const warnings = [...warnOfSkippedNodes(comparison), ...warnOfSkippedSpaces(spaces)];
   return errors.length > 0 ? [...errors, ...warnings] : [...reportAgreement(comparison), ...warnings];
 }
 
-/** Returns a sentence for each node that deviates. */
-function describeDifferences({ title, counts, rows }: ComparedSpace): readonly string[] {
-  return [...groupBy([...rows, ...counts], ({ node }) => node)].map(([node, deviations]) => {
-    const others = new Set(deviations.flatMap((deviation) => deviation.others));
-    const details = [
-      ...counts.filter((count) => count.node === node).map(describeCount),
-      ...describeRows(rows.filter((row) => row.node === node)),
-    ];
-    return `${node} differs from ${[...others].join(', ')} in the space ${title}: ${details.join('; ')}`;
+/** Returns null if no difference is proven. */
+function describeDifferences({ title, counts, rows }: ComparedSpace): string | null {
+  const countDetails = counts.length === 0 ? [] : [counts.map(describeCount).join(', but ')];
+  const details = [...countDetails, ...describeRows(rows)];
+  return details.length === 0 ? null : `the nodes differ in the space ${title}: ${details.join('; ')}`;
+}
+
+function describeCount({ value, nodes }: NodeGroup<number | null>): string {
+  const amount = value === null ? 'no such space' : formatQuantity(value, 'row');
+  return `${amount} on ${nodes.join(', ')}`;
+}
+
+function describeRows(rows: readonly RowDifference[]): readonly string[] {
+  return [...groupBy(rows, ({ kind }) => kind)].map(([kind, ofKind]) => {
+    const keys = ofKind.slice(0, maxNamedRows).map(formatKey).join(', ');
+    return ofKind.length > maxNamedRows ? `${kind}: ${keys} and more` : `${kind}: ${keys}`;
   });
 }
 
-function describeCount({ value, expected }: ComparedSpace['counts'][number]): string {
-  if (value === null) return 'it lacks the space';
-  if (expected === null) return 'only it has the space';
-  return `it has ${formatQuantity(value, 'row')} instead of ${formatCount(expected)}`;
-}
-
-const rowLabels = {
-  missing: 'missing rows',
-  extra: 'extra rows',
-  changed: 'rows with other values',
-} as const;
-
-function describeRows(rows: readonly RowDeviation[]): readonly string[] {
-  const byKind = groupBy(rows.slice(0, maxNamedRows), ({ kind }) => kind);
-  const details = [...byKind].map(
-    ([kind, named]) => `${rowLabels[kind]}: ${named.map(formatKey).join(', ')}`,
-  );
-  return rows.length > maxNamedRows ? [...details, 'further rows differ'] : details;
-}
-
-const formatKey = ({ key }: RowDeviation): string =>
+const formatKey = ({ key }: RowDifference): string =>
   key.length > maxKeyLength ? `${key.slice(0, maxKeyLength)}...` : key;
 
 function warnOfSkippedNodes({ skippedNodes }: NodeComparison): readonly CheckVerdict[] {

@@ -27,7 +27,7 @@ test('after a gateway restart, the console reconnects and shows the leader chang
 
   const second = await startGateway(cluster(), environment);
   try {
-    await page.locator('[data-testid=link]', { hasText: 'Live' }).waitFor();
+    await page.locator('[data-testid=link]', { hasText: 'Online' }).waitFor();
     expect(await untilLeader(page, { not: before })).toBe(next);
     await page.locator('[data-testid=lost]').waitFor({ state: 'detached' });
     await page.locator('[data-testid=answered-by]', { hasText: `Answered by ${next}` }).waitFor();

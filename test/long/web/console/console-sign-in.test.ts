@@ -159,7 +159,7 @@ test('an open form and the live table outlast their token, as does a subscriptio
   await waitFor('the token is renewed', () => provider.grants.includes('refresh_token'), {
     timeoutMs: 30_000,
   });
-  await page.getByTestId('link').getByText('Live').waitFor();
+  await page.getByTestId('link').getByText('Online').waitFor();
   await input?.press('Enter');
   await untilRow(page, 'Renewed');
 

@@ -17,9 +17,9 @@ test('the console is not live while its WebSocket is silent, and continues over 
     await page.getByText(headline, { exact: true }).waitFor();
     return page.getByTestId('link').textContent();
   };
-  expect(await linkAt('Leader: instance001')).toBe('Live');
+  expect(await linkAt('Leader: instance001')).toBe('Online');
   isSilent = true;
   gateway.replicaSet.elect('instance002');
   expect(await linkAt('Last known leader: instance001')).toBe('Connecting');
-  expect(await linkAt('Leader: instance002')).toBe('Live');
+  expect(await linkAt('Leader: instance002')).toBe('Online');
 });

@@ -47,7 +47,10 @@ test.each(['a WebSocket', 'an event stream'])(
     streaming.replicaSet.loseLeader();
     streaming.replicaSet.elect('instance002');
     await seeText(page, '.changes', /instance002 elected/);
-    expect(await page.locator('.link, .headline').allTextContents()).toEqual(['Live', 'Leader: instance002']);
+    expect(await page.locator('.link, .headline').allTextContents()).toEqual([
+      'Online',
+      'Leader: instance002',
+    ]);
     expect(await times()).toEqual(['12:00:00', '12:00:00']);
     expect(await page.locator('.timeline .leader').count()).toBe(1);
 
@@ -74,7 +77,7 @@ test('an event stream ends in a hidden tab, and resumes with what it has missed'
   streaming.replicaSet.elect('instance002');
   await setHidden(false);
   await seeText(page, '.changes', /instance002 elected/);
-  expect(await page.locator('.link, .headline').allTextContents()).toEqual(['Live', 'Leader: instance002']);
+  expect(await page.locator('.link, .headline').allTextContents()).toEqual(['Online', 'Leader: instance002']);
 });
 
 test('the console names what is blocked, and lists rows', async () => {
@@ -89,7 +92,7 @@ test('the console lists the problems of a declaration while they last', async ()
   streaming.replicaSet.observe({ declarationProblems: [problem] });
   const page = await open();
   expect(await page.getByRole('alert').textContent()).toContain(`${problem.path}: ${problem.message}`);
-  expect(await page.getByTestId('link').textContent()).toBe('Live, with problems');
+  expect(await page.getByTestId('link').textContent()).toBe('Online, with problems');
   streaming.replicaSet.observe({ declarationProblems: [] });
   await page.getByRole('alert').waitFor({ state: 'detached' });
 });

@@ -29,7 +29,7 @@ test('the console and GraphiQL work at /staff, without a slash at the end', asyn
   const forgives = /404 for .*\/pages\/console\/|Failed to load resource/;
   const { page, socketProtocols } = await visit(proxy.url, { forgives });
   await page.locator('[data-testid=employees][aria-busy=false]').waitFor();
-  await page.getByTestId('link').filter({ hasText: 'Live' }).waitFor();
+  await page.getByTestId('link').filter({ hasText: 'Online' }).waitFor();
   expect(page.url()).toBe(`${proxy.url}/#space=employees`);
   expect(new Set(socketProtocols)).toEqual(new Set(['graphql-transport-ws']));
   // The script and the styles of this view are loaded only now.

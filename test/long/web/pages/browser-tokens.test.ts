@@ -42,7 +42,7 @@ async function use(page: Page, token: string): Promise<void> {
 }
 
 async function untilLive(page: Page): Promise<void> {
-  await page.locator('[data-testid=link]', { hasText: 'Live' }).waitFor();
+  await page.locator('[data-testid=link]', { hasText: 'Online' }).waitFor();
   await untilLoaded(page);
 }
 
