@@ -135,12 +135,13 @@ export function readClaimInputs(claims: Claims, name: string, field: SpaceField)
 }
 
 /**
- * A string field needs a non-empty string that it stores unchanged, apart from `lowercase`. Trimming would make " ann"
- * and "ann" one user, and normalizing would turn the Kelvin sign into a K.
+ * An empty claim identifies no user, although it is valid Base64. A string field needs a string that it stores unchanged, apart from
+ * `lowercase`. Trimming would make " ann" and "ann" one user, and normalizing would turn the Kelvin sign into a K.
  */
 function isUnambiguous(value: unknown, field: SpaceField): boolean {
+  if (value === '') return false;
   if (field.type !== 'string') return true;
-  return typeof value === 'string' && value !== '' && isNormalizedApartFromCase(value, field);
+  return typeof value === 'string' && isNormalizedApartFromCase(value, field);
 }
 
 /**

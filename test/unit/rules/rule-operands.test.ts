@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { findSpace } from '../../../src/records/model/space.js';
+import { noRow } from '../../../src/records/query/filter.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
 import { buildRuleFilter } from '../../../src/records/query/rule-filter.js';
 import { declare } from '../../support/spaces.js';
@@ -23,4 +24,13 @@ test.each([
   const rule = notes.rules.get('spaces.notes.read') ?? false;
   const scope = { spaces, permissions: new Set<string>(), claims: {}, isSelectOnly: false };
   expect(buildRuleFilter(rule, notes, scope)).toEqual(parseFilter(notes, read, spaces));
+});
+
+test('an empty claim does not match the rows with empty bytes', () => {
+  const read = { secret: { claim: 'secret' } };
+  const spaces = declare({ notes: { read, fields: [id, { name: 'secret', type: 'varbinary' }] } });
+  const notes = findSpace('notes', spaces);
+  const rule = notes.rules.get('spaces.notes.read') ?? true;
+  const scope = { spaces, permissions: new Set<string>(), claims: { secret: '' }, isSelectOnly: false };
+  expect(buildRuleFilter(rule, notes, scope)).toBe(noRow);
 });
