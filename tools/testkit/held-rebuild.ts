@@ -30,12 +30,14 @@ interface HeldRebuild {
   readonly rebuild: () => Promise<void>;
   /** The phase lasts until this resolves. */
   readonly during: (phase: RebuildPhase, leader: string) => Promise<void>;
+  /** Default: all. */
+  readonly phases?: readonly RebuildPhase[];
 }
 
 /** Takes a rebuild through its phases. Rejects if a phase is not reached. */
 export async function holdEachPhase(
   cluster: PrivateCluster,
-  { rebuild, during }: HeldRebuild,
+  { rebuild, during, phases = rebuildPhases }: HeldRebuild,
 ): Promise<void> {
   const folder = getLatchFolder(cluster.directory);
   const latch = join(folder, 'latch');
@@ -47,7 +49,7 @@ export async function holdEachPhase(
   }
 
   async function visitPhases(): Promise<void> {
-    for (const phase of rebuildPhases) {
+    for (const phase of phases) {
       await holdAt(phase);
       const readLeader = async () => (await readFile(join(folder, phase), 'utf8')) || null;
       const leader = await waitFor(`the rebuild is in the phase "${phase}"`, readLeader, {
@@ -55,6 +57,7 @@ export async function holdEachPhase(
       });
       await during(phase, leader);
     }
+    await rm(latch, { force: true });
   }
 
   await rm(folder, { recursive: true, force: true });

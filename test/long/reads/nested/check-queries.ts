@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { asObject } from '../../../../src/base/json.js';
 import type { Caller, GatewayWithTokens } from '../../../support/callers.js';
 import { declareSpaces } from './declaration.js';
-import { Dice } from './dice.js';
+import { Dice } from '../../../support/dice.js';
 import { type ReceivedPage, generateContinuation, generateQuery } from './generate-queries.js';
 import type { Policy, Selection, World } from './model.js';
 import { CursorPlaceholder, computeData } from './oracle.js';

@@ -1,4 +1,4 @@
-import type { Dice } from './dice.js';
+import type { Dice } from '../../../support/dice.js';
 import { generateFilter } from './generate-filters.js';
 import { type Field, type Space, type Storage, isId, listReadableFields } from './model.js';
 

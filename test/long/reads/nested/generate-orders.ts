@@ -1,4 +1,4 @@
-import type { Dice } from './dice.js';
+import type { Dice } from '../../../support/dice.js';
 import { type Filter, type List, type Order, type Space, listReadableFields } from './model.js';
 
 interface OrderContext extends Pick<List, 'space' | 'relation' | 'filter'> {

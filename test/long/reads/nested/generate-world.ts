@@ -1,4 +1,4 @@
-import type { Dice } from './dice.js';
+import type { Dice } from '../../../support/dice.js';
 import { addDerivedFields } from './generate-derived.js';
 import { generateRule } from './generate-filters.js';
 import type { Field, Row, Space, Storage, Value, World } from './model.js';

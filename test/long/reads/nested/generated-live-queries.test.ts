@@ -5,7 +5,7 @@ import { scaleCases } from '../../../support/needs.js';
 import { seed } from '../../../support/setup/seed.js';
 import { LiveClient } from '../../changes/live/live-client.js';
 import { findDifference, gatewaySettings } from './check-queries.js';
-import { Dice } from './dice.js';
+import { Dice } from '../../../support/dice.js';
 import { generateQuery } from './generate-queries.js';
 import { generateWorld } from './generate-world.js';
 import { type Row, type Space, idOf } from './model.js';

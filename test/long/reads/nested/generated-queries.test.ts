@@ -3,7 +3,7 @@ import { type GatewayWithTokens, startWithTokens } from '../../../support/caller
 import { needs, scaleCases } from '../../../support/needs.js';
 import { seed as firstSeed } from '../../../support/setup/seed.js';
 import { checkQueries, gatewaySettings } from './check-queries.js';
-import { Dice } from './dice.js';
+import { Dice } from '../../../support/dice.js';
 import { listSortableFields } from './generate-orders.js';
 import { generateWorld } from './generate-world.js';
 import type { Space } from './model.js';

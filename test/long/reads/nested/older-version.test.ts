@@ -17,7 +17,7 @@ import { extractOlderFiles } from '../../../support/older-versions.js';
 import { GatewayProcess } from '../../../support/processes/gateway-process.js';
 import { seed } from '../../../support/setup/seed.js';
 import { checkQueries, gatewaySettings } from './check-queries.js';
-import { Dice } from './dice.js';
+import { Dice } from '../../../support/dice.js';
 import { generateWorld } from './generate-world.js';
 import { firstNode, startWorld } from './world-cluster.js';
 

@@ -1,4 +1,4 @@
-import { SeededRandom } from '../../../../tools/testkit/random.js';
+import { SeededRandom } from '../../tools/testkit/random.js';
 
 /** Random choices from lists whose length the compiler does not know. */
 export class Dice extends SeededRandom {
