@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../../records/model/space.js';
-import type { Row } from '../../records/model/row.js';
+import { findOverflowError, Row } from '../../records/model/row.js';
 import { findFieldUse } from '../../records/query/field-use.js';
 import type { Input } from '../../records/query/inputs.js';
 import type { MaskedRow } from '../../records/store/masks.js';
@@ -27,6 +27,14 @@ interface ConversionOptions {
   readonly store: Store;
   /** The derived fields that the code has asked for. The rows must have been read with these fields. */
   readonly derived?: readonly SpaceField[];
+}
+
+/** Code catches the error of a derived value where it has asked for that value: at `get` or `find`. @throws NodeLimitError */
+function assertNoOverflow(row: Row, derived: readonly SpaceField[] = []): void {
+  for (const field of derived) {
+    const overflow = findOverflowError(Row.raw(row, field));
+    if (overflow !== null) throw overflow;
+  }
 }
 
 /** Returns a function that converts a row to the object that custom code gets. It evaluates no rule. */
@@ -61,6 +69,7 @@ export class PlainRows {
     const revealedRows = await store.revealAll(space, rows);
     const convert = createRowConverter(space, options.derived);
     return revealedRows.map((row) => {
+      assertNoOverflow(row, options.derived);
       const plain = convert(row);
       if (hasFieldRules) {
         this.#originals.set(plain, row);

@@ -1,4 +1,4 @@
-import { InvalidStoredValueError, StoreError } from '../../records/model/errors.js';
+import { InvalidStoredValueError, NodeLimitError, StoreError } from '../../records/model/errors.js';
 import { readOutputValue, Row } from '../../records/model/row.js';
 import { isId, type SpaceField } from '../../records/model/space.js';
 import type { RowSortKey } from '../../records/query/order.js';
@@ -145,6 +145,7 @@ function createValueReader(field: SpaceField): (row: Row) => unknown {
       return value === null ? null : scalar.serialize(value);
     } catch (error) {
       // Unlike a GraphQL response, a file has no place for the error of one field. So the export fails, and names the row.
+      if (error instanceof NodeLimitError) throw error;
       const { message } =
         error instanceof InvalidStoredValueError ? error : new InvalidStoredValueError(field);
       const advice = 'correct it, or export other columns';

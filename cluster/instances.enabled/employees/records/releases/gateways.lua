@@ -96,6 +96,17 @@ function gateways.older_hosts()
     return #hosts > 0 and hosts or nil
 end
 
+-- True if a gateway or a command before version 0.9.0 polls now.
+---@return boolean
+function gateways.any_precedes_0_9()
+    for _, gateway in ipairs(gateways.other_versions() or {}) do
+        if gateway.version:match('^0%.[0-8]%.') then
+            return true
+        end
+    end
+    return false
+end
+
 local function note_variant(variant, hash)
     if variant_callers[variant] == nil then
         evict_oldest_if_full(variant_callers)
