@@ -107,7 +107,7 @@ function row_ranges.capture(range)
     return read(range, LIST_LIMITS)
 end
 
----@param field BoundField
+---@param field table A result of key_cursors.list_fields().
 ---@return string
 local function format_key_part(field, value)
     if field.type_name == 'varbinary' then
