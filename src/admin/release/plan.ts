@@ -14,6 +14,7 @@ import { describeGrantChanges } from './access/grant-changes.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
 import { describeDerivedChanges } from './derived-changes.js';
+import { restoreEmptyMaps } from './empty-maps.js';
 import { findMergedClaims } from './merged-claims.js';
 import type { ReleasedCode } from './newer-code.js';
 import { checkVersionsKnowKeys, type ObservedNode } from './required-versions.js';
@@ -87,9 +88,10 @@ export async function planRelease(
   );
   const plans = replies.map(({ result }) => result);
   // Each leader returns the spaces of its whole config.yaml, so the first shard stands for all shards.
-  const currentHash = hashDeclaration(plans[0]?.current, plans[0]?.current_access);
+  const running = restoreEmptyMaps(plans[0]?.current);
+  const currentHash = hashDeclaration(running, plans[0]?.current_access);
   const { spaces: currentSpaces } =
-    currentHash === applied?.declaration.hash ? applied : parseDeclaration(plans[0]?.current);
+    currentHash === applied?.declaration.hash ? applied : parseDeclaration(running);
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
   const matches = matchSpaces(currentSpaces, spaces, layouts);
@@ -112,7 +114,7 @@ export async function planRelease(
     currentSpaces,
     widenings: findWidenings(matches),
     grantChanges: describeGrantChanges({ before, after: { spaces, access } }, matches),
-    derivedChanges: describeDerivedChanges({ running: plans[0]?.current, next: declaration.given }, matches),
+    derivedChanges: describeDerivedChanges({ running, next: declaration.given }, matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
 }

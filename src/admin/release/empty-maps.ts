@@ -1,0 +1,32 @@
+/*
+ * Lua has one empty table for `{}` and `[]`, and Tarantool 3.8 forgets which of them config.yaml had. So a node can return the
+ * rule `{ notes: {} }` as `{ notes: [] }`, which is a mistake.
+ */
+import { isObject } from '../../base/json.js';
+
+/** The keys of a space and of a field that hold filters. No empty list is valid in a filter. */
+const filterKeys: ReadonlySet<string> = new Set(['read', 'write', 'add', 'update', 'remove', 'derived']);
+
+/** Returns the key `spaces` of a node with the empty maps that its config.yaml has in rules and derived fields. */
+export function restoreEmptyMaps(spaces: unknown): unknown {
+  return mapValues(spaces, restoreInEntry);
+}
+
+/** Takes a space or a field. */
+function restoreInEntry(entry: unknown): unknown {
+  return mapValues(entry, (value, key) => {
+    if (key === 'fields' && Array.isArray(value)) return value.map(restoreInEntry);
+    return filterKeys.has(key) ? restoreInFilter(value) : value;
+  });
+}
+
+function restoreInFilter(value: unknown): unknown {
+  if (!Array.isArray(value)) return mapValues(value, restoreInFilter);
+  return value.length === 0 ? {} : value.map(restoreInFilter);
+}
+
+/** Returns anything but a map unchanged. */
+function mapValues(map: unknown, convert: (value: unknown, key: string) => unknown): unknown {
+  if (!isObject(map)) return map;
+  return Object.fromEntries(Object.entries(map).map(([key, value]) => [key, convert(value, key)]));
+}
