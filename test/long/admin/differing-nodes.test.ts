@@ -99,6 +99,7 @@ const sameRows = expect.stringMatching(/^ok: 3 nodes have the same rows/);
 describe('Three nodes', () => {
   const spaces = {
     notes: { fields: fieldsOf('id:unsigned text:string') },
+    pages: { fields: fieldsOf('id:unsigned text:string') },
     visits: existing(fieldsOf('id:unsigned text:string')),
     labels: existing(fieldsOf('code:string rank:unsigned text:string'), { key: ['code', 'rank'] }),
   };
@@ -214,6 +215,20 @@ describe('Three nodes', () => {
       status: 'ok',
       problem: 'it is not declared',
     });
+  });
+
+  test('differences are found in the first and the last row of each range', async () => {
+    const [node = ''] = await listFollowers(cluster());
+    await insertRows(cluster(), { space: 'pages', first: 1, last: 2_001, row: "{id, 'Stored'}" });
+    await writeAndReplicate(cluster(), '');
+    // A range has 1,000 rows.
+    const ids = '1, 1000, 1001, 2000, 2001';
+    const write = `for _, id in ipairs({${ids}}) do box.space.pages:replace({id, 'New'}) end`;
+    await writeWithDamage(cluster(), { node, space: 'pages', damage: 'return old', write });
+
+    expect((await check(cluster(), ['--rows'])).findings).toContainEqual(
+      expect.stringMatching(`^error: .* pages: other values on ${node} than on [^:]+: ${ids}$`),
+    );
   });
 });
 

@@ -40,6 +40,11 @@ const sumRow = async (row, db) => db.totals.update(1, { sum: (await db.totals.ge
 export const sumLoosely = forPeople({ isolation: 'none' }, sumRow);
 export const sumStrictly = forPeople({ readOwnWrites: true }, sumRow);
 export const passOn = forPeople({ isolation: 'none' }, (row, db) => row.id < 20 && db.people.update(row.id + 1, { pay: row.pay + 1 }));
+export const writeAhead = forPeople({ isolation: 'none' }, async (row, db, run) => {
+  db.slips.add({ person: row.pay });
+  const [method, ...args] = (await probe('writeAhead', row, run)) || [];
+  if (method !== undefined) db.people[method](...args);
+});
 export const linkSlips = forPeople({ readOwnWrites: true }, async (row, db) => {
   const id = await db.slips.add({ person: row.id });
   db.people.update(row.id, { pay: row.id % 5 === 0 ? (await db.slips.get(id)).id : id });
@@ -55,7 +60,7 @@ export const writeAll = task({ args: { minPay: t.int }, writes: ['slips'] }, asy
   for (let count = 400 * (await db.people.count()); count > 0; count -= 1) db.slips.add({ person: 1 });
 });
 export const start = mutation({ args: { name: t.string }, returns: t.boolean, writes: [] }, ({ name }, db) => {
-  ({ pay, payFew, payPatiently, sumLoosely, sumStrictly, passOn, linkSlips, clearSeats, readAll, writeAll })[name].enqueue(db, { minPay: 1 });
+  ({ pay, payFew, payPatiently, sumLoosely, sumStrictly, passOn, writeAhead, linkSlips, clearSeats, readAll, writeAll })[name].enqueue(db, { minPay: 1 });
   return true;
 });`;
 
@@ -171,6 +176,31 @@ test('a row has the values that earlier rows have written to it', async () => {
   expect(await lua('return box.space.people:get(20).pay')).toBe(20);
 });
 
+test.for([
+  { change: 'update', call: (id: number) => ['update', id, { pay: 1_000 }], seenPay: [1_000] },
+  { change: 'deselection', call: (id: number) => ['update', id, { pay: 0 }], seenPay: [] },
+  { change: 'removal', call: (id: number) => ['remove', id], seenPay: [] },
+])(
+  'the next page shows the $change of a row by the uncommitted page before it',
+  async ({ call, seenPay }) => {
+    await addPeople(260, 'id');
+    // A page has 200 rows.
+    const targets = new Map([
+      [1, 260],
+      [100, 230],
+      [200, 201],
+    ]);
+    probe.behave = ({ input }) => {
+      const target = targets.get(Number(input['id']));
+      return target && call(target);
+    };
+    expect(await runToEnd('writeAhead')).toEqual([]);
+    const changedIds = [...targets.values()];
+    const unchangedIds = range(260).filter((id) => !changedIds.includes(id));
+    expect(await listPaid()).toEqual([...unchangedIds, ...changedIds.flatMap(() => seenPay)]);
+  },
+);
+
 test('the rows of a batch keep the ids that they have seen', async () => {
   await addPeople(20);
   expect(await runToEnd('linkSlips')).toEqual([]);
@@ -235,6 +265,31 @@ test('the next gateway continues with the same ids, unless it declares the task 
   expect(await listPaid()).toEqual(range(300));
   expect(new Set(probe.calls.map(({ id }) => id)).size).toBe(300);
 });
+
+test.for([
+  { page: 'the first', id: 5 },
+  { page: 'the last', id: 250 },
+])(
+  'the next gateway does a row of $page page that a conflict has left behind the position',
+  async ({ id }) => {
+    await addPeople(260);
+    const countCalls = () => probe.calls.filter(({ input }) => input['id'] === id).length;
+    probe.behave = ({ input }) => {
+      if (input['id'] !== id) return undefined;
+      return countCalls() === 1
+        ? lua(`box.space.people:update(..., {{'+', 2, 1}})`, id)
+        : createGate().promise;
+    };
+    await start('pay');
+    await waitFor('the row is called again', () => countCalls() === 2, { timeoutMs: 30_000 });
+    await gateway.stop();
+
+    probe.behave = () => {};
+    gateway = await openGateway();
+    expect(await waitForEnd('pay')).toEqual([]);
+    expect(await listPaid()).toEqual(range(260));
+  },
+);
 
 test.each(['readAll', 'writeAll'])(
   '%s exceeds a limit during a peak, and succeeds after it',

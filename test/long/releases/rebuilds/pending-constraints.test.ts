@@ -23,7 +23,7 @@ import { patience } from '../project.js';
 
 type FieldKeys = Readonly<Record<string, object>>;
 
-const declare = (keys: FieldKeys = {}, more: object = {}) => ({
+const declare = (keys: FieldKeys = {}, more: object = {}, addedFields = '') => ({
   clubs: { fields: fieldsOf('id:unsigned') },
   teams: {
     expires: 'until',
@@ -34,11 +34,19 @@ const declare = (keys: FieldKeys = {}, more: object = {}) => ({
   coaches: { fields: fieldsOf('id:unsigned') },
   towns: { fields: fieldsOf('id:unsigned') },
   schools: { fields: fieldsOf('id:unsigned') },
+  arenas: { fields: fieldsOf('id:unsigned') },
+  leagues: { fields: fieldsOf('id:unsigned') },
   players: {
     fields: fieldsOf(
       'id:unsigned team_id:unsigned? coach_id:unsigned? town_id:unsigned? school_id:unsigned? ' +
-        'code:string? nick:string? shirt:unsigned? season:unsigned note:string?',
-      { school_id: { index: true }, nick: { unique: true }, season: { default: 1 }, ...keys },
+        `code:string? nick:string? shirt:unsigned? season:unsigned note:string? arena_id:unsigned${addedFields}`,
+      {
+        school_id: { index: true },
+        nick: { unique: true },
+        season: { default: 1 },
+        arena_id: { default: 1 },
+        ...keys,
+      },
     ),
     ...more,
   },
@@ -50,11 +58,14 @@ const constrained = declare(
     coach_id: { references: 'coaches', on_remove: 'set_null' },
     town_id: { references: 'towns' },
     school_id: { references: 'schools' },
+    arena_id: { references: 'arenas', default: 1 },
+    league_id: { references: 'leagues', default: 1 },
     code: { unique: true },
     nick: { unique: true, collation: 'unicode_ci' },
     note: { is_nullable: false },
   },
   { unique: [['shirt', 'season']] },
+  ' league_id:unsigned',
 );
 
 const operations = `
@@ -133,7 +144,7 @@ describe('after a start with new constraints', needs('Tarantool 3'), () => {
 
   beforeAll(async () => {
     await waitForSchema(cluster());
-    for (const space of ['clubs', 'coaches', 'towns', 'schools'])
+    for (const space of ['clubs', 'coaches', 'towns', 'schools', 'arenas', 'leagues'])
       await insertRows(cluster(), { space, first: 1, last: 3, row: '{id}' });
     await insertRows(cluster(), { space: 'teams', first: 1, last: 2, row: '{id, 1}' });
     // The rows store no season, and show its default.
@@ -167,6 +178,13 @@ describe('after a start with new constraints', needs('Tarantool 3'), () => {
     expect(fields).toEqual(['team_id', 'coach_id', 'town_id', 'team_id', 'town_id']);
     expect(messages[0]).toMatch(/it is rebuilding players: 50 %.*this attempt was not applied/);
     expect(await lua('return {box.space.teams:len(), box.space.clubs:len()}')).toEqual([2, 3]);
+  });
+
+  test('no removal leaves rows that refer to it only by the default of an old or a new field', async () => {
+    const messages = await explainWaits([remove('Arena', 1), remove('League', 1)]);
+
+    const fields = messages.map((message) => /the reference (\w+) of players/.exec(message)?.[1]);
+    expect(fields).toEqual(['arena_id', 'league_id']);
   });
 
   test('no write adds a duplicate, also by a default or a new collation', async () => {
@@ -278,6 +296,39 @@ describe('after a start with new constraints', needs('Tarantool 3'), () => {
 const deferIndexes = `require('records.schema.format_changes').create_index = function()
   error(require('records.rebuild.orders').DEFERRED, 0)
 end`;
+
+const declareWithPlayerFields = (fields: readonly object[]) => ({
+  arenas: { fields: fieldsOf('id:unsigned'), rows: [[1]] },
+  leagues: { fields: fieldsOf('id:unsigned'), rows: [[1]] },
+  players: { fields, rows: [{ id: 1, arena_id: 1 }] },
+});
+
+describe('before the leader has changed the format', needs('Tarantool 3'), () => {
+  const adjust = withSettings({ spaces: declareWithPlayerFields(fieldsOf('id:unsigned arena_id:unsigned')) });
+  const cluster = useCluster({ names: ['a1'], adjust });
+  const deferFormats = `require('records.schema.format_changes').apply = function()
+    error(require('records.rebuild.orders').DEFERRED, 0)
+  end`;
+
+  test('no removal leaves orphans in an old field, or by the default of a new field', async () => {
+    const fields = fieldsOf('id:unsigned arena_id:unsigned league_id:unsigned', {
+      arena_id: { references: 'arenas' },
+      league_id: { references: 'leagues', default: 1 },
+    });
+    await waitForSchema(cluster());
+    await cluster().evaluate('a1', deferFormats);
+    await cluster().reconfigure(withSettings({ spaces: declareWithPlayerFields(fields) }));
+    await cluster().evaluate('a1', `require('config'):reload()`);
+    const gateway = await startHastyGateway(cluster());
+    onTestFinished(() => gateway.stop());
+
+    const removals = [remove('Arena', 1), remove('League', 1)];
+    const [ofArena, ofLeague] = await Promise.all(removals.map((removal) => expectToWait(gateway, removal)));
+
+    expect(ofArena).toContain('the reference arena_id of players');
+    expect(ofLeague).toContain('the reference league_id of players');
+  });
+});
 
 describe('on shards with new constraints', needs('Tarantool 3', 'vshard'), () => {
   const ids = [1, 2, 3, 4, 5, 6, 7, 8];

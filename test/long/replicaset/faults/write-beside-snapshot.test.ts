@@ -12,6 +12,20 @@ import { employeesOn, waitForLinks } from '../../../support/replication.js';
 
 const cluster = useCluster();
 
+/** Lua: writes like a background job, whose transaction has called a function of catalog/triggers.lua, and is repeated after a conflict. */
+const writeAsJob = (mode: string) => `function(name)
+    local function write()
+        require('records.catalog.triggers').${mode}()
+        box.space.employees:insert({1e9 + require('digest').crc32(name), name, 'Clerk', 1})
+    end
+    while true do
+        local has_committed, err = pcall(box.atomic, write)
+        if has_committed then return end
+        assert(err.code == box.error.TRANSACTION_CONFLICT, err)
+        require('fiber').sleep(0)
+    end
+end`;
+
 /** Lua functions that add an employee, and return when that is acknowledged. */
 const writers = {
   'a gateway': `function(name)
@@ -27,6 +41,8 @@ const writers = {
   'another program': `function(name)
       box.space.employees:insert({1e9 + require('digest').crc32(name), name, 'Clerk', 1})
   end`,
+  'a job without events': writeAsJob('skip_transaction'),
+  'a job without any trigger': writeAsJob('skip_all'),
 };
 
 /** Lua: the function of Tarantool behind `box.snapshot`. It begins a snapshot as `snapshot.by.wal_size` does. */
@@ -83,11 +99,10 @@ test.for([
   expectRowsAfterSnapshot,
 );
 
-test(
-  'a row that another program writes beside an automatic snapshot survives a restart',
+test.for(['another program', 'a job without events', 'a job without any trigger'] as const)(
+  'a row that %s writes beside an automatic snapshot survives a restart',
   needs('Tarantool 3'),
-  () =>
-    expectRowsAfterSnapshot({ kind: 'automatic', snapshot: unguardedSnapshot, writer: 'another program' }),
+  (writer) => expectRowsAfterSnapshot({ kind: 'automatic', snapshot: unguardedSnapshot, writer }),
 );
 
 interface SnapshotCase {
