@@ -20,6 +20,7 @@ import { parseAccess } from '../../auth/declared-access.js';
 import { describeGrantChanges } from '../release/access/grant-changes.js';
 import { matchSpaces } from '../release/access/matches.js';
 import { findWidenings } from '../release/access/widenings.js';
+import { restoreEmptyMaps } from '../release/empty-maps.js';
 import type { ReleasePlan } from '../release/plan.js';
 import { showReportedProgress, type Terminal } from '../../base/terminal.js';
 import { readSnapshotVersion } from '../../node-setup/data-directory.js';
@@ -223,7 +224,7 @@ function compareAccess(
     return { widenings: [], grantChanges: [] };
 
   const layouts = shards.flatMap((shard) => shard.layouts ?? []);
-  const { spaces } = parseDeclaration(JSON.parse(declaration));
+  const { spaces } = parseDeclaration(restoreEmptyMaps(JSON.parse(declaration)));
   const { access } = parseAccess(shards[0]?.access);
   const matches = matchSpaces(spaces, cluster.spaces, layouts);
   return {

@@ -4,7 +4,7 @@
  */
 import { isObject } from '../../base/json.js';
 
-/** The keys of a space and of a field that hold filters. No empty list is valid in a filter. */
+/** The keys of a space and of a field that hold filters. */
 const filterKeys: ReadonlySet<string> = new Set(['read', 'write', 'add', 'update', 'remove', 'derived']);
 
 /** Returns the key `spaces` of a node with the empty maps that its config.yaml has in rules and derived fields. */
@@ -20,9 +20,10 @@ function restoreInEntry(entry: unknown): unknown {
   });
 }
 
+/** In a filter, only the operator `in` takes an empty list. */
 function restoreInFilter(value: unknown): unknown {
-  if (!Array.isArray(value)) return mapValues(value, restoreInFilter);
-  return value.length === 0 ? {} : value.map(restoreInFilter);
+  if (Array.isArray(value)) return value.length === 0 ? {} : value.map(restoreInFilter);
+  return mapValues(value, (item, key) => (key === 'in' ? item : restoreInFilter(item)));
 }
 
 /** Returns anything but a map unchanged. */

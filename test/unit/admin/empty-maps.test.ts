@@ -5,7 +5,7 @@ import { restoreEmptyMaps } from '../../../src/admin/release/empty-maps.js';
 const declare = (empty: unknown) => ({
   update: {
     read: { or: [{ notes: empty }, { not: { owner: empty } }] },
-    remove: { notes: empty },
+    remove: { notes: empty, id: { in: [] } },
     removed: [],
     derived: { open: { count: 'notes', filter: { tags: empty } } },
     fields: [{ name: 'read', write: { notes: empty }, transitions: { add: [] } }],
