@@ -10,6 +10,8 @@ local COMPRESSED_MARKER = '\xd5\xba\x0b\xba'
 local MAX_BLOCK_SIZE = 4 * 1024 * 1024
 local COMMIT_FLAG = 1
 local WAIT_SYNC_FLAG = 2
+-- Stands for one or more synchronous transactions in a row.
+local SYNCHRONOUS = 'synchronous'
 local KEY = box.iproto.key
 local IS_CHANGE = {}
 for _, name in ipairs({'INSERT', 'REPLACE', 'UPDATE', 'UPSERT', 'DELETE'}) do
@@ -75,7 +77,8 @@ local function has_flag(header, flag)
     return bit.band(header[KEY.FLAGS] or 0, flag) ~= 0
 end
 
----@return string[] descriptions the first replicated change of each transaction without WAIT_SYNC, in the order of the log
+---@return string[] descriptions the first replicated change of each transaction without WAIT_SYNC, in the order of the log.
+---SYNCHRONOUS separates them.
 local function find_asynchronous_transactions()
     local descriptions = setmetatable({}, {__serialize = 'seq'})
     local first_change
@@ -90,8 +93,11 @@ local function find_asynchronous_transactions()
         -- A transaction of a single row has no transaction id (TSN).
         local ends_transaction = header[KEY.TSN] == nil or has_flag(header, COMMIT_FLAG)
         if ends_transaction then
-            if first_change ~= nil and not has_flag(header, WAIT_SYNC_FLAG) then
+            local is_synchronous = has_flag(header, WAIT_SYNC_FLAG)
+            if first_change ~= nil and not is_synchronous then
                 table.insert(descriptions, first_change)
+            elseif first_change ~= nil and descriptions[#descriptions] ~= SYNCHRONOUS then
+                table.insert(descriptions, SYNCHRONOUS)
             end
             first_change = nil
         end

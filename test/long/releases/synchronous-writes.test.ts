@@ -16,16 +16,23 @@ import { firstSpaces, secondSpaces } from './library.js';
 /* An asynchronous row that only a deposed leader has in its log is a split brain. */
 
 const registration = 'write to _cluster';
+const synchronous = 'synchronous';
+/** Those of the role, of vshard, and of the credentials in config.yaml. */
+const schemaFiberCount = 3;
 
 /**
  * Leaves out what precedes the registration of the last node. A join must not end between a synchronous row and its confirmation,
- * and until three nodes are registered, only the first leader can be elected.
+ * and until three nodes are registered, only the first leader can be elected. The join ends when the registration commits, so each
+ * fiber that is creating the schema can log one more asynchronous transaction directly after it.
  */
 async function findAsynchronousRows(cluster: TestCluster, name: string): Promise<readonly string[]> {
   const script = join(packageRoot, 'test/long/releases/asynchronous-rows.lua');
   const rows: readonly string[] = Object(await cluster.evaluate(name, 'return dofile(...)', script));
   expect(rows).toContain(registration);
-  return rows.slice(rows.lastIndexOf(registration) + 1);
+  const afterRegistration = rows.slice(rows.lastIndexOf(registration) + 1);
+  const concurrentCount = Math.min(afterRegistration.indexOf(synchronous), schemaFiberCount);
+  expect(concurrentCount).not.toBe(-1);
+  return afterRegistration.slice(concurrentCount).filter((row) => row !== synchronous);
 }
 
 const migration = `return function()

@@ -8,6 +8,7 @@
  * 3. A node reads vinyl only some time after the mark. A difference there is proven if a second mark shows that no write has come
  *    between the two marks.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../../base/clock.js';
 import { NodeError } from '../../../tarantool/errors.js';
 import { hasFeature, nodeFeatures } from '../../../tarantool/node-features.js';
@@ -66,6 +67,9 @@ export const maxNamedRows = 5;
 
 /** How often a range is listed before the comparison gives it up. */
 const maxAttempts = 3;
+
+/** A range that takes longer than this has waited for the network or for a lagging node, and not for the CPU. */
+const maxPauseMs = 50;
 
 /** `facts` has the nodes of one replica set. Always resolves. */
 export async function compareNodes(facts: ClusterFacts, options: ComparisonOptions): Promise<NodeComparison> {
@@ -188,6 +192,7 @@ async function compareContents(
   let after: string | undefined;
   let attempt = 1;
   while (nodes.names.length > 1) {
+    const startedAt = systemClock.now();
     const sums = await nodes.askNow({ compare: 'checksum', range: { space: name, after } }, checksumSchema);
     const [first] = sums.values();
     if (first === undefined) return;
@@ -213,6 +218,8 @@ async function compareContents(
     if (first.last === after) throw new ComparisonRefusedError('its primary key cannot be read in ranges');
     after = first.last;
     attempt = 1;
+    // The nodes get at least half of the time for their clients.
+    await delay(Math.min(systemClock.now() - startedAt, maxPauseMs));
   }
 }
 
