@@ -29,7 +29,7 @@ test(
     const run = await runFaults({
       plan: {
         mode: 'chaos',
-        seed: 5,
+        seed: 1,
         durationMs: 30_000,
         kinds,
         busyProcesses: 0,
