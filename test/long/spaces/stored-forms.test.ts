@@ -15,7 +15,7 @@ import { findTestTarantool } from '../../support/tarantool.js';
 const { engine } = await findTestTarantool();
 const hasTimes = engine === 'tarantool3';
 const hasLongDecimals = isTarantoolAtLeast('3.5');
-const canVinylFind1969 = !isTarantoolAtLeast('3.7');
+const canVinylFind1969 = hasTimes && !isTarantoolAtLeast('3.7');
 
 /** The i-th value of each type. */
 const forms = [
