@@ -1,6 +1,6 @@
 import { ApolloClient, gql, NetworkStatus, type TypedDocumentNode } from '@apollo/client';
 import { ApolloProvider, useQuery } from '@apollo/client/react';
-import { createSocketOptions } from 'employee-gateway/client';
+import { createSocket } from 'employee-gateway/client';
 import { createApolloOptions } from 'employee-gateway/client/apollo';
 import { createClient } from 'graphql-ws';
 import { createRoot } from 'react-dom/client';
@@ -33,7 +33,7 @@ function LiveList({ filter }: { filter: object }) {
 }
 
 const url: string = import.meta.env.VITE_GRAPHQL_URL ?? '/graphql';
-const socket = createClient(createSocketOptions({ url }));
+const socket = createSocket(createClient, { url });
 const client = new ApolloClient(createApolloOptions({ url, socket }));
 
 createRoot(document.body).render(

@@ -14,7 +14,7 @@ const commits = {
   '0.8.0': '6db896c',
 };
 
-type OlderVersion = keyof typeof commits;
+export type OlderVersion = keyof typeof commits;
 
 const isOlderVersion = (name: string): name is OlderVersion => name in commits;
 

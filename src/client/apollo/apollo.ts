@@ -33,7 +33,7 @@ export interface ApolloSettings extends FetchOptions {
   /** The gateway's `/graphql`. */
   readonly url: string;
   /**
-   * A graphql-ws client with the options of `createSocketOptions`. Subscriptions and live queries need it. Its `terminate()`
+   * A client from `createSocket`, or one with `createSocketOptions`. Subscriptions and live queries need it. Its `terminate()`
    * empties the cache, and fetches the watched queries again.
    */
   readonly socket?: GraphQLWsLink['client'] | undefined;
@@ -96,7 +96,7 @@ export function createApolloOptions(settings: ApolloSettings): ApolloOptions {
   };
 }
 
-const socketAdvice = 'pass socket: createClient(createSocketOptions({ url })) to createApolloOptions';
+const socketAdvice = 'pass socket: createSocket(createClient, { url }) to createApolloOptions';
 
 function createSocketLink(socket: ApolloSettings['socket']): ApolloLink {
   if (socket !== undefined) return new GraphQLWsLink(socket);

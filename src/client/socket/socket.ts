@@ -3,29 +3,21 @@ import { hasOneResult } from '../operation.js';
 import { assertDuration } from '../options.js';
 import type { Result } from '../results.js';
 import { defaultRetryForMs, maxTimeoutMs } from '../time.js';
+import { createPatchingClient } from './patching-client.js';
+import type { SocketClient } from './socket-client.js';
 import { setUpSocket, type SocketOptions, type SocketSettings } from './socket-options.js';
-
-interface Sink {
-  next(result: unknown): void;
-  error(error: unknown): void;
-  complete(): void;
-}
-
-/** The methods of a graphql-ws client that begin an operation. */
-interface SocketClient {
-  subscribe(request: { readonly query: string }, sink: Sink): () => void;
-  iterate(request: { readonly query: string }): AsyncIterableIterator<unknown>;
-}
 
 /** The second argument of `createSocket`. */
 export interface SocketClientSettings extends SocketSettings {
   /** A query or mutation fails after this time, also without a connection. Not for live queries. Default: 30,000. */
   readonly deadlineMs?: number | undefined;
+  /** False makes live queries receive whole results, as an own `jsonMessageReviver` may need. Default: true. */
+  readonly patches?: boolean | undefined;
 }
 
 /**
- * Creates a graphql-ws client with the options of `createSocketOptions`, and with a deadline for queries and mutations. Options
- * alone cannot end an operation while there is no connection.
+ * Creates a graphql-ws client with the options of `createSocketOptions`, with a deadline for queries and mutations, and with
+ * patches for live queries. Options alone can neither end an operation while there is no connection, nor start it again.
  */
 export function createSocket<Client extends SocketClient>(
   createClient: (options: SocketOptions) => Client,
@@ -33,10 +25,12 @@ export function createSocket<Client extends SocketClient>(
 ): Client {
   if (typeof createClient !== 'function')
     throw new TypeError('Write createSocket(createClient, { url }), with createClient of graphql-ws');
-  const { deadlineMs = defaultRetryForMs, ...socketSettings } = settings;
+  const { deadlineMs = defaultRetryForMs, patches = true, ...socketSettings } = settings;
   assertDuration('deadlineMs', deadlineMs, { min: 1, max: maxTimeoutMs });
+  if (typeof patches !== 'boolean') throw new TypeError('patches must be true or false');
   const { options, rewriter } = setUpSocket(socketSettings);
   const client = createClient(options);
+  const streams = patches ? createPatchingClient(client) : client;
   const message = `The gateway did not respond within ${deadlineMs} ms (deadlineMs)`;
   const timedOut: Result = { errors: [{ message, extensions: { code: 'DEADLINE_EXCEEDED' } }] };
 
@@ -61,7 +55,7 @@ export function createSocket<Client extends SocketClient>(
   // Each operation gets its own copy of the request, by which the rewriter finds it.
   const limited: SocketClient = {
     subscribe(request, sink) {
-      if (!hasOneResult(request)) return client.subscribe(request, sink);
+      if (!hasOneResult(request)) return streams.subscribe(request, sink);
       const controller = new AbortController();
       const deliver = (result: unknown): void => {
         if (result !== null) sink.next(result);
@@ -73,7 +67,7 @@ export function createSocket<Client extends SocketClient>(
       return () => controller.abort();
     },
     iterate(request) {
-      if (!hasOneResult(request)) return client.iterate(request);
+      if (!hasOneResult(request)) return streams.iterate(request);
       const controller = new AbortController();
       return iterateOnce(execute({ ...request }, controller.signal), controller);
     },

@@ -13,6 +13,7 @@ import { createGenerator, iteratorDone, type ClosableGenerator } from '../../bas
 import { isObject } from '../../base/json.js';
 import type { ErrorCode } from '../../graphql/errors/error-codes.js';
 import { executePrepared } from '../../graphql/execute-prepared.js';
+import { PatchEncoder } from '../../graphql/live/patch-encoder.js';
 import type { OperationTracker } from '../../graphql/operation-tracker.js';
 import type { Pipeline } from '../../graphql/pipeline.js';
 import type { PreparedOperation } from '../../graphql/prepare-operation.js';
@@ -102,6 +103,21 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     return operation;
   };
 
+  const patchEncoder = new PatchEncoder();
+
+  /** Returns the function that turns each serialized result of an operation into the payload of its message. */
+  function createPayloadEncoder(
+    socket: SocketContext,
+    { prepared, request }: { readonly prepared: PreparedOperation; readonly request: SubscribePayload },
+  ): (result: string) => string {
+    const withWarning = (result: string): string => addWarningToJson(result, socket.identity);
+    const sendsPatches = prepared.live !== null && getExtensions(request, socket)['acceptPatches'] === true;
+    if (!sendsPatches) return withWarning;
+
+    const encode = patchEncoder.openStream();
+    return (result) => encode(withWarning(result));
+  }
+
   /** Registers and validates an operation. Returns the operation, or the errors for which it is refused. */
   function startOperation(
     socket: SocketContext,
@@ -132,13 +148,10 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     if (isErrorList) return prepared;
 
     if (isSubscription(prepared)) operations.markSubscription(id);
-    const reportsCursor =
-      isSubscription(prepared) &&
-      request.extensions?.['reportCursor'] === true &&
-      socket.transport === GRAPHQL_TRANSPORT_WS_PROTOCOL;
-    const withWarning = (result: string): string => addWarningToJson(result, socket.identity);
+    const toPayload = createPayloadEncoder(socket, { prepared, request });
+    const reportsCursor = isSubscription(prepared) && getExtensions(request, socket)['reportCursor'] === true;
     if (!reportsCursor)
-      return { ...prepared, pipeline, send: (result) => socket.sendResult(id, withWarning(result)) };
+      return { ...prepared, pipeline, send: (result) => socket.sendResult(id, toPayload(result)) };
 
     const reporter = new CursorReporter(id, socket.send);
     const contextValue = { ...prepared.contextValue, progress: reporter };
@@ -147,7 +160,7 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
       contextValue,
       pipeline,
       reporter,
-      send: (result) => reporter.sendResult(withWarning(result)),
+      send: (result) => reporter.sendResult(toPayload(result)),
     };
   }
 
@@ -196,6 +209,14 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
       return formatted;
     },
   });
+}
+
+/** Returns the extensions by which a request asks for other messages. The legacy protocol has no such messages. */
+function getExtensions(
+  { extensions }: SubscribePayload,
+  { transport }: SocketContext,
+): Record<string, unknown> {
+  return transport === GRAPHQL_TRANSPORT_WS_PROTOCOL ? (extensions ?? {}) : {};
 }
 
 /** Narrows the type of a hook's argument. The library passes on the result of `onSubscribe`, but types it as `ExecutionArgs`. */

@@ -1,7 +1,5 @@
 // @module-tag before-release: the gate tests nested reads on this version, and releases beside older nodes.
-import { execFileSync } from 'node:child_process';
-import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -13,8 +11,7 @@ import { run } from '../../../support/adopted.js';
 import { type GatewayWithTokens, startWithTokens } from '../../../support/callers.js';
 import type { TestCluster } from '../../../support/cluster.js';
 import { needs } from '../../../support/needs.js';
-import { extractOlderFiles } from '../../../support/older-versions.js';
-import { GatewayProcess } from '../../../support/processes/gateway-process.js';
+import { buildOlderVersion, startOlderGateway } from '../../../support/processes/older-gateway.js';
 import { seed } from '../../../support/setup/seed.js';
 import { checkQueries, gatewaySettings } from './check-queries.js';
 import { Dice } from '../../../support/dice.js';
@@ -23,17 +20,15 @@ import { firstNode, startWorld } from './world-cluster.js';
 
 /* The gateway and the nodes of version 0.5.0, which must be in the Git history, beside those of this version. */
 
-const sources = ['cluster', 'src', 'package.json', 'tsconfig.json', 'tsconfig.build.json'];
-
 test(
   'nested answers and cursors stay the same during an upgrade from 0.5.0',
   needs('the Git history'),
   async () => {
-    const olderRoot = await buildOlderVersion();
+    const olderRoot = await buildOlderVersion('0.5.0');
     // Version 0.5.0 refuses longer claims.
     const world = generateWorld(new Dice(seed), 'memtx', { maxClaimValues: 100 });
     const cluster = await startWorld(world, join(olderRoot, relative(packageRoot, bundledApplicationDir)));
-    const older = await startOlderGateway(cluster, olderRoot);
+    const older = await startOlderGateway(cluster, olderRoot, gatewaySettings);
     onTestFinished(() => older.stop());
     const current = await startWithTokens(cluster, gatewaySettings);
     onTestFinished(() => current.stop());
@@ -65,28 +60,4 @@ async function expectPlanToWaitForGateway(cluster: TestCluster, older: GatewayWi
   expect((await plan()).output).toContain('gateways with version 0.5.0 connect from 127.0.0.1');
   await older.stop();
   await waitFor('the plan is accepted', async () => (await plan()).code === 0);
-}
-
-/** Compiles the older sources, which then use the installed libraries. Resolves to their folder. */
-async function buildOlderVersion(): Promise<string> {
-  const root = await mkdtemp(join(tmpdir(), 'older-version-'));
-  onTestFinished(() => rm(root, { recursive: true }));
-  extractOlderFiles('0.5.0', { paths: sources, into: root });
-  await symlink(join(packageRoot, 'node_modules'), join(root, 'node_modules'));
-  const compiler = join(packageRoot, 'node_modules/.bin/tsc');
-  execFileSync(compiler, ['-p', 'tsconfig.build.json', '--noCheck'], { cwd: root, timeout: 120_000 });
-  return root;
-}
-
-function startOlderGateway(cluster: TestCluster, root: string): Promise<GatewayWithTokens> {
-  const command = [process.execPath, join(root, 'dist/src/cli/employee-gateway.js'), 'serve'];
-  return startWithTokens(cluster, gatewaySettings, async ({ definition }, environment) => {
-    const gateway = await GatewayProcess.start(definition.path, environment, () => command);
-    return {
-      url: gateway.url,
-      stop: async () => {
-        await gateway.end('SIGKILL');
-      },
-    };
-  });
 }

@@ -3,7 +3,7 @@ import { createUrqlClient } from './client.js';
 import { fetch, namesShownBy, socket, url } from './live.js';
 
 const client = createUrqlClient(url, socket, fetch);
-const artists = '{ artists { nodes { name } } }';
+const artists = '{ artists { nodes { id name } } }';
 const run = (kind, text) =>
   namesShownBy((show) => client[kind](text, {}).subscribe(({ data }) => show(data)));
 
