@@ -36,7 +36,7 @@ export class PatchedResults {
 
 /** False for what an application's own reviver has made, such as a `Date`. */
 const isPlainObject = (value: unknown): value is JsonObject =>
-  isObject(value) && Object.prototype.toString.call(value) === '[object Object]';
+  isObject(value) && Object.getPrototypeOf(value) === Object.prototype;
 
 function hasEntries(object: object, entries: readonly (readonly [string, unknown])[]): boolean {
   const hasEntry = ([key, part]: readonly [string, unknown]) => Reflect.get(object, key) === part;
@@ -69,7 +69,7 @@ function edit(parent: unknown, [key, ...deeper]: readonly string[], change: Json
   assertApplies(op === 'remove' || value !== undefined);
 
   if (!Array.isArray(parent)) {
-    assertApplies(op === 'replace' && isObject(parent) && Object.hasOwn(parent, key));
+    assertApplies(op === 'replace' && isPlainObject(parent) && Object.hasOwn(parent, key));
     // A computed key defines a property, even if it is `__proto__`.
     return { ...parent, [key]: value };
   }

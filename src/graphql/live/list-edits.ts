@@ -80,7 +80,7 @@ export function listUnusedIndexes(origins: Origins, oldLength: number): number[]
 
 /** Yields the fewest steps that put the items into their new places. Each step takes time in proportion to the length of the list. */
 export function* planListEdits(origins: Origins, oldLength: number): Generator<ListEdit> {
-  for (const at of listUnusedIndexes(origins, oldLength).reverse()) yield { op: 'remove', at };
+  for (const at of listUnusedIndexes(origins, oldLength).toReversed()) yield { op: 'remove', at };
 
   const kept = origins.filter((origin) => origin !== null);
   const moved = findMovedNumbers(kept);

@@ -107,11 +107,11 @@ test.each([
 
 test('patches go on after a release', async () => {
   const results = keep(createSocket(createClient, getSettings())).iterate({ query: liveQuery });
-  const release = () => gateway.server.api.replace({ spaces }, async () => {});
-  for (const step of [() => {}, release, () => edit('a')]) {
-    await step();
-    expect((await results.next()).value).toEqual({ data: await readFresh() });
-  }
+  expect((await results.next()).value).toEqual({ data: await readFresh() });
+  await gateway.server.api.replace({ spaces }, async () => {});
+  expect((await results.next()).value).toEqual({ data: await readFresh() });
+  edit('a');
+  expect((await results.next()).value).toEqual({ data: await readFresh() });
   expect(kinds).toEqual(['whole', 'patch', 'patch']);
 });
 

@@ -110,8 +110,9 @@ test('a new row at the top of a full page is one addition and one removal', () =
   ]);
 });
 
+const toEntry = (id: number, time: string) => ({ channel: { id, name: `The channel ${id}`, time } });
+
 test('a changed row without an id at its top level is moved', () => {
-  const toEntry = (id: number, time: string) => ({ channel: { id, name: `The channel ${id}`, time } });
   const before = range(20).map((id) => toEntry(id, '2026-01-01T10:00:00.000Z'));
   const after = [toEntry(12, '2026-01-02T11:00:00.000Z'), ...before.toSpliced(12, 1)];
   expect(listOperations(before, after)).toEqual([
@@ -145,14 +146,15 @@ test('a result is sent whole if it is short, quite different or huge, or gains o
   expect(isWhole).not.toContain(false);
 });
 
+const nest = (value: number) =>
+  `{"data":${'['.repeat(50_000)}${value}${']'.repeat(50_000)},"a":"${padding}"}`;
+
 test('a long list in a new order, and a deeply nested value, are replaced', () => {
   const shuffled = new Dice(1).shuffle(range(50_000));
   expect(listOperations(range(50_000), shuffled)).toEqual([
     { op: 'replace', path: '/data', value: shuffled },
   ]);
 
-  const nest = (value: number) =>
-    `{"data":${'['.repeat(50_000)}${value}${']'.repeat(50_000)},"a":"${padding}"}`;
   expect(createJsonPatch(nest(1), nest(2))).toMatch(
     /^\[\{"op":"replace","path":"\/data[/0]*","value":\[+2\]+\}\]$/,
   );

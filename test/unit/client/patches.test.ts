@@ -32,6 +32,15 @@ test('an application that changes a result in place gets the right next result',
   });
 });
 
+test('a value that the reviver of the application has made keeps its class, and takes no patch', () => {
+  class Money {
+    cents = 1;
+  }
+  const results = new PatchedResults();
+  expect(results.read({ data: { price: new Money() } })).toStrictEqual({ data: { price: new Money() } });
+  expect(results.read({ patch: [{ op: 'replace', path: '/data/price/cents', value: 2 }] })).toBeNull();
+});
+
 test.each([
   { op: 'remove', path: '/data/rows/2' },
   { op: 'remove', path: '/data/rows/-1' },
@@ -55,15 +64,15 @@ test('a patch without an earlier result does not apply', () => {
   expect(new PatchedResults().read({ patch: [] })).toBeNull();
 });
 
+function refuse(): never {
+  throw new Error('The other method was expected');
+}
+
 describe('after a patch that does not apply, the query starts again without patches', () => {
   const request = { query: 'query @live { rows { id } }', extensions: { trace: 1 } };
   const expectedRequests = [{ ...request, extensions: { trace: 1, acceptPatches: true } }, request];
   const broken = { patch: [{ op: 'remove', path: '/data/rows/9' }] };
   const fresh = { data: { rows: [] } };
-
-  function refuse(): never {
-    throw new Error('The other method was expected');
-  }
 
   test('with subscribe', () => {
     const opened: { readonly request: object; readonly sink: Sink }[] = [];
