@@ -1,16 +1,20 @@
-import { createClient, type Client, type FormattedExecutionResult } from 'graphql-ws';
+import { createClient, MessageType, type Client, type FormattedExecutionResult } from 'graphql-ws';
 import { onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
+import { createPatchingClient } from '../../../../src/client/socket/patching-client.js';
+import type { SocketClient } from '../../../../src/client/socket/socket-client.js';
 import type { Caller } from '../../../support/callers.js';
 
 export type Result = FormattedExecutionResult;
 
-/** One WebSocket of a caller, until the end of the test. */
+/** One WebSocket of a caller, until the end of the test. It neither reconnects nor retries, which would hide a missed change. */
 export class LiveClient {
-  readonly #client: Client;
+  /** The number of patches that have arrived. */
+  patchCount = 0;
+  readonly #client: SocketClient;
 
-  constructor({ url, headers: { authorization } }: Caller) {
-    this.#client = createClient({
+  constructor({ url, headers: { authorization } }: Caller, { patches = false } = {}) {
+    const client: Client = createClient({
       url: url.replace('http', 'ws'),
       webSocketImpl: WebSocket,
       connectionParams: { authorization },
@@ -19,21 +23,26 @@ export class LiveClient {
       // The default prints the event when a test stops its gateway. Each open operation gets that event as its error anyway.
       onNonLazyError: () => {},
     });
-    onTestFinished(() => this.#client.dispose());
+    client.on('message', (message) => {
+      if (message.type === MessageType.Next && 'patch' in message.payload) this.patchCount += 1;
+    });
+    this.#client = patches ? createPatchingClient(client) : client;
+    onTestFinished(() => client.dispose());
   }
 
   /** Resolves to the first result. */
   ask(query: string): Promise<Result> {
-    return new Promise((resolve) => this.#open(query, resolve));
+    return new Promise((resolve) => this.open(query, resolve));
   }
 
   /** `results` grows until `stop` is called. */
   live(selection: string): { readonly results: readonly Result[]; readonly stop: () => void } {
     const results: Result[] = [];
-    return { results, stop: this.#open(`query @live ${selection}`, (result) => results.push(result)) };
+    return { results, stop: this.open(`query @live ${selection}`, (result) => results.push(result)) };
   }
 
-  #open(query: string, next: (result: Result) => void): () => void {
+  /** Passes on each result, and the errors that end the operation. Returns the function that stops it. */
+  open(query: string, next: (result: Result) => void): () => void {
     const error = (errors: unknown) =>
       next({ errors: Array.isArray(errors) ? errors : [{ message: String(errors) }] });
     return this.#client.subscribe({ query }, { next, error, complete: () => {} });

@@ -87,7 +87,7 @@ async function start(kind: Kind, spaces: Spaces) {
   const gateway = keep(
     await startWithTokens(cluster, { LOG_LEVEL: 'error', FEDERATION: 'on', MAX_COST: '1000000' }),
   );
-  const ann = new LiveClient(await gateway.as({ sub: 'ann', tenant: 'acme' }));
+  const ann = new LiveClient(await gateway.as({ sub: 'ann', tenant: 'acme' }), { patches: true });
   const admin = new LiveClient(await gateway.as({ sub: 'root' }, 'rows:all', 'sales:all'));
   return { cluster, ann, admin };
 }
@@ -116,15 +116,15 @@ async function compare(scenario: Scenario): Promise<void> {
       opened.push({ client, query, ...client.live(query) });
     }
     if (step > 0) await Promise.all([scenario.moveBucket(step), scenario.write()]);
-    const checks = opened.slice(step).map(async ({ client, query, results }) => {
+    // One at a time: on a busy machine, the gateway refuses the reads of a caller whose own backlog would make them miss their deadline.
+    for (const { client, query, results } of opened.slice(step)) {
       const [fresh, about] = [await client.ask(query), `SEED=${seed}, after ${step} writes: ${query}`];
       // A query with an error runs again after a time, without a change.
       expect(fresh.errors, about).toBeUndefined();
       // After a timeout, the assertion shows the difference.
       await waitFor(about, () => isDeepStrictEqual(results.at(-1), fresh)).catch(() => {});
       expect(results.at(-1), about).toEqual(fresh);
-    });
-    await Promise.all(checks);
+    }
     opened[step]?.stop();
   }
   for (const { stop } of opened) stop();

@@ -4,6 +4,7 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens } from '../../../support/callers.js';
 import { TestCluster, withSettings } from '../../../support/cluster.js';
 import { seed } from '../../../support/setup/seed.js';
+import { delayLogs } from './late-logs.js';
 import { LiveClient } from './live-client.js';
 
 /* Under a stream of transactions, no result shows half of one, or goes back in time. RESULTS sets how many each query must get. */
@@ -21,7 +22,23 @@ const spaces = {
   banks: { fields: [id, amount], rows: [[1, 0]] },
   orders: { fields: [id, amount], rows: ids.map((each) => [each, 0]) },
   items: { fields: [id, amount, { name: 'order_id', type: 'unsigned', references: 'orders' }] },
+  vaults: { read: { grants: { user: { claim: 'sub' } } }, fields: [id, amount], rows: [[1, 0]] },
+  grants: {
+    fields: [
+      id,
+      { name: 'vault_id', type: 'unsigned', references: 'vaults' },
+      { name: 'user', type: 'string' },
+    ],
+  },
+  secrets: {
+    read: { vault: 'readable' },
+    fields: [id, amount, { name: 'vault_id', type: 'unsigned', references: 'vaults' }],
+    rows: [[1, 7, 1]],
+  },
 };
+
+/** Ann gains and loses her access to the secret whenever the clock has advanced by this much. */
+const grantTicks = 20;
 
 /** Each transaction advances the clock. An order has the total of its items, and all accounts together owe what the bank has. */
 const startWriter = `
@@ -42,12 +59,18 @@ const startWriter = `
       local order = s.orders:insert({s.orders:len() + 1, 0})
       for _ = 1, 3 do add_item(order[1]) end
   end
+  local function grant_or_revoke()
+      local phase = s.clocks:get(1)[2] % (2 * ${grantTicks})
+      if phase == ${grantTicks} then s.grants:insert({1, 1, 'ann'}) end
+      if phase == 0 then s.grants:delete(1) end
+  end
   local kinds = {transfer, add_order, function() add_item(math.random(200)) end}
   fiber.create(function()
       while true do
           box.begin()
           kinds[math.random(#kinds)]()
           add(s.clocks, 1, 1)
+          grant_or_revoke()
           box.commit()
           fiber.sleep(0.002)
       end
@@ -59,6 +82,7 @@ const data = z.object({
   clock: row.optional(),
   bank: row.optional(),
   accounts: rows.optional(),
+  secrets: rows.optional(),
   owed: z.object({ groups: z.tuple([z.object({ sum: row })]) }).optional(),
   orders: z.object({ nodes: z.array(row.extend({ items: rows })) }).optional(),
 });
@@ -81,6 +105,12 @@ const ofOrders = {
 const withItems = '{ nodes { amount items(first: 100) { nodes { amount } } } }';
 
 const cases: Readonly<Record<string, Case>> = {
+  'a row and a revoked row': {
+    selection: 'clock(id: 1) { amount } secrets { nodes { amount } }',
+    isWhole: ({ clock, secrets }) =>
+      secrets?.nodes.length === Math.floor((clock?.amount ?? 0) / grantTicks) % 2,
+    timeOf: ({ clock }) => clock?.amount,
+  },
   'a page and a row': {
     ...ofBank,
     selection: 'bank(id: 1) { amount } accounts { nodes { amount } }',
@@ -112,6 +142,7 @@ test('results under transactions are whole and in order, and keep coming', async
     'the rows are served',
     async () => (await client.ask('{ order(id: 200) { id } }')).data?.['order'],
   );
+  await delayLogs(cluster, ['grants']);
   await cluster.evaluate('a1', startWriter, seed);
 
   for (const [name, { selection, isWhole, timeOf }] of Object.entries(cases)) {
