@@ -3,12 +3,14 @@ import { OperationTypeNode, type GraphQLFormattedError, type OperationDefinition
 import type { Clock } from '../base/clock.js';
 import type {
   ObservedConflict,
+  ObservedLiveRun,
   ObservedOperation,
   ObservedRead,
   ObservedRoute,
   OperationObserver,
   ReadObserver,
   TraceContext,
+  WideWatchReason,
 } from '../observability/operation-observer.js';
 import { getOperationKind } from '../base/operation-kind.js';
 import type { IdempotencyKeys } from '../records/query/idempotency-keys.js';
@@ -91,6 +93,14 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
   reportRead(read: ObservedRead, durationMs: number): void {
     if (read.rowsExamined === 0) return;
     for (const observer of this.#observers) observer.readEnded?.(this, read, durationMs);
+  }
+
+  reportLiveRun(run: ObservedLiveRun): void {
+    for (const observer of this.#observers) observer.liveRunEnded?.(this, run);
+  }
+
+  reportWideWatch(space: string, reason: WideWatchReason): void {
+    for (const observer of this.#observers) observer.watchedWidely?.(space, reason);
   }
 
   /** Reports one event of a subscription, or ends any other operation. */

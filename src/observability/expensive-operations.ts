@@ -8,6 +8,7 @@ import {
 import type { Clock } from '../base/clock.js';
 import { getOperationKind } from '../base/operation-kind.js';
 import type {
+  ObservedLiveRun,
   ObservedOperation,
   ObservedRead,
   OperationObserver,
@@ -15,7 +16,18 @@ import type {
   ReadDescription,
 } from './operation-observer.js';
 
-/** The totals of the GraphQL operations with one signature. For subscriptions and live queries, only the reads are counted. */
+/** The totals of the runs of live queries. */
+export interface LiveCost {
+  runs: number;
+  /** The runs that have sent nothing, because their result was unchanged or had to be read again. */
+  needlessRuns: number;
+  totalMs: number;
+  maxMs: number;
+  /** For each space, the number of runs that its changes have caused. */
+  readonly runsBySpace: Record<string, number>;
+}
+
+/** The totals of the GraphQL operations with one signature. Subscriptions and live queries have no count and no duration. */
 export interface OperationCost {
   /** The text of the operation without any values: `query Staff { employees(filter) { totalCount } }`. */
   readonly signature: string;
@@ -25,6 +37,8 @@ export interface OperationCost {
   rowsExamined: number;
   /** The database read that examined the most rows; null if no rows were examined. */
   largestRead: ReadDescription | null;
+  /** Null unless the operation is a live query. */
+  live: LiveCost | null;
 }
 
 type CostsBySignature = Map<string, OperationCost>;
@@ -63,6 +77,18 @@ export class ExpensiveOperations implements OperationObserver {
     const cost = this.#getOrAddCurrentCost(definition);
     cost.rowsExamined += read.rowsExamined;
     if (exceedsLargestRead(read, cost)) cost.largestRead = read.describe();
+  }
+
+  liveRunEnded({ definition }: ObservedOperation, { outcome, cause, durationMs }: ObservedLiveRun): void {
+    if (definition === null) return;
+
+    addToLiveCost(this.#getOrAddCurrentCost(definition), {
+      runs: 1,
+      needlessRuns: outcome === 'changed' ? 0 : 1,
+      totalMs: durationMs,
+      maxMs: durationMs,
+      runsBySpace: cause === null ? {} : { [cause]: 1 },
+    });
   }
 
   /** Adds the duration of a query or a mutation, unless it was rejected before its execution. */
@@ -127,9 +153,9 @@ export class ExpensiveOperations implements OperationObserver {
   }
 }
 
-/** Returns the value by which operations are ranked. Live queries have no duration, so examined rows count as time too. */
-function estimateWorkMs({ totalMs, rowsExamined }: OperationCost): number {
-  return Math.max(totalMs, rowsExamined / rowsPerMs);
+/** Returns the value by which operations are ranked. Subscriptions have no duration, so examined rows count as time too. */
+function estimateWorkMs({ totalMs, rowsExamined, live }: OperationCost): number {
+  return Math.max(totalMs, live?.totalMs ?? 0, rowsExamined / rowsPerMs);
 }
 
 function exceedsLargestRead(read: Pick<ObservedRead, 'rowsExamined'>, cost: OperationCost): boolean {
@@ -144,6 +170,19 @@ function addToTotal(total: OperationCost, cost: OperationCost): void {
   if (cost.largestRead !== null && exceedsLargestRead(cost.largestRead, total)) {
     total.largestRead = cost.largestRead;
   }
+  if (cost.live !== null) addToLiveCost(total, cost.live);
+}
+
+function addToLiveCost(cost: OperationCost, added: LiveCost): void {
+  // Without a prototype, because a space can be named `constructor`.
+  cost.live ??= { runs: 0, needlessRuns: 0, totalMs: 0, maxMs: 0, runsBySpace: Object.create(null) };
+  const { live } = cost;
+  live.runs += added.runs;
+  live.needlessRuns += added.needlessRuns;
+  live.totalMs += added.totalMs;
+  live.maxMs = Math.max(live.maxMs, added.maxMs);
+  for (const [space, runs] of Object.entries(added.runsBySpace))
+    live.runsBySpace[space] = (live.runsBySpace[space] ?? 0) + runs;
 }
 
 function removeCheapest(costs: CostsBySignature): void {
@@ -164,6 +203,7 @@ function getOrAddCost(costs: CostsBySignature, signature: string): OperationCost
     maxMs: 0,
     rowsExamined: 0,
     largestRead: null,
+    live: null,
   };
   costs.set(signatureCopy, cost);
   return cost;

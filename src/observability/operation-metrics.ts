@@ -1,7 +1,7 @@
 import { OperationTypeNode } from 'graphql';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { getOperationKind } from '../base/operation-kind.js';
-import type { OperationObserver } from './operation-observer.js';
+import { wideWatchReasons, type OperationObserver } from './operation-observer.js';
 import { addCounter, SeriesCache, durationBuckets, metricPrefix } from './prometheus.js';
 
 /** `unknown` if the operation was rejected before its type was known. */
@@ -21,6 +21,7 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
   const { operations, durations, subscriptions, errors, mutations, repetitions, conflicts } =
     registerMetrics(registry);
   const routeResponses = registerRouteResponses(registry);
+  const { liveRuns, wideWatches } = registerLiveMetrics(registry);
   const countExaminedRows = registerExaminedRowsCounter(registry);
   const operationSeries = new SeriesCache((transport: string, kind: KindLabel) =>
     operations.labels({ transport, kind }),
@@ -49,6 +50,8 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     },
     eventSent: (_operation, codes) => countErrors(codes),
     examined: countExaminedRows,
+    liveRunEnded: (_operation, { outcome }) => liveRuns[outcome].inc(),
+    watchedWidely: (space, reason) => wideWatches.inc({ space, reason }),
     conflicted(_operation, { name: operation, space, outcome }) {
       conflicts.inc({ operation, space, outcome });
       if (outcome === 'repeated') repetitions.inc({ operation });
@@ -120,6 +123,28 @@ function registerMetrics(registry: Registry) {
     registers: [registry],
   });
   return { operations, durations, subscriptions, errors, mutations, repetitions, conflicts };
+}
+
+function registerLiveMetrics(registry: Registry) {
+  const runs = new Counter({
+    name: `${metricPrefix}live_query_runs_total`,
+    help: 'Runs of live queries, by result: changed; unchanged, so that nothing was sent; repeated without being published',
+    labelNames: ['result'],
+    registers: [registry],
+  });
+  const wideWatches = new Counter({
+    name: `${metricPrefix}live_query_wide_watches_total`,
+    help: `Changes that were taken to concern a live query or a subscription, because the gateway could not tell, by reason: ${wideWatchReasons.join(', ')}`,
+    labelNames: ['space', 'reason'],
+    registers: [registry],
+  });
+  const liveRuns = {
+    changed: runs.labels('changed'),
+    unchanged: runs.labels('unchanged'),
+    repeated: runs.labels('repeated'),
+  };
+  for (const series of Object.values(liveRuns)) series.inc(0);
+  return { liveRuns, wideWatches };
 }
 
 function registerRouteResponses(registry: Registry): Counter<'route' | 'status'> {

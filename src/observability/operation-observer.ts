@@ -63,10 +63,26 @@ export interface ObservedRead {
   describe(): ReadDescription;
 }
 
+/** One execution of a live query. */
+export interface ObservedLiveRun {
+  /** Whether the result differs from the previous one; `repeated` if it was not published, as during a failover. */
+  readonly outcome: 'changed' | 'unchanged' | 'repeated';
+  /** The space whose change has caused the run. Null for any other cause, such as a new subscriber. */
+  readonly cause: string | null;
+  readonly durationMs: number;
+}
+
+/** Why the gateway could not tell whether a change concerns an operation: docs/live.md#cost. */
+export const wideWatchReasons = ['many_rows', 'collation', 'error', 'backlog', 'gap'] as const;
+
+export type WideWatchReason = (typeof wideWatchReasons)[number];
+
 /** Passes the reads of one operation on to its observers. */
 export interface ReadObserver {
   reportExamined(space: string, rows: number): void;
   reportRead(read: ObservedRead, durationMs: number): void;
+  reportLiveRun(run: ObservedLiveRun): void;
+  reportWideWatch(space: string, reason: WideWatchReason): void;
 }
 
 /** Follows every operation on every transport: each is received once and completed once. No callback may throw. */
@@ -85,6 +101,10 @@ export interface OperationObserver {
    * continues to read for as long as other clients share it.
    */
   readonly readEnded?: (operation: ObservedOperation, read: ObservedRead, durationMs: number) => void;
+  /** Called for each run of a live query. Like `readEnded`, it can come after `completed`. */
+  readonly liveRunEnded?: (operation: ObservedOperation, run: ObservedLiveRun) => void;
+  /** Called when a change of a space is taken to concern a live query or a subscription, because the gateway cannot tell. */
+  readonly watchedWidely?: (space: string, reason: WideWatchReason) => void;
   /** Called when the response is ready, the client has cancelled, or the subscription has ended. */
   readonly completed?: (operation: ObservedOperation, result: OperationResult) => void;
   /** Called when a request or a WebSocket was rejected with this code before it became an operation. */

@@ -155,7 +155,11 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
   // A row needs the values of its order to serve as `after`.
   const sortedFields = order.parts.map((part) => getRankedField(part) ?? part);
   const derived = space.derived.filter((field) => requested.includes(field) || sortedFields.includes(field));
-  const selection = { ...wholeConnection, projection: projectWithDerived(space, derived) };
+  const selection = {
+    ...wholeConnection,
+    needsPosition: false,
+    projection: projectWithDerived(space, derived),
+  };
   const page = await resolveConnection(
     { ...request, size, after: afterKey },
     { store, mode: leaderMode, selection },

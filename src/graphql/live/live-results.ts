@@ -1,6 +1,6 @@
 import type { ExecutionResult, FormattedExecutionResult } from 'graphql';
 import { createGenerator, iteratorDone, type ClosableGenerator } from '../../base/closable-generator.js';
-import type { LiveQuery } from '../../records/store/live/live-query.js';
+import type { LiveQuery, PublishedResult } from '../../records/store/live/live-query.js';
 import type { FailedOperation } from '../errors/error-handler.js';
 import { executeShared } from '../execute-prepared.js';
 import { buildCallerCacheKey } from '../plugins.js';
@@ -78,14 +78,14 @@ class SharedQuery {
     const { document, variableValues: variables, contextValue } = prepared;
     const { store, tracker, identity } = contextValue;
 
-    const onResult = (result: ExecutionResult, isSnapshot: boolean): number => {
+    const onResult = (result: ExecutionResult, isSnapshot: boolean): PublishedResult => {
       const formatted = options.format(result, { tracker, document, variables });
       // If the reads of this run may have seen the database at different moments, the client gets `isSnapshot: false`.
       const response = isSnapshot ? formatted : { ...formatted, extensions: { isSnapshot } };
       const json = JSON.stringify(response);
+      const isChanged = json !== this.#newest.json;
       this.#publish(json, formatted.errors);
-      // `store.live` needs the size of the result in characters.
-      return json.length;
+      return { characters: json.length, isChanged };
     };
 
     const request = {
@@ -95,14 +95,16 @@ class SharedQuery {
       // Just after a release, the nodes may not know the new schema yet. A query that has moved over from the earlier schema waits for
       // them until its deadline. A new query does not wait.
       waitsForNodesUntil: contextValue.isResumed ? contextValue.deadlineAt : -Infinity,
+      onRunStart: () => {
+        this.#startedRuns += 1;
+      },
       onResult,
       onError: (error: unknown) => this.#fail(error),
     };
     this.#onEnd = options.onEnd;
-    this.#query = store.live(request, async (runStore, deadlineAt) => {
-      this.#startedRuns += 1;
-      return executeShared(prepared, { store: runStore, deadlineAt });
-    });
+    this.#query = store.live(request, async (runStore, deadlineAt) =>
+      executeShared(prepared, { store: runStore, deadlineAt }),
+    );
   }
 
   /** Ends the query with the error that makes each subscriber resume under the new schema. */

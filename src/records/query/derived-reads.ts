@@ -80,7 +80,7 @@ interface Scope {
 }
 
 /** Returns a filter that matches all rows, and yet contains these filters. `uniteFilters` would drop them. */
-const mention = (...filters: readonly RowFilter[]): RowFilter =>
+export const mention = (...filters: readonly RowFilter[]): RowFilter =>
   createCompoundFilter({ $or: [everyRow, ...filters] });
 
 function mentionField(name: string, scope: Scope): RowFilter {

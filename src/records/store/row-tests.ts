@@ -129,7 +129,7 @@ export async function hasMatchForJoinValue(
   // With `parent`, the reads for many rows are batched into one request.
   const parent = { field: far, id: value, sharedFilter: everyRow, filter };
   const firstRowRead = createFirstRowsRead({ space: other, filter, rule, mode }, 1);
-  const { rows } = await source.read({ ...firstRowRead, parent, fields: other.key });
+  const { rows } = await source.read({ ...firstRowRead, parent, fields: other.key, omitsPosition: true });
   return rows.length > 0;
 }
 

@@ -4,12 +4,13 @@ import type { Space } from '../model/space.js';
 import type { RowReadable } from '../query/read.js';
 import { ChangeFeed, type LogSource } from './changes/feed.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
-import type { AttachSources } from './live/followed-space.js';
-import { LiveScope } from './live/live-scope.js';
+import { createLiveScope, type LiveScope } from './live/live-scope.js';
 import type { StoreOperation } from './operation.js';
 import { getHomeShardName, Reader, type StoreCluster } from './reader.js';
 import { ShardedWrites } from './sharded/sharded-writes.js';
 import type { TextJudge } from './text-judge.js';
+import type { AttachSources } from './watches/followed-space.js';
+import { Watcher } from './watches/watcher.js';
 import { createDryRunSender, createWriter, type DryRunSender, type Writer } from './writer.js';
 
 /** The long-lived objects that all stores share, for one declaration. A `Store` itself serves only one caller for one operation. */
@@ -26,6 +27,8 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly feed: ChangeFeed;
   /** The changes of sharded spaces. Null without sharding. */
   readonly shardedFeed: ShardedFeed | null;
+  /** Tells live queries and subscriptions which changes concern them. */
+  readonly watcher: Watcher;
   /** The state that all live queries share. */
   readonly live: LiveScope;
   readonly spacesWithFieldRules: readonly Space[];
@@ -62,7 +65,7 @@ export function createStoreServices(
   const feed = new ChangeFeed({ replicaSet: home, clock, isReplaced });
   const shardedFeed = router && new ShardedFeed(router, clock, isReplaced);
 
-  // Connects live queries to the change feed of each shard that can store rows of a space.
+  // Connects the watcher to the change feed of each shard that can store rows of a space.
   const attachSources: AttachSources = (space, attach) => {
     const isOnHomeShard = router === null || shardedFeed === null || space.shardingKey === null;
     if (isOnHomeShard) return attach({ feed, shardName: () => getHomeShardName(router) });
@@ -70,6 +73,8 @@ export function createStoreServices(
       attach({ feed: shardedFeed.getShardFeed(shard), shardName: () => shard.name }),
     );
   };
+
+  const watcher = new Watcher({ reader, clock, attachSources });
 
   return {
     spaces,
@@ -82,7 +87,8 @@ export function createStoreServices(
     shardedWrites,
     feed,
     shardedFeed,
-    live: new LiveScope({ reader, spaces, clock, attachSources, countOrdinaryOperations: countOpenedStores }),
+    watcher,
+    live: createLiveScope({ reader, spaces, clock, watcher }, countOpenedStores),
     spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
     permissions,
     privatePermissions: spaces.flatMap(({ fields }) => listPermissionsToReveal(fields)),

@@ -5,8 +5,8 @@ import type { Rule } from '../model/rule.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { ChangeLogEntry } from '../protocol/changes.js';
 import { type DerivedDefinition, DerivedDefinitions, type Viewpoint } from '../query/derived-definitions.js';
-import { hasDerivedFields } from '../query/derived-reads.js';
-import { everyRow, type RowFilter } from '../query/filter.js';
+import { hasDerivedFields, mention } from '../query/derived-reads.js';
+import { everyRow, intersectFilters, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
 import type { Order } from '../query/order.js';
 import {
@@ -34,6 +34,7 @@ import { followWithRelatedRules } from './changes/dependent-feed.js';
 import { feedTimeoutMs } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
+import { followWithSleep, type FeedSubscription } from './changes/sleeping-feed.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
 import {
   FieldMask,
@@ -50,6 +51,8 @@ import { testRow, type RowTestScope } from './row-tests.js';
 import { SnapshotReader } from './snapshot-reader.js';
 import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
 import { StoreTransaction, type TransactionOptions } from './transaction/transaction.js';
+import { Alarm } from './watches/alarm.js';
+import { hasConditions } from './watches/patterns.js';
 
 /** Creates the services that all stores share, and returns the function that opens a store. */
 export function createStores(
@@ -436,7 +439,7 @@ export class Store {
       progress,
     }: { after: ChangeLogPosition | ChangeLogPositions | null; progress?: ProgressListener | undefined },
   ): ClosableGenerator<RowChange> {
-    const { feed, shardedFeed, clock } = this.#services;
+    const { feed, shardedFeed, clock, watcher, spaces } = this.#services;
     const { subject } = this.#caller;
     const scope = this.#createRuleScope(
       () => ({ subject, deadlineAt: clock.now() + feedTimeoutMs }),
@@ -457,6 +460,14 @@ export class Store {
       return event;
     };
 
+    const [rowRule, ...fieldRules] = view.rules;
+    const seenRows = intersectFilters([filter, rowRule]);
+    const { observer } = this.#operation;
+    const createAlarm = () => {
+      const watchedRows = intersectFilters([seenRows, mention(...fieldRules)]);
+      return new Alarm({ watcher, spaces, space, filter: watchedRows, observer });
+    };
+
     // If rules read other spaces, a change in those spaces can also show or hide rows.
     const dependencies = this.#access?.listRuleDependencies(space) ?? [];
     if (dependencies.length > 0 && prepare !== undefined) {
@@ -464,15 +475,18 @@ export class Store {
       const { rules } = view;
       return followWithRelatedRules(
         feed,
-        { space, filter, rules, dependencies, after, prepare, applyRules, toEvent, onPosition },
+        { space, filter, rules, dependencies, after, prepare, applyRules, toEvent, onPosition, createAlarm },
         scope,
       );
     }
 
     const hooks = { prepare, onStart: onPosition };
-    if (shardedFeed !== null && space.shardingKey !== null)
-      return shardedFeed.subscribe(space, after, toEvent, hooks);
-    return feed.subscribe(space, after && requireSinglePosition(after), toEvent, hooks);
+    const subscribe: FeedSubscription<RowChange>['subscribe'] = (position, convert) =>
+      shardedFeed !== null && space.shardingKey !== null
+        ? shardedFeed.subscribe(space, position, convert, hooks)
+        : feed.subscribe(space, position && requireSinglePosition(position), convert, hooks);
+    if (!hasConditions(seenRows)) return subscribe(after, toEvent);
+    return followWithSleep({ subscribe, after, toEvent, onPosition, createAlarm });
   }
 
   /** Reads past changes. The rules are evaluated on each version of a row. Rejects like `readHistory`. */

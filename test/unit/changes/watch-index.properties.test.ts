@@ -10,8 +10,8 @@ import {
   listFieldOperators,
   type RowFilter,
 } from '../../../src/records/query/filter.js';
-import { WatchIndex } from '../../../src/records/store/live/watch-index.js';
-import type { FieldSpan } from '../../../src/records/store/live/watch.js';
+import { WatchIndex } from '../../../src/records/store/watches/watch-index.js';
+import type { FieldSpan } from '../../../src/records/store/watches/watch-keys.js';
 import type { StoredValue } from '../../../src/records/values/stored-value.js';
 import { Random } from '../../long/reads/sales.js';
 import { seed } from '../../support/setup/seed.js';

@@ -21,7 +21,7 @@ export class BufferedLog {
   position: ChangeLogPosition = { number: 0, at: 0 };
   readonly #feed: ChangeFeed;
   readonly #options: BufferedLogOptions;
-  /** Null before `open`. */
+  /** Null before `open`, and after `pause`. */
   #subscription: ClosableGenerator<ChangeLogEntry> | null = null;
   #prefetch: Promise<IteratorResult<ChangeLogEntry>> | undefined;
   #isPrefetchSettled = false;
@@ -70,6 +70,14 @@ export class BufferedLog {
     return this.entries.splice(0, count);
   }
 
+  /** Stops reading until the next `open`. The buffer must be empty. */
+  pause(): void {
+    void this.#subscription?.return(undefined);
+    this.#subscription = null;
+    this.#prefetch = undefined;
+    this.#isPrefetchSettled = false;
+  }
+
   close(): void {
     this.#isClosed = true;
     void this.#subscription?.return(undefined);
@@ -81,7 +89,8 @@ export class BufferedLog {
     this.#isPrefetchSettled = false;
 
     const onSettled = (): void => {
-      if (this.#prefetch === prefetch) this.#isPrefetchSettled = true;
+      if (this.#prefetch !== prefetch) return;
+      this.#isPrefetchSettled = true;
       this.#options.onArrival();
     };
     prefetch?.then(onSettled, onSettled);

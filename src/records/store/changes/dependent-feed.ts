@@ -11,6 +11,7 @@ import {
   type ChangeLogPositions,
 } from '../../query/position.js';
 import type { RowTestScope } from '../row-tests.js';
+import { chooseLater, type Alarm } from '../watches/alarm.js';
 import { BufferedLog } from './buffered-log.js';
 import type { ChangeFeed } from './feed.js';
 import type { PrepareRow } from './row-matcher.js';
@@ -21,6 +22,7 @@ import { VisibilityCheck, type SubscribedRows } from './visibility-check.js';
  * The rules are evaluated against the related rows as they are now. That is correct only while no related change alters what the
  * subscriber sees, so a `VisibilityCheck` verifies this before each batch, or ends the subscription with CURSOR_EXPIRED.
  * The cursor has a position in the change log of each of these spaces, so that the check also covers the time without a connection.
+ * Between changes that can concern it, the subscriber sleeps (watches/alarm.ts).
  */
 
 interface DependentSubscription<T> extends SubscribedRows {
@@ -34,6 +36,7 @@ interface DependentSubscription<T> extends SubscribedRows {
   readonly toEvent: (entry: ChangeLogEntry, positions: ChangeLogPositions) => T | null;
   /** Gets the positions at the start and after each batch: related changes move them without an event. */
   readonly onPosition: (positions: ChangeLogPositions) => void;
+  readonly createAlarm: () => Alarm;
 }
 
 const maxBatchEntries = 500;
@@ -91,6 +94,7 @@ class DependentSubscriber<T> {
   readonly #subscribedLog: BufferedLog;
   readonly #relatedLogs: readonly BufferedLog[];
   readonly #visibility: VisibilityCheck;
+  readonly #alarm: Alarm;
   /** The positions at which the client would resume: by the name of each related space, and under `ownLogName` for the subscribed space. */
   readonly #cursor: Map<string, ChangeLogPosition>;
   /** Ends the wait for a new entry in any log. */
@@ -114,6 +118,7 @@ class DependentSubscriber<T> {
       subscribedLog: this.#subscribedLog,
       relatedLogs: this.#relatedLogs,
     });
+    this.#alarm = subscription.createAlarm();
   }
 
   get #allLogs(): readonly BufferedLog[] {
@@ -125,11 +130,17 @@ class DependentSubscriber<T> {
       if (this.#subscription.after === null) await this.#openLogsAtEnd();
       else await this.#openLogsAtCursor();
 
+      void this.#alarm.ready.then(() => this.#wake());
+
+      // True if the last batch has reached the end of the subscribed log.
+      let isAtEnd = false;
       while (!this.#isClosed) {
         this.#subscription.onPosition(this.#cursor);
-        if (!this.#allLogs.some((log) => log.hasPending)) await this.#waitForArrival();
+        if (isAtEnd && this.#canSleep) await this.#sleep();
+        else if (!this.#hasWork) await this.#waitForArrival();
 
-        await this.#subscribedLog.readToEnd(maxBatchEntries);
+        this.#alarm.reset();
+        isAtEnd = await this.#subscribedLog.readToEnd(maxBatchEntries);
         // The check can read further entries into the buffer. They wait for the next batch.
         const batchSize = this.#subscribedLog.entries.length;
         await this.#visibility.checkRelatedChanges();
@@ -156,7 +167,40 @@ class DependentSubscriber<T> {
   close(): void {
     this.#isClosed = true;
     for (const log of this.#allLogs) log.close();
+    this.#alarm.close();
     this.#wake();
+  }
+
+  get #hasWork(): boolean {
+    return this.#alarm.hasRung || this.#allLogs.some((log) => log.hasPending);
+  }
+
+  get #canSleep(): boolean {
+    const hasUnsentEntries = this.#subscribedLog.entries.length > 0;
+    return this.#alarm.isSet && !hasUnsentEntries && !this.#needsRemovedParents;
+  }
+
+  get #needsRemovedParents(): boolean {
+    const lastSentNumber = this.#cursor.get(ownLogName)?.number ?? 0;
+    return this.#visibility.needsRemovedParentsAfter(lastSentNumber);
+  }
+
+  /** Stops reading the logs until the alarm rings, and then opens them behind the changes that do not concern the subscriber. */
+  async #sleep(): Promise<void> {
+    for (const log of this.#allLogs) log.pause();
+    await this.#alarm.sleep((space, routedPositions) => {
+      const [routedPosition] = routedPositions.values();
+      // A space whose rule refers to the space itself has two positions.
+      const cursorKeys = space === this.#subscription.space ? [ownLogName, space.name] : [space.name];
+      for (const key of cursorKeys) {
+        const position = this.#cursor.get(key);
+        if (position !== undefined) this.#cursor.set(key, chooseLater(position, routedPosition));
+      }
+      this.#subscription.onPosition(this.#cursor);
+    });
+
+    for (const log of this.#relatedLogs) await this.#openLog(log, log.space.name);
+    await this.#openLog(this.#subscribedLog, ownLogName);
   }
 
   #waitForArrival(): Promise<void> {
@@ -203,8 +247,7 @@ class DependentSubscriber<T> {
    * all changes of its children (the tasks) are sent: a client that resumes needs the removed row to evaluate the rules on them.
    */
   #advanceRelatedPositions(): void {
-    const lastSentNumber = this.#cursor.get(ownLogName)?.number ?? 0;
-    if (this.#visibility.needsRemovedParentsAfter(lastSentNumber)) return;
+    if (this.#needsRemovedParents) return;
 
     this.#visibility.forgetRemovedParents();
     for (const log of this.#relatedLogs) this.#cursor.set(log.space.name, log.position);

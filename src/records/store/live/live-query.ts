@@ -1,37 +1,36 @@
+import type { ObservedLiveRun, WideWatchReason } from '../../../observability/operation-observer.js';
 import type { Space } from '../../model/space.js';
-import { getStampedMode } from '../../query/read-mode.js';
+import type { Read } from '../../query/read.js';
 import type { StoreOperation } from '../operation.js';
 import type { Reader } from '../reader.js';
-import {
-  isTemporaryOutage,
-  liveRetryDelayMs,
-  type FollowedSpace,
-  type SpaceListener,
-} from './followed-space.js';
+import { isTemporaryOutage, liveRetryDelayMs, type SpaceListener } from '../watches/followed-space.js';
+import type { Impact } from '../watches/router.js';
 import type { LiveScope } from './live-scope.js';
-import { maxChangesPerRun } from './recent-changes.js';
+import type { Lookup } from './lookup.js';
+import { QueryWatches } from './query-watches.js';
 import { LiveRun, type WatchedReads } from './run.js';
-import type { Watch, WatchedChange } from './watch.js';
+import { SnapshotCheck } from './snapshot-check.js';
+import { WatchedRead } from './watched-read.js';
 
 /*
  * How a live query works.
  *
- * A run (run.ts) is one execution of the query. Each read of a run has watches (watch.ts), which describe the rows that the read
- * depends on. A `FollowedSpace` reads the change log of one space for all queries, and reports each change that can affect a watch.
+ * A run (run.ts) is one execution of the query. Its reads have watches, which describe the rows that they depend on. The watcher
+ * (watches/watcher.ts) reports each change that matches a watch, as an impact. That marks some lookups as outdated: the next run sends
+ * these again, and reuses the results of the others.
  *
- * | state | the query | a reported change | next state |
+ * | state | the query | an impact | next state |
  * | --- | --- | --- | --- |
- * | `idle` | waits for a change, a new subscriber, or a change log that is not ready | schedules a run if it affects the result | `scheduled` |
- * | `scheduled` | waits for its timer, and then for its turn (pacer.ts) | is ignored, because the run will see it | `running`; `idle` if a log is not ready |
- * | `running` | executes | is kept, and tested against the new result | `idle` after publishing; otherwise `scheduled` |
+ * | `idle` | waits for an impact or a new subscriber | schedules a run if it can alter the result | `scheduled` |
+ * | `scheduled` | waits for its change logs, its timer, and then its turn (pacer.ts) | marks lookups | `running` |
+ * | `running` | executes | marks lookups, and is tested again against the new result | `idle` after publishing; otherwise `scheduled` |
  * | `closed` | has ended by `close` or by an error, from any state | is ignored | none |
  *
- * A run is repeated without publishing its result in three cases:
+ * A run is repeated, with all its reads and without publishing its result, in three cases:
  * - The cluster was unavailable.
- * - The run has read a space whose log the query did not follow yet.
- * - The run is torn: its reads may have seen different states of the data. After `tornLimits`, the result is published anyway.
- *
- * After publishing, the query schedules the next run at once if the result is torn or outdated, or if a new subscriber waits.
+ * - The run has read a space whose log the query did not follow yet, and can have missed a change there.
+ * - The run is torn: its reads may have seen different states of the data (snapshot-check.ts). After `tornLimits`, the result is
+ *   published anyway.
  */
 
 export interface LiveRequest<T> extends Pick<StoreOperation, 'observer'> {
@@ -43,19 +42,20 @@ export interface LiveRequest<T> extends Pick<StoreOperation, 'observer'> {
   readonly timeoutMs: number;
   /** Until this time, the query waits for a leader that lacks the gateway's declaration of the spaces, as happens just after a release. */
   readonly waitsForNodesUntil?: number;
+  /** Called before a run sends its first read. */
+  readonly onRunStart: () => void;
   /** Executes the query once, with all reads going through `reader`. */
   readonly execute: (reader: Pick<Reader, 'read'>, deadlineAt: number) => Promise<T>;
-  /** Receives each result, also an unchanged one. Returns the size of the result in characters. */
-  readonly onResult: (result: T, isSnapshot: boolean) => number;
+  /** Receives each result, also an unchanged one. */
+  readonly onResult: (result: T, isSnapshot: boolean) => PublishedResult;
   /** Called when an error has ended the query. */
   readonly onError: (error: unknown) => void;
 }
 
-interface RunOutcome<T> {
-  readonly result: T;
-  readonly reads: WatchedReads;
-  /** True if all reads have seen one state of the data. */
-  readonly isSnapshot: boolean;
+export interface PublishedResult {
+  readonly characters: number;
+  /** False if the result equals the previous one. */
+  readonly isChanged: boolean;
 }
 
 /** The least time between the starts of two runs: 50 results a second are more than a screen shows. */
@@ -64,37 +64,36 @@ const minIntervalMs = 20;
 const maxRetryDelayMs = 5_000;
 /** Torn runs are repeated until they have reached both limits. */
 const tornLimits = { runs: 3, ms: 1_000 };
-/** This many reads, or characters of a result, cost as much as a small query, which has the weight 1. */
-const weightUnit = { reads: 5, characters: 4_000 };
+/** This many sent lookups, or characters of a result, cost as much as a small query, which has the weight 1. */
+const weightUnit = { lookups: 5, characters: 4_000 };
+/** Up to this many spaces, the replies of a first run tell where all their logs end. Each space costs the node a few microseconds. */
+const maxStampedSpaces = 50;
 
 /** Runs a query, and again whenever its result can differ. Runs never overlap, so no result is older than the previous one. */
 export class LiveQuery<T> implements SpaceListener {
   readonly #scope: LiveScope;
   readonly #request: LiveRequest<T>;
+  readonly #watches: QueryWatches;
   #state: 'closed' | 'idle' | 'running' | 'scheduled' = 'idle';
 
-  #followedSpaces: readonly FollowedSpace[] = [];
-  /** Makes the nodes report with each reply where the logs of the followed spaces end. */
-  #readMode = getStampedMode([]);
   /** The reads of the last run. */
   #reads: WatchedReads = new Map();
-  /** The watches of `#reads`. */
-  #watches: readonly Watch[] = [];
-  /** The watches that are in an index, each with the function that removes it from there. */
-  readonly #indexedWatches = new Map<Watch, () => void>();
-  /** The changes that an index has reported during the current run. Whether they matter depends on the result of the run. */
-  readonly #deferredChanges: { readonly watch: Watch; readonly change: WatchedChange }[] = [];
-
+  /** Null unless the query is running. */
+  #check: SnapshotCheck | null = null;
+  /** True if the next run must reuse no result. */
+  #mustReadAll = true;
   /** True if a new subscriber waits for a run. */
   #isRefreshRequested = false;
+  /** The space whose change has scheduled the run. Null if anything else has. */
+  #cause: Space | null = null;
+
   #hasResult = false;
   #runStartedAt = -Infinity;
   /** The number and the total duration of the torn runs since the last result. */
   readonly #torn = { runs: 0, ms: 0 };
   /** When the first run began that has failed in the current outage of the cluster. Null without an outage. */
   #outageStartedAt: number | null = null;
-  /** The estimated cost of a run. The pacer limits the total weight that starts together. */
-  #weight = 1;
+  #resultCharacters = 0;
   /** True if the last run has needed a long scan or many replies. */
   #hasLongReads = false;
   #timer: NodeJS.Timeout | undefined;
@@ -102,33 +101,24 @@ export class LiveQuery<T> implements SpaceListener {
   constructor(scope: LiveScope, request: LiveRequest<T>) {
     this.#scope = scope;
     this.#request = request;
-    this.#followSpaces(request.spaces);
+    this.#watches = new QueryWatches(scope.watcher, this);
+    this.#watches.follow(request.spaces);
   }
 
   get waitsForNodes(): boolean {
     const { waitsForNodesUntil = -Infinity } = this.#request;
-    return this.#scope.environment.clock.now() < waitsForNodesUntil;
+    return this.#scope.clock.now() < waitsForNodesUntil;
   }
 
   /** Asks for a run that begins after this call. */
   refresh(): void {
     this.#isRefreshRequested = true;
-    this.invalidate();
+    this.#readAllSoon();
   }
 
-  /** Schedules a run if the query is idle. */
-  invalidate(): void {
-    if (this.#state !== 'idle') return;
-    const earliestStartAt = this.#runStartedAt + minIntervalMs;
-    this.#scheduleRun(earliestStartAt - this.#scope.environment.clock.now());
-  }
-
-  considerChange(watch: Watch, change: WatchedChange): void {
-    if (this.#state === 'idle' && watch.isAffectedBy(change)) {
-      this.invalidate();
-    } else if (this.#state === 'running' && this.#deferredChanges.length < maxChangesPerRun) {
-      this.#deferredChanges.push({ watch, change });
-    }
+  invalidate(space: Space): void {
+    if (this.#hasResult) this.#reportWideWatch(space, 'gap');
+    this.#readAllSoon();
   }
 
   fail(error: unknown): void {
@@ -139,24 +129,40 @@ export class LiveQuery<T> implements SpaceListener {
   close(): void {
     this.#state = 'closed';
     clearTimeout(this.#timer);
-    for (const removeFromIndex of this.#indexedWatches.values()) removeFromIndex();
-    for (const followedSpace of this.#followedSpaces) this.#scope.unfollow(followedSpace, this);
-    this.#indexedWatches.clear();
-    this.#followedSpaces = [];
+    this.#watches.close();
   }
 
-  /** Starts to follow the spaces that are not followed yet. */
-  #followSpaces(spaces: readonly Space[]): void {
-    const newSpaces = new Set(spaces.filter((space) => this.#findFollowedSpace(space) === undefined));
-    if (newSpaces.size === 0) return;
-
-    const newlyFollowed = Array.from(newSpaces, (space) => this.#scope.follow(space, this));
-    this.#followedSpaces = [...this.#followedSpaces, ...newlyFollowed];
-    this.#readMode = getStampedMode(this.#followedSpaces.map(({ space }) => space.name));
+  #readAllSoon(): void {
+    this.#mustReadAll = true;
+    this.#wake(null);
   }
 
-  #findFollowedSpace(space: Space): FollowedSpace | undefined {
-    return this.#followedSpaces.find((followedSpace) => followedSpace.space === space);
+  /** Schedules a run if the query is idle. */
+  #wake(cause: Space | null): void {
+    if (this.#state !== 'idle') return;
+    this.#cause = cause;
+    const earliestStartAt = this.#runStartedAt + minIntervalMs;
+    this.#scheduleRun(earliestStartAt - this.#scope.clock.now());
+  }
+
+  readonly #receive = (watched: WatchedRead, impact: Impact): void => {
+    this.#check?.record(watched, impact);
+    this.#applyImpact(watched, impact);
+  };
+
+  #applyImpact(watched: WatchedRead, impact: Impact): void {
+    const { change, wideReason } = impact;
+    const { lookups, isVisible } = watched.findEffect(impact);
+    const outdatedLookups = lookups.filter((lookup) => !lookup.includes(change));
+    if (wideReason !== null && outdatedLookups.some(({ isOutdated }) => !isOutdated))
+      this.#reportWideWatch(change.space, wideReason);
+
+    for (const lookup of outdatedLookups) lookup.isOutdated = true;
+    if (isVisible && outdatedLookups.length > 0) this.#wake(change.space);
+  }
+
+  #reportWideWatch({ name }: Space, reason: WideWatchReason): void {
+    this.#request.observer?.reportWideWatch(name, reason);
   }
 
   #scheduleRun(delayMs: number): void {
@@ -167,143 +173,168 @@ export class LiveQuery<T> implements SpaceListener {
   }
 
   #enqueueRun(): void {
+    const unready = this.#watches.followedSpaces.find(({ isReady }) => !isReady);
+    if (unready !== undefined) return void unready.ready.then(() => this.#enqueueRun());
+
     const { pacers } = this.#scope;
     const pacer = this.#hasLongReads ? pacers.long : pacers.short;
     // Each caller has two queues, so that a first result does not wait behind all updates of the caller's other queries.
     const queueKind = this.#isRefreshRequested ? 'first' : 'update';
     pacer.add({
       owner: `${queueKind} ${this.#request.subject}`,
-      weight: this.#weight,
+      weight: this.#estimateWeight(),
       run: () => this.#run().catch((error: unknown) => this.fail(error)),
     });
   }
 
+  /** The pacer limits the total weight of the runs that start together. */
+  #estimateWeight(): number {
+    const sentLookups = this.#listLookups().filter(({ lookup }) => !this.#canReuse(lookup)).length;
+    return Math.max(1, sentLookups / weightUnit.lookups, this.#resultCharacters / weightUnit.characters);
+  }
+
+  #canReuse(lookup: Lookup): boolean {
+    return !this.#mustReadAll && lookup.isReusable;
+  }
+
+  #listLookups(): readonly { readonly watched: WatchedRead; readonly lookup: Lookup }[] {
+    return [...this.#reads.values()].flatMap((watched) =>
+      Array.from(watched.lookups.values(), (lookup) => ({ watched, lookup })),
+    );
+  }
+
   async #run(): Promise<void> {
     if (this.#state !== 'scheduled') return;
-    if (!this.#followedSpaces.every(({ isReady }) => isReady)) {
-      // A followed space calls `invalidate` when it becomes ready.
-      this.#state = 'idle';
-      return;
-    }
-
-    const { reader, spaces, clock } = this.#scope.environment;
+    const { reader, spaces, clock, watcher } = this.#scope;
+    const { observer, subject, timeoutMs } = this.#request;
+    const startedAt = clock.now();
     this.#state = 'running';
-    this.#runStartedAt = clock.now();
+    this.#runStartedAt = startedAt;
     this.#isRefreshRequested = false;
-    const deadlineAt = this.#runStartedAt + this.#request.timeoutMs;
-    const runScope = {
-      reader,
-      spaces,
-      followedSpaces: this.#followedSpaces,
-      mode: this.#readMode,
-      deadlineAt,
-      observer: this.#request.observer,
-      subject: this.#request.subject,
-    };
+    this.#request.onRunStart();
 
+    const deadlineAt = startedAt + timeoutMs;
+    const stampedNames = this.#listStampedSpaces().map(({ name }) => name);
+    const createWatchedRead = (sample: Read) => new WatchedRead(sample, { spaces, onImpact: this.#receive });
+    const runScope = { reader, stampedNames, deadlineAt, observer, subject, createWatchedRead };
     const run = new LiveRun(runScope, this.#reads);
+    const check = new SnapshotCheck(run, watcher);
+    const cause = this.#cause?.name ?? null;
+    this.#check = check;
     try {
-      run.prefetch();
+      await this.#offerResults(run, check);
       const result = await this.#request.execute(run, deadlineAt);
-      const reads = run.finish();
-      const isSnapshot = await run.isSnapshot();
-      // The query can have been closed meanwhile.
-      if (this.#state === 'running') this.#publishOrRetry(run, { result, reads, isSnapshot });
+      const outcome = await this.#completeRun(result, run, check);
+      if (outcome !== null) observer?.reportLiveRun({ outcome, cause, durationMs: clock.now() - startedAt });
     } finally {
-      run.close();
-      this.#deferredChanges.length = 0;
+      check.close();
+      if (this.#check === check) this.#check = null;
     }
   }
 
-  #publishOrRetry(run: LiveRun, outcome: RunOutcome<T>): void {
-    const spaceCountBefore = this.#followedSpaces.length;
-    this.#adoptReads(outcome.reads);
-    this.#hasLongReads = run.isLong;
-
-    const isOutage = (error: unknown) =>
-      isTemporaryOutage(error, { toleratesOutdatedNode: this.#hasResult || this.waitsForNodes });
-    if (run.errors.some(isOutage)) return this.#scheduleRetryDuringOutage();
-    this.#outageStartedAt = null;
-
-    // The run can have missed changes of a space that was not followed when it began.
-    const hasReadNewSpace = this.#followedSpaces.length > spaceCountBefore;
-    if (hasReadNewSpace) return this.#scheduleRun(0);
-
-    if (!outcome.isSnapshot) {
-      this.#torn.runs += 1;
-      this.#torn.ms += this.#scope.environment.clock.now() - this.#runStartedAt;
-      const hasTriedEnough = this.#torn.runs >= tornLimits.runs && this.#torn.ms >= tornLimits.ms;
-      if (!hasTriedEnough) return this.#scheduleRun(0);
-    }
-
-    this.#publish(outcome);
-    this.#watchForChanges(run, outcome);
-  }
-
-  /** Keeps the reads for the next run, and follows all spaces that they depend on. */
-  #adoptReads(reads: WatchedReads): void {
-    if (reads === this.#reads) return;
-    this.#reads = reads;
-    this.#watches = [...reads.values()].flatMap(({ watches }) => watches);
-    this.#followSpaces(this.#watches.map(({ space }) => space));
-  }
-
-  /** Retries less often as an outage goes on: after a quarter of its duration so far, within limits. */
-  #scheduleRetryDuringOutage(): void {
-    this.#outageStartedAt ??= this.#runStartedAt;
-    const outageMs = this.#runStartedAt - this.#outageStartedAt;
-    const delayMs = Math.max(liveRetryDelayMs, outageMs / 4);
-    this.#scheduleRun(Math.min(delayMs, maxRetryDelayMs));
-  }
-
-  #publish({ result, reads, isSnapshot }: RunOutcome<T>): void {
-    const characters = this.#request.onResult(result, isSnapshot);
-    this.#weight = Math.max(1, reads.size / weightUnit.reads, characters / weightUnit.characters);
-    this.#state = 'idle';
-    this.#hasResult = true;
-    this.#torn.runs = 0;
-    this.#torn.ms = 0;
-  }
-
-  /** Indexes the watches of a published run, and schedules the next run if one is needed already. */
-  #watchForChanges(run: LiveRun, { isSnapshot }: RunOutcome<T>): void {
-    // The added watches were in no index during the run, so they were not told of changes. The run has recorded all changes
-    // since its start, and tests the added watches against them.
-    const addedWatches = this.#reindexWatches();
-    const isOutdated = run.changes.mayAffect(addedWatches) || this.#isAffectedByDeferredChanges();
-
-    if (this.#isRefreshRequested || !isSnapshot || isOutdated) this.invalidate();
-    else if (run.errors.length > 0) this.#timer = setTimeout(() => this.invalidate(), maxRetryDelayMs);
-  }
-
-  #isAffectedByDeferredChanges(): boolean {
-    const hasOverflowed = this.#deferredChanges.length === maxChangesPerRun;
-    return hasOverflowed || this.#deferredChanges.some(({ watch, change }) => watch.isAffectedBy(change));
+  /** The first run reveals spaces that the query does not follow yet. Stamps of their logs tell whether it has missed a change there. */
+  #listStampedSpaces(): readonly Space[] {
+    if (this.#reads.size > 0) return this.#watches.followedSpaces.map(({ space }) => space);
+    const { spaces, watcher } = this.#scope;
+    return spaces.length <= maxStampedSpaces ? spaces : watcher.followedSpaces;
   }
 
   /**
-   * Makes the indexes hold exactly the current watches, and returns the watches that it has added. The watch of a page with a cursor
-   * is always removed and added again, because its key in the index depends on the result.
+   * Sends the outdated lookups of the previous run at once, so that a node usually answers them without a commit in between. Offers the
+   * results of the others only once it is known that they still hold: they can have rows that the caller has lost.
    */
-  #reindexWatches(): readonly Watch[] {
-    const watches = this.#watches;
-    const canStay = (watch: Watch) => !watch.hasCursor && this.#indexedWatches.has(watch);
-    if (watches.length === this.#indexedWatches.size && watches.every(canStay)) return [];
+  async #offerResults(run: LiveRun, check: SnapshotCheck): Promise<void> {
+    const lookups = this.#listLookups();
+    const kept = lookups.filter(({ lookup }) => this.#canReuse(lookup));
+    const outdated = lookups.filter(({ lookup }) => !this.#canReuse(lookup));
+    this.#mustReadAll = false;
+    const replies = outdated.map(({ watched, lookup }) => run.resend(watched, lookup));
+    if (kept.length === 0) return;
 
-    const stayingWatches = new Set(watches.filter(canStay));
-    for (const [watch, removeFromIndex] of this.#indexedWatches) {
-      if (stayingWatches.has(watch)) continue;
-      this.#indexedWatches.delete(watch);
-      removeFromIndex();
-    }
+    await Promise.all(replies);
+    const keptLookups = kept.map(({ lookup }) => lookup);
+    const areChangesKnown = await check.waitForEarlierChanges(keptLookups, this.#watches);
+    if (!areChangesKnown) return;
+    for (const { watched, lookup } of kept) if (lookup.isReusable) run.reuse(watched, lookup);
+  }
 
-    const addedWatches = watches.filter((watch) => !stayingWatches.has(watch));
-    for (const watch of addedWatches) {
-      const followedSpace = this.#findFollowedSpace(watch.space);
-      if (followedSpace === undefined) continue;
-      const removeFromIndex = followedSpace.watchIndex.add(watch, { watch, listener: this });
-      this.#indexedWatches.set(watch, removeFromIndex);
-    }
-    return addedWatches;
+  /** Publishes the result of a run, or schedules its repetition. Resolves to null if the query was closed meanwhile. */
+  async #completeRun(
+    result: T,
+    run: LiveRun,
+    check: SnapshotCheck,
+  ): Promise<ObservedLiveRun['outcome'] | null> {
+    if (!this.#isRunning()) return null;
+    this.#reads = run.finish();
+    this.#hasLongReads = run.isLong;
+    const reads = [...this.#reads.values()];
+    const newSpaces = this.#watches.follow(reads.flatMap(({ watches }) => watches.map(({ space }) => space)));
+
+    const isOutage = (error: unknown) =>
+      isTemporaryOutage(error, { toleratesOutdatedNode: this.#hasResult || this.waitsForNodes });
+    if (run.errors.some(isOutage)) return this.#repeatRun(this.#noteOutage());
+    this.#outageStartedAt = null;
+
+    const startsInTime = await Promise.all(
+      newSpaces.map((followed) => followed.hasStartedBefore(run.stamps)),
+    );
+    if (!this.#isRunning()) return null;
+    if (startsInTime.includes(false) || !newSpaces.every(({ isReady }) => isReady)) return this.#repeatRun(0);
+
+    this.#watches.register(reads, check.startOffset);
+    const isSnapshot = await check.areRepliesAlike(this.#watches.followedSpaces, this.#watches.replay);
+    if (!this.#isRunning()) return null;
+    if (!isSnapshot && !this.#noteTornRun()) return this.#repeatRun(0);
+
+    const { characters, isChanged } = this.#request.onResult(result, isSnapshot);
+    this.#resultCharacters = characters;
+    this.#becomeIdle({ run, check, isSnapshot });
+    return isChanged ? 'changed' : 'unchanged';
+  }
+
+  /** A method, because the state must be read again after each `await`. */
+  #isRunning(): boolean {
+    return this.#state === 'running';
+  }
+
+  #repeatRun(delayMs: number): 'repeated' {
+    this.#mustReadAll = true;
+    this.#scheduleRun(delayMs);
+    return 'repeated';
+  }
+
+  /** Returns the delay of the retry, which grows as an outage goes on: a quarter of its duration so far, within limits. */
+  #noteOutage(): number {
+    this.#outageStartedAt ??= this.#runStartedAt;
+    const outageMs = this.#runStartedAt - this.#outageStartedAt;
+    return Math.min(Math.max(liveRetryDelayMs, outageMs / 4), maxRetryDelayMs);
+  }
+
+  /** Returns true if the query has tried enough to get a snapshot. */
+  #noteTornRun(): boolean {
+    this.#torn.runs += 1;
+    this.#torn.ms += this.#scope.clock.now() - this.#runStartedAt;
+    return this.#torn.runs >= tornLimits.runs && this.#torn.ms >= tornLimits.ms;
+  }
+
+  /** Ends a published run, and schedules the next run if one is needed already. */
+  #becomeIdle({ run, check, isSnapshot }: { run: LiveRun; check: SnapshotCheck; isSnapshot: boolean }): void {
+    this.#state = 'idle';
+    this.#check = null;
+    this.#hasResult = true;
+    this.#torn.runs = 0;
+    this.#torn.ms = 0;
+
+    // When these impacts arrived, the query still had the lookups of the previous run.
+    for (const { watched, impact } of check.impacts) this.#applyImpact(watched, impact);
+    const [newestChange] = check.knowsAllChanges
+      ? []
+      : this.#scope.watcher.journal.listSince(check.startOffset).slice(-1);
+    if (newestChange !== undefined) this.#reportWideWatch(newestChange.space, 'backlog');
+    if (this.#mustReadAll || !isSnapshot || !check.knowsAllChanges) return this.#readAllSoon();
+
+    const hasFailedRead = run.errors.length > 0;
+    if (hasFailedRead && this.#state === 'idle')
+      this.#timer = setTimeout(() => this.#readAllSoon(), maxRetryDelayMs);
   }
 }

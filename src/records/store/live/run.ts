@@ -1,209 +1,216 @@
 import { BadInputError } from '../../../base/errors.js';
-import { toCanonicalIdKey } from '../../model/ids.js';
+import type { Id } from '../../model/ids.js';
 import { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import {
-  buildCountRequest,
-  buildPageRequest,
-  serializeListRequest,
-  buildDerivedKeys,
-} from '../../protocol/reads.js';
 import type { LogEndStamp } from '../../query/position.js';
-import type { ReadMode } from '../../query/read-mode.js';
 import { withOrderFields } from '../../query/projection.js';
+import { getStampedMode, type ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind, ReadResults } from '../../query/read.js';
+import { areAlike } from '../alike-reads.js';
+import { ReadTemplate } from '../batches/templates.js';
 import { GroupBudget } from '../group-budget.js';
 import { beginAggregation, chargeResponseBytes, type StoreOperation } from '../operation.js';
 import type { Reader } from '../reader.js';
-import type { FollowedSpace } from './followed-space.js';
-import { findLogGaps, StampTracker, type ShardStamp } from './log-gaps.js';
-import { RunChanges } from './run-changes.js';
-import { createWatches, type Watch } from './watch.js';
+import { LogStamps } from '../watches/log-stamps.js';
+import { countRows, isPage, Lookup, type LookupGroup, type ReadResult } from './lookup.js';
+import { getLookupKey, toMapKey, type WatchedRead } from './watched-read.js';
 
-/** A read with its watches. It is passed on from run to run for as long as the query repeats the read. */
-interface WatchedRead {
-  readonly read: Read;
-  /** The watch for the space of the read, followed by the watches for related spaces. */
-  readonly watches: readonly [Watch, ...Watch[]];
-}
-
-/** The reads of a run, by a key that is equal for equal reads. */
+/** The reads of a run, by a text that is equal for reads which differ only in their keys. */
 export type WatchedReads = ReadonlyMap<string, WatchedRead>;
-
-/** A read that one run has sent. */
-interface SentRead {
-  readonly watchedRead: WatchedRead;
-  readonly result: Promise<ReadResults[ReadKind]>;
-  /** Counts the bytes of this read alone. They are charged to the query only if it uses the result. */
-  readonly operation: StoreOperation;
-  /** The stamp of each reply so far, which says where the change logs ended. */
-  readonly stamps: readonly ShardStamp[];
-  readonly usage: ResultUsage;
-  /** Like the bytes, the examined rows are charged only if the query uses the result. */
-  readonly work: { examinedRows: number };
-}
-
-/** The parts of a read's result that the query depends on. */
-interface ResultUsage {
-  /** The indexes of the fields that the query has accessed in the returned rows. */
-  readonly usedFields: Set<number>;
-  /** The rows of the result if it is a page, otherwise empty. */
-  pageRows: readonly Row[];
-}
 
 interface RunScope extends Pick<StoreOperation, 'observer'> {
   readonly reader: Pick<Reader, 'read'>;
-  readonly spaces: readonly Space[];
-  /** The spaces whose change logs the query follows. */
-  readonly followedSpaces: readonly FollowedSpace[];
-  /** Reads from the leader, and asks for stamps of the logs of `followedSpaces`, in their order. */
-  readonly mode: ReadMode;
+  /** The spaces for which each reply tells where their change logs ended. */
+  readonly stampedNames: readonly string[];
   readonly deadlineAt: number;
   readonly subject: string;
+  readonly createWatchedRead: (sample: Read) => WatchedRead;
 }
 
-/** A read counts as long if it needs more than this many replies per shard. */
+/** A result that is at hand, or on its way. */
+interface Offer {
+  readonly lookup: Lookup;
+  readonly result: Promise<ReadResult> | ReadResult;
+  /** False if the result is kept from an earlier run. */
+  readonly isSent: boolean;
+}
+
+/** What one run does with a `WatchedRead`. */
+interface ReadUse {
+  readonly watched: WatchedRead;
+  readonly offers: Map<unknown, Offer>;
+  /** The lookups that the execution has asked for. */
+  readonly usedLookups: Map<unknown, Lookup>;
+  /** The indexes of the fields that the execution has accessed in the returned rows. */
+  readonly usedFields: Set<number>;
+  /** The group that further lookups join, with its operation. Null once it has a reply. */
+  sending: { readonly group: LookupGroup; readonly operation: StoreOperation } | null;
+}
+
+/** A lookup counts as long if it needs more than this many replies per shard. */
 const maxShortReplies = 4;
+/** How many of the latest reads a further read is compared with, before its request is serialized to find its `ReadUse`. */
+const maxRecentReads = 8;
+/** The most that a query keeps for its next run: several times a large page. Further results are read again in each run. */
+const keptLimits = { rows: 5_000, bytes: 2 ** 20 };
 
 /**
- * One execution of a live query. `LiveQuery` (live-query.ts) calls the methods in this order:
+ * Serves the reads of one execution of a live query. `LiveQuery` calls the methods in this order:
  *
- * 1. `prefetch` sends the reads of the previous run again.
- * 2. `read` serves each read of the execution, with a prefetched result if there is one.
+ * 1. `resend` and `reuse` offer results for the lookups of the previous run.
+ * 2. `read` serves each read of the execution, with an offered result if there is one.
  * 3. `finish` returns the reads that the execution has used.
- * 4. `isSnapshot` tells whether these reads have seen one state of the data.
- * 5. `close` stops the recording of changes. It must be called even after an error.
  */
 export class LiveRun {
-  readonly changes: RunChanges;
+  /** The stamps of all replies. */
+  readonly stamps: LogStamps;
   /** The errors of the reads that the execution has used. */
   readonly errors: unknown[] = [];
+  /** The groups of the sent lookups that the execution has used. */
+  readonly usedGroups = new Map<LookupGroup, WatchedRead>();
   /** True if a read has needed a long scan or many replies. Final after `finish`. */
   isLong = false;
-  readonly #markAsLong = (): void => {
-    this.isLong = true;
-  };
+
   readonly #scope: RunScope;
-  readonly #previousReads: WatchedReads;
+  readonly #mode: ReadMode;
   readonly #groupBudget = new GroupBudget();
-  /** The reads of the previous run, sent again in advance. */
-  readonly #prefetchedReads = new Map<string, SentRead>();
-  /** The reads that the execution has asked for. */
-  readonly #usedReads = new Map<string, SentRead>();
-  readonly #stampTracker = new StampTracker();
+  readonly #usesByText = new Map<string, ReadUse>();
+  readonly #usesByRead = new Map<WatchedRead, ReadUse>();
+  /** The newest is first. */
+  readonly #recentReads: { readonly read: Read; readonly use: ReadUse }[] = [];
 
   constructor(scope: RunScope, previousReads: WatchedReads) {
     this.#scope = scope;
-    this.#previousReads = previousReads;
-    this.changes = new RunChanges(scope.followedSpaces);
+    this.#mode = getStampedMode(scope.stampedNames);
+    this.stamps = new LogStamps(scope.stampedNames);
+    for (const [text, watched] of previousReads) this.#addUse(text, watched);
   }
 
-  /** Sends all reads of the previous run at once, so that a node usually answers them without a commit in between. */
-  prefetch(): void {
-    for (const [key, watchedRead] of this.#previousReads)
-      this.#prefetchedReads.set(key, this.#send(watchedRead));
+  /** Sends a lookup of the previous run again. Resolves when it has settled. */
+  resend(watched: WatchedRead, { key }: Lookup): Promise<unknown> {
+    const { result } = this.#send(this.#getUse(watched), key);
+    // The execution gets the error, if it still asks for this lookup.
+    return Promise.resolve(result).catch(() => null);
+  }
+
+  /** Offers the result that a lookup has kept from an earlier run. */
+  reuse(watched: WatchedRead, lookup: Lookup): void {
+    const { key, result } = lookup;
+    if (result !== undefined)
+      this.#getUse(watched).offers.set(toMapKey(key), { lookup, result, isSent: false });
   }
 
   /** Reads like `Reader.read`, but always from the leader, and records that the query depends on the read. */
   read<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
-  async read(requested: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
-    // The watch of a page compares changed rows with the last row of the page.
-    const read = requested.kind === 'page' ? withOrderFields(requested) : requested;
+  async read(read: Read, operation: StoreOperation): Promise<ReadResult> {
     assertLiveMode(read.mode);
-    // The reader sees only `SentRead.operation`, so the size check of the whole response is turned on here.
+    // The reader sees only the operation of a group, so the size check of the whole response is turned on here.
     if (read.kind === 'groups') beginAggregation(operation);
 
-    const key = buildReadKey(read);
-    const equalRead = this.#usedReads.get(key);
-    if (equalRead !== undefined) return equalRead.result;
-
-    const sentRead = this.#prefetchedReads.get(key) ?? this.#send(this.#createWatchedRead(read));
-    this.#usedReads.set(key, sentRead);
+    const use = this.#findUse(read);
+    const key = getLookupKey(read);
+    const mapKey = toMapKey(key);
+    const offer = use.offers.get(mapKey) ?? this.#send(use, key);
+    const isFirstUse = !use.usedLookups.has(mapKey);
+    use.usedLookups.set(mapKey, offer.lookup);
+    if (offer.isSent) this.usedGroups.set(offer.lookup.group, use.watched);
     try {
-      const result = await sentRead.result;
-      operation.meter?.addExamined(sentRead.work.examinedRows);
-      const limitError = chargeResponseBytes(operation, sentRead.operation.bytes ?? 0);
-      if (limitError !== null) throw limitError;
-      return result;
+      const result = await offer.result;
+      if (isFirstUse) chargeLookup(operation, offer);
+      return observeRows(result, read.space, use.usedFields);
     } catch (error) {
       this.errors.push(error);
       throw error;
     }
   }
 
-  /**
-   * Narrows the watches to the results of the finished execution, and returns the reads that it has used. If the previous run used
-   * the same reads, returns the same map object.
-   */
+  /** Hands the results of the finished execution to the reads that it has used, and returns these reads. */
   finish(): WatchedReads {
-    for (const { watchedRead, usage, stamps } of this.#usedReads.values()) {
-      const [ownWatch] = watchedRead.watches;
-      ownWatch.narrowToResult(usage.pageRows, usage.usedFields);
-      if (hasManyReplies(stamps)) this.isLong = true;
+    const reads = new Map<string, WatchedRead>();
+    for (const [text, { watched, usedLookups, usedFields }] of this.#usesByText) {
+      if (usedLookups.size === 0) continue;
+      // Custom code can go on reading after its execution has failed, so the watched read gets a copy.
+      watched.adopt(new Map(usedLookups), usedFields);
+      reads.set(text, watched);
     }
-
-    if (this.#hasSameReadsAsBefore()) return this.#previousReads;
-    return new Map(Array.from(this.#usedReads, ([key, { watchedRead }]) => [key, watchedRead]));
+    if ([...this.usedGroups.keys()].some(hasManyReplies)) this.isLong = true;
+    limitKeptResults(reads);
+    return reads;
   }
 
-  /**
-   * Resolves to true if all results from a shard show that shard as it was at its first reply. This holds if nothing was committed
-   * between the replies, or if the commits affect none of the later reads (log-gaps.ts). Resolves to false in doubt.
-   */
-  async isSnapshot(): Promise<boolean> {
-    if (this.#stampTracker.areAllEqual) return true;
+  #findUse(requested: Read): ReadUse {
+    for (const { read, use } of this.#recentReads) if (areAlike(read, requested)) return use;
 
-    const reads = Array.from(this.#usedReads.values(), ({ watchedRead, stamps }) => ({
-      watches: watchedRead.watches,
-      stamps,
-    }));
-    const gaps = findLogGaps(reads, this.#scope.followedSpaces);
-    if (gaps.length === 0) return true;
-    return this.changes.areGapsHarmless(gaps);
+    // A changed row is compared with the last row of a page.
+    const read = requested.kind === 'page' ? withOrderFields(requested) : requested;
+    const { text } = new ReadTemplate(read, { sendsRule: true });
+    const use = this.#usesByText.get(text) ?? this.#addUse(text, this.#scope.createWatchedRead(read));
+    if (this.#recentReads.length === maxRecentReads) this.#recentReads.pop();
+    this.#recentReads.unshift({ read: requested, use });
+    return use;
   }
 
-  close(): void {
-    this.changes.close();
-  }
-
-  #hasSameReadsAsBefore(): boolean {
-    if (this.#usedReads.size !== this.#previousReads.size) return false;
-    return [...this.#usedReads.keys()].every((key) => this.#previousReads.has(key));
-  }
-
-  #createWatchedRead(read: Read): WatchedRead {
-    const { mode, spaces } = this.#scope;
-    return { read: { ...read, mode }, watches: createWatches(read, spaces) };
-  }
-
-  #send(watchedRead: WatchedRead): SentRead {
-    const { reader, deadlineAt, mode, observer, subject } = this.#scope;
-    const stamps: ShardStamp[] = [];
-    const onStamp = (shard: string, stamp: LogEndStamp): void => {
-      const shardStamp = { shard, stamp };
-      stamps.push(shardStamp);
-      this.#stampTracker.add(shardStamp);
+  #addUse(text: string, watched: WatchedRead): ReadUse {
+    const use: ReadUse = {
+      watched,
+      offers: new Map(),
+      usedLookups: new Map(),
+      usedFields: new Set(),
+      sending: null,
     };
-    const work = { examinedRows: 0 };
+    this.#usesByText.set(text, use);
+    this.#usesByRead.set(watched, use);
+    return use;
+  }
+
+  #getUse(watched: WatchedRead): ReadUse {
+    const use = this.#usesByRead.get(watched);
+    if (use === undefined) throw new TypeError('A read that the previous run has not made');
+    return use;
+  }
+
+  #send(use: ReadUse, key: Id): Offer {
+    const { watched } = use;
+    use.sending ??= this.#startGroup(use);
+    const { group, operation } = use.sending;
+    group.lookupCount += 1;
+
+    const lookup = new Lookup(key, group);
+    const read = watched.buildRead(key, this.#mode);
+    const receive = (result: ReadResult): ReadResult => {
+      group.bytes = operation.bytes ?? 0;
+      lookup.result = toKeptResult(read, result);
+      if (isPage(result)) lookup.endKey = watched.bounds?.findEndKey(result.rows) ?? null;
+      return result;
+    };
+    const offer = { lookup, result: this.#scope.reader.read(read, operation).then(receive), isSent: true };
+    use.offers.set(toMapKey(key), offer);
+    return offer;
+  }
+
+  /** The lookups of a group have one operation, so that they are one job for the batcher. */
+  #startGroup(use: ReadUse): NonNullable<ReadUse['sending']> {
+    const { stampedNames, deadlineAt, observer, subject } = this.#scope;
+    const stamps = new LogStamps(stampedNames);
+    const group: LookupGroup = { stamps, lookupCount: 0, replyCount: 0, bytes: 0, examinedRows: 0 };
+    const onStamp = (shard: string, stamp: LogEndStamp): void => {
+      if (use.sending?.group === group) use.sending = null;
+      group.replyCount += 1;
+      stamps.add(shard, stamp);
+      this.stamps.add(shard, stamp);
+    };
     const operation: StoreOperation = {
-      meter: { error: null, addExamined: (rows) => (work.examinedRows += rows) },
+      meter: { error: null, addExamined: (rows) => (group.examinedRows += rows) },
       deadlineAt,
       onStamp,
-      onScan: this.#markAsLong,
+      onScan: () => {
+        this.isLong = true;
+      },
       observer,
       subject,
       groupBudget: this.#groupBudget,
     };
-
-    // A read of the previous run has an outdated mode if the query follows more spaces now.
-    const read = watchedRead.read.mode === mode ? watchedRead.read : { ...watchedRead.read, mode };
-    const usage: ResultUsage = { usedFields: new Set(), pageRows: [] };
-    const result = reader
-      .read(read, operation)
-      .then((untracked) => trackUsage(untracked, { space: read.space, usage }));
-    // Avoids an unhandled rejection if the execution never asks for a prefetched read.
-    result.catch(() => {});
-    return { watchedRead, result, operation, stamps, usage, work };
+    return { group, operation };
   }
 }
 
@@ -215,37 +222,44 @@ function assertLiveMode({ target, assurance }: ReadMode): void {
     );
 }
 
-/** Returns the result with rows that record each accessed field in `usage`. Also stores the rows of a page there. */
-function trackUsage(
-  result: ReadResults[ReadKind],
-  { space, usage }: { space: Space; usage: ResultUsage },
-): ReadResults[ReadKind] {
-  const trackFields = (row: Row) => Row.observed(space, row, usage.usedFields);
-  if (result instanceof Row) return trackFields(result);
+/** Counts a result for the limits of the query, which holds only the results that it uses. @throws BytesExceededError */
+function chargeLookup(operation: StoreOperation, { lookup, isSent }: Offer): void {
+  if (isSent) operation.meter?.addExamined(lookup.examinedRows);
+  if (lookup.bytes === 0) return;
 
-  const isPage = result !== null && typeof result !== 'number' && 'rows' in result;
-  if (!isPage) return result;
-  usage.pageRows = result.rows;
-  return { rows: result.rows.map(trackFields), answeredBy: result.answeredBy, position: result.position };
+  // Turns on the size check of the response, also if this lookup's share is too small to count.
+  operation.bytes ??= 0;
+  const limitError = chargeResponseBytes(operation, lookup.bytes);
+  if (limitError !== null) throw limitError;
 }
 
-/** Returns a key that is equal for reads of the same fields of the same rows. */
-function buildReadKey(read: Read): string {
-  const fieldIndexes = read.fields?.map(({ index }) => index).join() ?? 'all';
-  const omitsPosition = read.kind === 'page' && read.omitsPosition === true;
-  return `${fieldIndexes} ${omitsPosition} ${buildRowsKey(read)}`;
+/** Returns the result with rows that record each accessed field in `usedFields`. */
+function observeRows(result: ReadResult, space: Space, usedFields: Set<number>): ReadResult {
+  if (result instanceof Row) return Row.observed(space, result, usedFields);
+  if (!isPage(result)) return result;
+  const rows = result.rows.map((row) => Row.observed(space, row, usedFields));
+  return { rows, answeredBy: result.answeredBy, position: result.position };
 }
 
-function buildRowsKey(read: Read): string {
-  if (read.kind === 'row')
-    return `${read.space.name} ${toCanonicalIdKey(read.space, read.id)} ${JSON.stringify([read.rule, buildDerivedKeys(read)])}`;
-  // A count request also describes an aggregation.
-  const request = read.kind === 'page' ? buildPageRequest(read) : buildCountRequest(read);
-  return serializeListRequest(request);
+/** Returns undefined for a page whose position in the change log is wanted: that moves on, even if the rows stay. */
+function toKeptResult(read: Read, result: ReadResult): ReadResult | undefined {
+  if (read.kind !== 'page' || !isPage(result)) return result;
+  if (read.omitsPosition !== true) return undefined;
+  // A position can be a function, which would keep the whole run in memory.
+  return { rows: result.rows, answeredBy: result.answeredBy, position: null };
 }
 
-function hasManyReplies(stamps: readonly ShardStamp[]): boolean {
-  if (stamps.length <= maxShortReplies) return false;
-  const shards = new Set(stamps.map(({ shard }) => shard));
-  return stamps.length > maxShortReplies * shards.size;
+function limitKeptResults(reads: WatchedReads): void {
+  const total = { rows: 0, bytes: 0 };
+  for (const { lookups } of reads.values()) {
+    for (const lookup of lookups.values()) {
+      if (lookup.result === undefined) continue;
+      total.rows += countRows(lookup.result);
+      total.bytes += lookup.bytes;
+      if (total.rows > keptLimits.rows || total.bytes > keptLimits.bytes) lookup.result = undefined;
+    }
+  }
 }
+
+const hasManyReplies = ({ stamps, lookupCount, replyCount }: LookupGroup): boolean =>
+  replyCount > maxShortReplies * lookupCount * stamps.shards.length;

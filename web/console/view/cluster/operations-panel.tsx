@@ -53,8 +53,12 @@ function OperationTable({ operations }: { operations: readonly OperationCost[] |
   );
 }
 
-/** Shows the cost of one operation. `signature` identifies the operation, and `count` is the number of its finished runs. */
-function OperationRow({ signature, count, totalMs, maxMs, rowsExamined, largestRead }: OperationCost) {
+/** Shows the cost of one operation, which its `signature` identifies. */
+function OperationRow(cost: OperationCost) {
+  // A gateway of version 0.8 sends no `live`.
+  const { signature, rowsExamined, largestRead, live = null } = cost;
+  const count = live?.runs ?? cost.count;
+  const { totalMs, maxMs } = live ?? cost;
   // A subscription, or a query that is still running, has examined rows but has no count and no duration.
   const hasFinishedRuns = count > 0;
   const formatMs = (ms: number) => (hasFinishedRuns ? formatLag(ms / 1_000) : '–');
@@ -67,6 +71,7 @@ function OperationRow({ signature, count, totalMs, maxMs, rowsExamined, largestR
             <code>{signature}</code>
           </summary>
         </details>
+        {live !== null && <LiveRuns {...live} />}
         {largestRead !== null && <LargestRead {...largestRead} />}
       </th>
       <td data-label="Runs" class="number">
@@ -85,6 +90,18 @@ function OperationRow({ signature, count, totalMs, maxMs, rowsExamined, largestR
         {formatCount(rowsExamined)}
       </td>
     </tr>
+  );
+}
+
+/** Tells how many runs of a live query were needless, and which spaces have caused the most runs. */
+function LiveRuns({ needlessRuns, runsBySpace }: NonNullable<OperationCost['live']>) {
+  const causes = Object.entries(runsBySpace).toSorted(([, a], [, b]) => b - a);
+  const causeTexts = causes.map(([space, runs]) => `${space} (${formatCount(runs)})`);
+  return (
+    <p class="muted">
+      Live query; runs that sent nothing: {formatCount(needlessRuns)}
+      {causes.length > 0 && `; run by changes of: ${causeTexts.join(', ')}`}
+    </p>
   );
 }
 

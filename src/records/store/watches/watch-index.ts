@@ -1,8 +1,19 @@
 import { Row } from '../../model/row.js';
-import type { SpaceField } from '../../model/space.js';
+import type { Space, SpaceField } from '../../model/space.js';
+import type { RowFilter } from '../../query/filter.js';
 import { toValueCode } from './value-codes.js';
-import { buildWatchKeys, codeTerminator, type SuffixScheme } from './watch-keys.js';
-import type { Watch } from './watch.js';
+import { buildWatchKeys, codeTerminator, type FieldSpan, type SuffixScheme } from './watch-keys.js';
+
+/** The rows for which an item is found. */
+export interface IndexedFilter {
+  readonly space: Space;
+  /** Has no relations. */
+  readonly filter: RowFilter;
+  /** A range in which the rows are, besides the filter. */
+  readonly span: FieldSpan | null;
+  /** The indexes of the only fields whose updates matter. Null if any field can matter. */
+  readonly onlyFields: readonly number[] | null;
+}
 
 /** The stored items whose keys have the same layout: the encoded value (the code) of each of `equalityFields`, and then a suffix. */
 interface KeyTable<T> {
@@ -28,10 +39,7 @@ export class WatchIndex<T> {
   readonly #tables = new Map<string, KeyTable<T>>();
 
   /** Stores an item under the keys of a watch. Returns the function that removes the item. */
-  add(
-    { space, filter, span, onlyFields }: Pick<Watch, 'space' | 'filter' | 'span' | 'onlyFields'>,
-    item: T,
-  ): () => void {
+  add({ space, filter, span, onlyFields }: IndexedFilter, item: T): () => void {
     const locations = buildWatchKeys(space, filter, span).flatMap(
       ({ equalityFields, suffixScheme, keys }) => {
         const fieldNames = equalityFields.map((field) => field.name);

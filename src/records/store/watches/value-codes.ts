@@ -2,7 +2,7 @@ import type { SpaceField } from '../../model/space.js';
 import type { TypeName } from '../../values/field-types.js';
 
 /*
- * The code of a value is a short string by which the index of live queries (watch-index.ts) looks the value up. Equal values have
+ * The code of a value is a short string by which the index of watches (watch-index.ts) looks the value up. Equal values have
  * the same code, and different values may share one. In a field without a collation, codes also keep ranges together: if the codes
  * of two values have a common prefix, the code of every value between them has that prefix too.
  */

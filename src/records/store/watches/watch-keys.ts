@@ -5,10 +5,9 @@ import { getFieldType } from '../../values/field-types.js';
 import { findUsedOperators, maxListLength } from '../../values/filter-operators.js';
 import { toSearchableText, splitIntoSearchWords } from '../../values/words.js';
 import { foldCollatedString, toValueCode } from './value-codes.js';
-import type { FieldSpan } from './watch.js';
 
 /*
- * Computes the keys under which the filter of a live query is indexed, so that a changed row can look up the filters that it may
+ * Computes the keys under which the filter of a watch is indexed, so that a changed row can look up the filters that it may
  * match. Keys are made of codes: strings that stand for values (value-codes.ts). A key has the codes of the values that the filter
  * tests for equality, and then a suffix for at most one further condition:
  *
@@ -17,6 +16,12 @@ import type { FieldSpan } from './watch.js';
  *   title contains "cat"                 a substring, "at"             each substring of its title with that length
  *   no such condition                    ""                            ""
  */
+
+/** A range of the values of one field. Either of the two ends can be the lower one. */
+export interface FieldSpan {
+  readonly field: SpaceField;
+  readonly ends: readonly [unknown, unknown];
+}
 
 /** Tells which suffixes a row must look up. */
 export interface SuffixScheme {
@@ -82,7 +87,7 @@ function buildEqualityPrefixes(
     const codes = listEqualValues(field, conditions).map((value) => toValueCode(field, value));
     if (codes.length === 0 || codes.includes(null)) continue;
     const hasTooManyCombinations =
-      equalityFields.length > 0 && prefixes.length * codes.length > maxListLength;
+      prefixes.length > 1 && codes.length > 1 && prefixes.length * codes.length > maxListLength;
     if (hasTooManyCombinations) continue;
 
     equalityFields.push(field);

@@ -1,0 +1,210 @@
+import { findSpace, type Space, type SpaceField } from '../../model/space.js';
+import {
+  everyRow,
+  getJoinFields,
+  intersectFilters,
+  listRelationFilters,
+  negateFilter,
+  noRow,
+  uniteFilters,
+  type FieldConditions,
+  type RelationFilter,
+  type RowFilter,
+} from '../../query/filter.js';
+import { splitIntoClauses } from '../joins/substitution.js';
+
+/*
+ * A pattern describes a row by its own values, and by those of the rows that are linked to it: "a message, whose channel has a membership
+ * of Alice". Unlike a filter with relations, a pattern keeps the way to the linked rows apart from the test of these rows. The way is
+ * the same for all callers, so one read serves all of them (probes.ts).
+ *
+ * A list of patterns matches a row if one of them does. It can match more rows than the filter from which it was made, but never fewer.
+ */
+
+/** Leads from a row to the rows of `space` whose field `to` equals the row's field `from`. */
+export interface Link {
+  readonly from: SpaceField;
+  readonly space: Space;
+  readonly to: SpaceField;
+  /** In a tree: the field of the found rows from which the link is followed again. Otherwise null. */
+  readonly repeatsFrom: SpaceField | null;
+  /** False if the two fields can disagree on which values are equal. Such a link cannot be followed backwards. */
+  readonly isExact: boolean;
+}
+
+/** Marks the test whose rows tell which part of a result a change concerns. */
+export interface Locator {
+  /** The field that has the id by which the result was read, or that of its parent. Null if the rows have no such field. */
+  readonly keyField: SpaceField | null;
+  /** True for rows of the result's own space, and false for rows that are only joined to them. */
+  readonly hasOwnRows: boolean;
+  /** The fields by which a row is compared with the ends of a page. */
+  readonly orderFields: readonly SpaceField[];
+}
+
+export interface RowTest {
+  /** Has no relations. */
+  readonly filter: RowFilter;
+  readonly locator: Locator | null;
+}
+
+/** One of the rows at the end of `path` must pass this test. */
+export interface LinkedTest extends RowTest {
+  readonly path: readonly [Link, ...Link[]];
+}
+
+export interface Pattern extends RowTest {
+  readonly linked: readonly LinkedTest[];
+}
+
+/** Each `or` with relations multiplies the patterns. One that would exceed this number is taken to match. */
+const maxPatterns = 32;
+
+const anyRow: Pattern = { filter: everyRow, locator: null, linked: [] };
+
+export const hasConditions = (filter: RowFilter): boolean => Object.keys(filter).length > 0;
+
+/** True if a link leads to at most one row on each level. */
+export const leadsToOneRow = ({ space, to }: Link): boolean => space.key.length === 1 && space.key[0] === to;
+
+/** A relation with its names resolved. */
+interface ResolvedRelation {
+  /** The conditions that a related row must meet to count. */
+  readonly filter: RowFilter;
+  /** Leads to the related rows. */
+  readonly forwards: Link;
+  /** Leads from a related row to the filtered rows. */
+  readonly backwards: Link;
+}
+
+export function resolveRelation(
+  space: Space,
+  related: RelationFilter,
+  spaces: readonly Space[],
+): ResolvedRelation {
+  const other = findSpace(related.space, spaces);
+  const [near, far] = getJoinFields(space, related, other);
+  // In a space that another program has created, an index of strings can have an undeclared collation.
+  const canBeCollated = ({ type, collation, isExisting }: SpaceField) =>
+    collation !== null || (type === 'string' && isExisting);
+  const isExact = near.type === far.type && !canBeCollated(near) && !canBeCollated(far);
+  const isTree = related.is_recursive !== undefined;
+  return {
+    filter: intersectFilters([related.filter, related.access ?? everyRow]),
+    forwards: { from: near, space: other, to: far, repeatsFrom: isTree ? near : null, isExact },
+    backwards: { from: far, space, to: near, repeatsFrom: isTree ? far : null, isExact },
+  };
+}
+
+interface FilterScope {
+  readonly space: Space;
+  readonly spaces: readonly Space[];
+  /** A relation that may have either result. */
+  readonly ignored?: RelationFilter;
+}
+
+/** Returns the patterns for the rows that match both one of `patterns` and a filter. */
+export function narrowPatterns(
+  patterns: readonly Pattern[],
+  filter: RowFilter,
+  scope: FilterScope,
+): readonly Pattern[] {
+  const ownFilter = removeRelations(filter, { assumeMatch: true });
+  let narrowed = patterns.map((pattern) => combinePatterns(pattern, { ...anyRow, filter: ownFilter }));
+
+  for (const clause of splitIntoClauses(filter)) {
+    const alternatives = buildClausePatterns(clause, scope);
+    if (narrowed.length * alternatives.length > maxPatterns) continue;
+    narrowed = narrowed.flatMap((pattern) => alternatives.map((other) => combinePatterns(pattern, other)));
+  }
+  return narrowed;
+}
+
+/** Returns the patterns for one `$or`, `$not` or relation. No linked row can prove a `$not`, so it is taken to match. */
+function buildClausePatterns(clause: RowFilter, scope: FilterScope): readonly Pattern[] {
+  const [related] = clause.$related ?? [];
+  if (related !== undefined) return buildRelationPatterns(related, scope);
+  if (clause.$or === undefined || listRelationFilters(clause).length === 0) return [anyRow];
+
+  const alternatives: Pattern[] = [];
+  for (const branch of clause.$or) {
+    const patterns = narrowPatterns([anyRow], branch, scope);
+    const matchesAnyRow = patterns.some(
+      ({ filter, linked }) => !hasConditions(filter) && linked.length === 0,
+    );
+    if (matchesAnyRow) return [anyRow];
+    alternatives.push(...patterns);
+  }
+  return alternatives;
+}
+
+function buildRelationPatterns(
+  related: RelationFilter,
+  { space, spaces, ignored }: FilterScope,
+): readonly Pattern[] {
+  // Another program can store a cycle in a tree. A walk in it is too long, which can count as a match.
+  const walk = related.is_recursive;
+  const canMatchWithoutRow = typeof walk === 'object' && walk.matches_beyond && space.isExisting;
+  if (related === ignored || canMatchWithoutRow) return [anyRow];
+
+  const { filter, forwards } = resolveRelation(space, related, spaces);
+  const patterns = narrowPatterns([anyRow], filter, { space: forwards.space, spaces });
+  return patterns.map((pattern) => prependLink(forwards, pattern));
+}
+
+function combinePatterns(a: Pattern, b: Pattern): Pattern {
+  return {
+    filter: intersectFilters([a.filter, b.filter]),
+    locator: a.locator ?? b.locator,
+    linked: [...a.linked, ...b.linked],
+  };
+}
+
+/** Turns the pattern for the rows at the end of a link into the pattern for the row at its start. */
+export function prependLink(link: Link, { filter, locator, linked }: Pattern): Pattern {
+  const keepsValue = link.isExact && link.repeatsFrom === null;
+  const furtherTests = linked.map((test): LinkedTest => {
+    const [next, ...rest] = test.path;
+    // The memberships of the channel of a message are found without reading the channel.
+    const canSkipRow = keepsValue && next.from === link.to;
+    return { ...test, path: canSkipRow ? [{ ...next, from: link.from }, ...rest] : [link, next, ...rest] };
+  });
+
+  // A condition on the join field can be tested at the start of the link, which saves a read. If that condition names the values, the
+  // rows of a result have little to add.
+  const conditions = keepsValue ? filter[link.to.name] : undefined;
+  const isOnlyCondition = Object.keys(filter).length === 1 && locator === null;
+  const namesValues = (conditions?.['eq'] ?? conditions?.['in']) !== undefined && locator !== null;
+  if (conditions !== undefined && (isOnlyCondition || namesValues)) {
+    const keyField = locator?.keyField === link.to ? link.from : null;
+    return {
+      filter: { [link.from.name]: conditions },
+      locator: locator && { keyField, hasOwnRows: false, orderFields: [] },
+      linked: furtherTests,
+    };
+  }
+
+  if (!hasConditions(filter) && locator === null) return { ...anyRow, linked: furtherTests };
+  return { ...anyRow, linked: [{ path: [link], filter, locator }, ...furtherTests] };
+}
+
+/**
+ * Replaces each relation of a filter with the constant `assumeMatch`, and with its opposite below a `$not`. With true, the result
+ * matches every row that the filter could match. Also drops the parts that test nothing.
+ */
+function removeRelations(filter: RowFilter, { assumeMatch }: { assumeMatch: boolean }): RowFilter {
+  const { $and = [], $or, $not, $related, ...others } = filter;
+  const convert = (subfilter: RowFilter) => removeRelations(subfilter, { assumeMatch });
+  const tested = Object.entries<FieldConditions>(others).filter(([, conditions]) => hasOperators(conditions));
+  const parts = [
+    Object.fromEntries(tested),
+    ...$and.map(convert),
+    $or ? uniteFilters($or.map(convert)) : everyRow,
+    $not ? negateFilter(removeRelations($not, { assumeMatch: !assumeMatch })) : everyRow,
+    $related && !assumeMatch ? noRow : everyRow,
+  ];
+  if (parts.includes(noRow)) return noRow;
+  return parts.some(hasConditions) ? intersectFilters(parts) : everyRow;
+}
+
+const hasOperators = (conditions: FieldConditions): boolean => Object.keys(conditions).length > 0;
