@@ -101,13 +101,12 @@ export class Reader {
 
   #readAsOne<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
   #readAsOne(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
-    if (read.kind === 'row') {
+    if (read.kind === 'row' && read.viewpoint === undefined) {
       const { space, rule = everyRow } = read;
       if (rule === everyRow) return this.#findRow(read, plainRowStep, operation);
       // A rule that needs only the row itself is evaluated in the gateway, so that callers with different rules share one read.
       const needsRelatedRows = compileFilter(space, rule).relations.length > 0;
-      if (!needsRelatedRows && read.viewpoint === undefined)
-        return this.#findAndTestRow(read, rule, operation);
+      if (!needsRelatedRows) return this.#findAndTestRow(read, rule, operation);
     }
 
     // A tally counts the examined rows, for metrics. A read that already has a tally is a part of another read, such as a
@@ -157,6 +156,9 @@ export class Reader {
     { tally }: ReadStep,
     operation: StoreOperation,
   ): Promise<Row | null> {
+    const { space, rule = everyRow } = read;
+    if (rule === everyRow) return this.#findRow(read, { tally }, operation);
+
     const readAsPage = async () => {
       const { rows } = await this.read({ ...toPageRead(read), tally }, operation);
       return rows[0] ?? null;
@@ -171,7 +173,6 @@ export class Reader {
       });
     }
 
-    const { space, rule = everyRow } = read;
     if (read.viewpoint !== undefined) {
       // A derived value can fail, and no error may tell of a hidden row.
       const finding = this.read({ ...read, fields: space.key, viewpoint: undefined }, operation);

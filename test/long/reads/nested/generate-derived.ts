@@ -1,6 +1,6 @@
 import type { Dice } from '../../../support/dice.js';
 import { generateFilter } from './generate-filters.js';
-import { type Field, type Space, type Storage, isId, listReadableFields } from './model.js';
+import { type Field, type Filter, type Space, type Storage, isId, listReadableFields } from './model.js';
 
 const names = ['alpha', 'beta', 'gamma', 'delta', 'epsilon'];
 
@@ -14,6 +14,29 @@ export function addDerivedFields(dice: Dice, spaces: readonly Space[], storage: 
       space.derived.push({ ...field, name, isIndexed: false });
     }
   }
+}
+
+/** Gives most minimums and maximums of a stored field an index that sorts their rows, some with a field of their filter. */
+export function addFittingIndexes(dice: Dice, spaces: readonly Space[]): void {
+  for (const { formula } of spaces.flatMap(({ derived }) => derived)) {
+    if (formula?.kind !== 'min' && formula?.kind !== 'max') continue;
+    const { relation, operand, filter } = formula;
+    if (relation.isRecursive || operand === undefined || operand.formula !== undefined) continue;
+
+    const { target, by } = relation;
+    const filtered = listTestedFields(filter).filter((field) => target.fields.includes(field));
+    const leading = dice.shuffle([by, ...dice.someOf(filtered, 0, 1).map(({ name }) => name)]);
+    const index = [...new Set([...leading, operand.name])];
+    const isNew = [target.key, ...target.unique, ...target.indexes].every(
+      (other) => other.join() !== index.join(),
+    );
+    if (isNew && dice.chance(0.8)) target.indexes.push(index);
+  }
+}
+
+function listTestedFields(filter: Filter | null): readonly Field[] {
+  if (filter?.kind === 'and') return filter.parts.flatMap(listTestedFields);
+  return filter?.kind === 'condition' ? [filter.field] : [];
 }
 
 type Derived = Omit<Field, 'name' | 'isIndexed'>;

@@ -1,5 +1,5 @@
 import type { Dice } from '../../../support/dice.js';
-import { addDerivedFields } from './generate-derived.js';
+import { addDerivedFields, addFittingIndexes } from './generate-derived.js';
 import { generateRule } from './generate-filters.js';
 import type { Field, Row, Space, Storage, Value, World } from './model.js';
 
@@ -57,6 +57,7 @@ export function generateWorld(
     consultant: { owners: ['frequent', 'rare'], teams: dice.someOf(teamIds, 200, 200), levels: [-2, 2, 9] },
     director: { owners: ['common', 'frequent'], teams: teamIds.slice(0, 250), levels: [-2, -1, 0, 1, 2] },
   };
+  addFittingIndexes(dice, spaces);
   return { storage, spaces, policies, claimsByUser };
 }
 

@@ -31,7 +31,7 @@ export interface Space {
   readonly secrets: Field[];
   readonly derived: Field[];
   readonly key: readonly string[];
-  readonly indexes: readonly (readonly string[])[];
+  readonly indexes: (readonly string[])[];
   readonly unique: readonly (readonly string[])[];
   readonly isSharded: boolean;
   readonly rows: readonly Row[];

@@ -13,9 +13,11 @@ local merging = require('records.read.merging')
 local meters = require('records.read.meters')
 local queries = require('records.read.queries')
 local recorder = require('records.changes.recorder')
+local related_totals = require('records.read.related_totals')
 local residuals = require('records.read.residuals')
 local rules = require('records.read.rules')
 local selections = require('records.read.selections')
+local total_plans = require('records.read.total_plans')
 local wire = require('records.values.wire')
 local yield_points = require('records.values.yield_points')
 
@@ -44,6 +46,8 @@ local answers = {}
 local MIN_ADVISED_ROWS = 100
 -- A read that is complete in one call, after fewer steps than this, names neither its plan nor a missing index.
 local MIN_ADVISED_STEPS = 1000
+-- An answer also names them if a derived field has scanned this many related rows. A short read in vinyl has twice as many steps.
+local MIN_ADVISED_RELATED_ROWS = 250
 -- The keys of the tables that a meter raises.
 local METER_KEYS = {is_deferred = true, is_timed_out = true, exceeded = true, too_expensive = true}
 
@@ -237,6 +241,21 @@ local function add_diagnosis(answer, query, meter, is_advised)
     end
 end
 
+-- Adds to the plan how derived fields have read their related rows. A read by ids has no other plan. The index that `related_scan` lacks
+-- replaces the one that the list lacks if that scan was most of the work.
+---@param related_scan TotalState?
+local function add_totals_diagnosis(answer, meter, related_scan)
+    local parts = {answer.plan}
+    for _, state in ipairs(meter.totals or {}) do
+        parts[#parts + 1] = explain.describe_total(state)
+    end
+    answer.plan = #parts > 0 and table.concat(parts, '; ') or nil
+
+    if related_scan ~= nil and (answer.missing_index == nil or 2 * related_scan.scanned_row_count > meter.steps) then
+        answer.missing_index = total_plans.find_missing_index(related_scan.total, related_scan.plan) or answer.missing_index
+    end
+end
+
 --- Answers a query, and closes the meter. Raises the reply for the whole call if the node cannot serve it.
 ---@param query Query
 ---@param meter Meter
@@ -263,8 +282,12 @@ function answers.build(query, meter, options)
         answer.columns = query.space.columns
     end
     local is_advised = not is_done or is_expensive(answer, query)
-    if query.kind ~= 'rows' and (is_advised or options.explains) then
-        add_diagnosis(answer, query, meter, is_advised)
+    local related_scan = related_totals.find_largest_scan(meter, MIN_ADVISED_RELATED_ROWS)
+    if is_advised or options.explains or related_scan ~= nil then
+        if query.kind ~= 'rows' then
+            add_diagnosis(answer, query, meter, is_advised)
+        end
+        add_totals_diagnosis(answer, meter, related_scan)
     end
     return answer
 end

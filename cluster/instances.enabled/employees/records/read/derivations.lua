@@ -24,6 +24,7 @@ hot_loops.add_module()
 ---@field restate (fun(operands: table): table)? Returns a filter that indexes can serve, for conditions that null does not match.
 ---@field drops_invalid_values boolean? True if that filter can match NaN or a value of another type, which are null here.
 ---@field rule table? A compiled filter that rows must match in addition to the result of restate().
+---@field masked_field table? A stored field that has the same value wherever this field is not null.
 
 ---@type table<string, fun(field: table, definition: table, space: table)>
 local derivations = {}
@@ -54,7 +55,7 @@ function derivations.related(field, definition, space)
     table.insert(scope.filters, relation.filters[1])
 
     local take = definition.take
-    local total = {field = field, relation = relation}
+    local total = {field = field, take = take, relation = relation}
     total.reducer = related_totals.REDUCERS[take] or validation.refuse('%s in a derived field', tostring(take))
     if take ~= 'count' then
         total.operand = find_operand(relation.space, definition.field)
@@ -108,6 +109,9 @@ function derivations.visible(field, definition, space)
     copy_type(field, operand, space)
 
     field.derivation.rule = rule
+    if operand.derivation == nil then
+        field.derivation.masked_field = operand
+    end
     function field.derivation.restate(operands)
         return {[definition.field] = operands}
     end

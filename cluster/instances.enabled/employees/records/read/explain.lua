@@ -1,6 +1,6 @@
 -- Describes a plan (read/planner.lua) in one line, for the report of slow requests. It names spaces and fields, but never a value:
 --
---   scan issues by [org_id =, created_at, id], test status
+--   scan issues by [org_id =, created_at, id], test status; for last_reply_at: scan comments by [issue_id = each, id]
 local paths = require('records.read.paths')
 local residuals = require('records.read.residuals')
 
@@ -63,6 +63,7 @@ local FORMATS = {
     count = 'count %s in %s',
     skip = 'skip and scan %s by %s',
     scan = 'scan %s by %s',
+    seek = 'seek %s by %s',
     candidates = 'collect %s by %s',
 }
 local TESTS_ROWS = {buckets = true, scan = true, candidates = true}
@@ -96,6 +97,43 @@ function explain.describe(query, plan)
         table.insert(steps, 'sort')
     end
     return table.concat(steps, ', ')
+end
+
+-- Describes the index through which a total finds the related rows of one value.
+---@param state TotalState
+local function describe_related_index(state)
+    local relation = state.total.relation
+    local path = state.plan.path or state.meter:state_of(relation).path
+    if path then
+        return describe_path(path)
+    end
+    return ('[%s = each]'):format(relation.far.name)
+end
+
+--- Describes how a derived field has read its related rows. Returns nil if it has only looked up rows by their ids.
+---@param state TotalState
+---@return string?
+function explain.describe_total(state)
+    local total = state.total
+    local plan = state.plan
+    local space_name = total.relation.space.declared_name
+    local steps = {}
+    local tested = plan.filter
+    if state.scanned ~= nil then
+        table.insert(steps, 'scan all ' .. space_name)
+        tested = total.relation.filters[1]
+    elseif total.relation.is_list then
+        if plan.key_filter ~= nil then
+            table.insert(steps, ('test %s for each parent'):format(describe_tests(plan.key_filter)))
+        end
+        table.insert(steps, FORMATS[plan.method]:format(space_name, describe_related_index(state)))
+    else
+        return nil
+    end
+    if not residuals.is_empty(tested) then
+        table.insert(steps, 'test ' .. describe_tests(tested))
+    end
+    return ('for %s: %s'):format(total.field.name, table.concat(steps, ', '))
 end
 
 return explain

@@ -52,6 +52,7 @@ local STEPS_PER_CHECK = 16
 ---@field has_no_planner boolean? True if single rows are tested, so that no plan has considered listing a relation.
 ---@field query Query? The last single list that the read has begun, for the report of slow requests.
 ---@field plan Plan? The last plan of that list.
+---@field totals TotalState[]? The derived fields that have read related rows, for the same report.
 local Meter = {}
 Meter.__index = Meter
 

@@ -1,22 +1,24 @@
 -- Computes a derived field (read/derived_fields.lua) from the rows of a relation (read/relations.lua) that match its filter. The result
 -- is called a total, also if it is the value of a single row. It depends only on the value of `near`, and is cached by that value.
 --
--- Related rows are looked up. Once the lookups have cost a good part of a scan, all totals are computed in one scan, as in a hash join.
+-- Related rows are looked up, as read/total_plans.lua decides. Once the lookups have cost a good part of a scan, all totals are computed
+-- in one scan, as in a hash join.
 local arithmetic = require('records.values.arithmetic')
 local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
 local cursors = require('records.read.cursors')
+local extremes = require('records.read.extremes')
 local filter = require('records.read.filter')
 local hot_loops = require('records.values.hot_loops')
 local paths = require('records.read.paths')
 local related_values = require('records.read.related_values')
 local relations = require('records.read.relations')
-local residuals = require('records.read.residuals')
 local row_values = require('records.values.row_values')
 local row_versions = require('records.storage.row_versions')
 local scans = require('records.read.scans')
 local sizes = require('records.read.sizes')
 local sources = require('records.read.sources')
+local total_plans = require('records.read.total_plans')
 local tree_depth = require('records.values.tree_depth')
 local tree_lists = require('records.read.tree_lists')
 
@@ -24,6 +26,7 @@ hot_loops.add_module()
 
 ---@class RelatedTotal What to compute.
 ---@field field table The derived field.
+---@field take 'value'|'count'|'sum'|'min'|'max'
 ---@field relation table
 ---@field operand table? The field of the related rows. Nil for a count.
 ---@field reference_rule table? In a tree: the compiled filter of the rows whose reference the caller sees.
@@ -31,12 +34,15 @@ hot_loops.add_module()
 ---@field without_rows any The total if no related row has a value: 0 or nil.
 
 ---@class TotalState What one read has computed.
+---@field total RelatedTotal
+---@field plan TotalPlan
 ---@field meter Meter
 ---@field cache table<any, any> Totals by relations.key_of().
 ---@field cached_bytes integer
 ---@field lookup_steps integer
 ---@field scan_at_step number The `lookup_steps` at which the scan begins.
----@field counting_path Path? Set if an index counts the related rows.
+---@field scanned_row_count integer The related rows that were read, apart from those that a lookup by id or a seek was after.
+---@field key_row table<integer, any> Stands for a related row in the test of `plan.key_filter`.
 ---@field scanned table<any, any>? After the scan: the totals of the directly related rows, by relations.key_of().
 ---@field edges Edges? After the scan of a tree.
 
@@ -50,6 +56,8 @@ local MAX_BYTES = 32 * 2 ^ 20
 local ENTRY_BYTES = 64
 local JSON_BYTES = 2 ^ 16
 local SCANNED_ROWS_PER_STEP = 300
+-- A seek costs the same for a list of any length, so only the seeks of most lists, or seeks that pass many rows, cost as much as a scan.
+local SCANNED_ROWS_PER_SEEK_STEP = 5
 local MIN_STEPS_BEFORE_SCAN = 200
 
 ---@class Reducer
@@ -100,19 +108,6 @@ local function add_row(total, result, row)
     return (combine(total, result, total.reducer.read(total.relation.space, total.operand, row)))
 end
 
-local function find_counting_path(total)
-    local relation = total.relation
-    if total.reducer ~= REDUCERS.count or relation.is_recursive or not relation.is_exact then
-        return nil
-    end
-    local compiled = relation.filters[1]
-    local path = paths.find_unsorted(residuals.with_parameter(compiled, relation.far))
-    if path == nil or not sizes.can_count(path) or not residuals.is_empty(residuals.of_path(compiled, path)) then
-        return nil
-    end
-    return path
-end
-
 local function count_rows(space)
     return row_versions.estimate_length(space.indexes[1].handle)
 end
@@ -137,7 +132,7 @@ local function measure_largest(field)
     return field.type.less == nil and math.huge or ENTRY_BYTES
 end
 
-local function choose_scan_step(total, meter)
+local function choose_scan_step(total, plan, meter)
     local relation = total.relation
     local fits_memory = count_keys(relation) * measure_largest(total.field) <= MAX_BYTES
     -- A scan would also compute derived values that no result needs. That takes long, and can fail.
@@ -145,21 +140,29 @@ local function choose_scan_step(total, meter)
     if not relations.can_scan(relation, meter) or not fits_memory or reads_derived or total.reference_rule ~= nil then
         return math.huge
     end
-    return math.max(MIN_STEPS_BEFORE_SCAN, count_rows(relation.space) / SCANNED_ROWS_PER_STEP)
+    local rows_per_step = plan.method == 'seek' and SCANNED_ROWS_PER_SEEK_STEP or SCANNED_ROWS_PER_STEP
+    return math.max(MIN_STEPS_BEFORE_SCAN, count_rows(relation.space) / rows_per_step)
 end
 
 ---@param total RelatedTotal
 ---@param meter Meter
 ---@return TotalState
 function related_totals.begin(total, meter)
-    return {
+    local plan = total_plans.choose(total)
+    local state = {
+        total = total,
+        plan = plan,
         meter = meter,
         cache = {},
         cached_bytes = 0,
         lookup_steps = 0,
-        scan_at_step = choose_scan_step(total, meter),
-        counting_path = find_counting_path(total),
+        scan_at_step = choose_scan_step(total, plan, meter),
+        scanned_row_count = 0,
+        key_row = {},
     }
+    meter.totals = meter.totals or {}
+    table.insert(meter.totals, state)
+    return state
 end
 
 local function count_matches(total, block, scanned)
@@ -196,6 +199,7 @@ local function scan(total, state)
     repeat
         sources.list_busy_relations(relation.filters[1], meter)
         local has_more = cursors.read_block(cursor, block, blocks.MAX_ROWS, meter)
+        state.scanned_row_count = state.scanned_row_count + block.count
         block_filters.keep_matches(block, relation.filters[1], meter)
         add(total, block, scanned)
     until not has_more
@@ -246,13 +250,28 @@ local function visit_row(total, found, row, meter)
     end
 end
 
+-- False if the filter or the rule excludes all rows whose field `far` has a value.
+local function matches_key(state, value)
+    local key_filter = state.plan.key_filter
+    if key_filter == nil then
+        return true
+    end
+    state.key_row[state.total.relation.far.number] = value
+    return filter.matches(key_filter, state.key_row, state.meter)
+end
+
 -- Returns the total of the rows whose field `far` has a value. In a tree, also returns the values with which the walk goes on.
 local function look_up(total, state, value)
     local relation = total.relation
     local meter = state.meter
+    local plan = state.plan
     meter:step()
-    if state.counting_path ~= nil then
-        return sizes.count(state.counting_path, value, meter), NO_VALUES
+    if not matches_key(state, value) then
+        return nil, NO_VALUES
+    elseif plan.method == 'count' then
+        return sizes.count(assert(plan.path), value, meter), NO_VALUES
+    elseif plan.method == 'seek' then
+        return extremes.find(total, state, value), NO_VALUES
     end
 
     local found = {onward = {}}
@@ -264,6 +283,7 @@ local function look_up(total, state, value)
     else
         local cursor = relations.open_related(relation, value, meter)
         for row in cursor.next, cursor do
+            state.scanned_row_count = state.scanned_row_count + 1
             meter:step()
             visit_row(total, found, row, meter)
         end
@@ -369,6 +389,19 @@ function related_totals.compute_block(total, state, block, selection)
         refuse_overflow(total, block, selection, values)
     end
     return values
+end
+
+--- Returns the state of the total for which a read has scanned the most related rows. Returns nil if these are below `min_rows`.
+---@param meter Meter
+---@return TotalState?
+function related_totals.find_largest_scan(meter, min_rows)
+    local largest
+    for _, state in ipairs(meter.totals or NO_VALUES) do
+        if state.scanned_row_count >= (largest and largest.scanned_row_count or min_rows) then
+            largest = state
+        end
+    end
+    return largest
 end
 
 return related_totals
