@@ -2,6 +2,7 @@ import { ConfigError } from '../../src/base/errors.js';
 import { readInteger, readOptions, readPositiveNumber } from '../command-options.js';
 import type { ArchivePlan } from './archive/measure-archive.js';
 import type { ChangesPlan } from './changes/live.js';
+import { type ChatPlan, chatUsage, parseChatArguments } from './chat/arguments.js';
 import type { ComparePlan } from './harness/compare.js';
 import type { FanOutPlan } from './changes/fan-out.js';
 import { type PagesPlan, pagesUsage, parsePagesArguments } from './pages/arguments.js';
@@ -13,6 +14,7 @@ export type BenchArguments =
   | ({ readonly kind: 'compare'; readonly changes: ChangesPlan | null } & ComparePlan)
   | ({ readonly kind: 'archive' } & ArchivePlan)
   | ({ readonly kind: 'changes' } & ChangesPlan)
+  | ({ readonly kind: 'chat' } & ChatPlan)
   | ({ readonly kind: 'live' } & ChangesPlan)
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
   | { readonly kind: 'files'; readonly rows: number }
@@ -37,6 +39,7 @@ const orders = { rounds: 5, seconds: 3, warmUpFactor: 20 };
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
        npm run bench -- --archive [--rounds N] [--seconds S] [--rows N]
        npm run bench -- --changes [--subscribers N] [--rounds N] [--seconds S]
+       npm run bench -- --chat [--parts A,B] [--only A,B] [--users N] [--messages N] [--sends N]
        npm run bench -- --live [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
        npm run bench -- --files [--rows N]
@@ -76,6 +79,8 @@ Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
   --minutes N     its duration, up to 600 (default 10); under 3, the warm-up counts as growth
   --help          prints this text
 
+${chatUsage}
+
 ${pagesUsage}
 
 ${scansUsage}
@@ -105,6 +110,7 @@ const optionsByMode = {
 /** @throws ConfigError with every problem in it */
 export function parseArguments(args: readonly string[]): BenchArguments {
   if (args.includes('--help')) return { kind: 'help' };
+  if (args.includes('--chat')) return { kind: 'chat', ...parseChatArguments(args) };
   if (args.includes('--pages')) return { kind: 'pages', ...parsePagesArguments(args) };
   if (args.includes('--scans')) return { kind: 'scans', ...parseScansArguments(args) };
   if (args.includes('--size')) return { kind: 'size', ...parseSizeArguments(args) };

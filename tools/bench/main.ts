@@ -13,6 +13,7 @@ import { LoadError, type TargetOptions, baselineName, startTargets } from './har
 import { measureDelivery } from './changes/delivery.js';
 import { type ChangesPlan, measureLive } from './changes/live.js';
 import { measureWriteCost } from './changes/write-cost.js';
+import { measureChat } from './chat/measure-chat.js';
 import { clients } from './harness/clients.js';
 import { type ComparePlan, type Output, compare } from './harness/compare.js';
 import { describeEnvironment } from './environment.js';
@@ -98,6 +99,7 @@ function measure(
   output: Output,
 ): Promise<string> {
   if (plan.kind === 'pages') return measurePages(plan, options, output);
+  if (plan.kind === 'chat') return measureChat(plan, options, output);
   if (plan.kind === 'orders') return measureOrders(plan, options, output);
   if (plan.kind === 'scans') return measureScans(plan, options, output);
   if (plan.kind === 'archive') return measureArchive(plan, options, output);
@@ -111,7 +113,7 @@ function measure(
 async function measureOnCluster(
   plan: Exclude<
     BenchArguments,
-    { kind: 'help' | 'orders' | 'pages' | 'scans' | 'archive' | 'memory' | 'size' | 'tasks' }
+    { kind: 'help' | 'chat' | 'orders' | 'pages' | 'scans' | 'archive' | 'memory' | 'size' | 'tasks' }
   >,
   { tarantool, directory, releases }: ClusterOptions,
   output: Output,

@@ -29,7 +29,7 @@ export class Tokens {
     return { JWT_KEY_FILE: path, JWT_ALGORITHMS: 'HS256', JWT_ISSUER: issuer, JWT_AUDIENCE: issuer };
   }
 
-  sign(user: number): string {
+  sign(user: number | string): string {
     const claims = { sub: String(user), iss: issuer, aud: issuer, roles: ['user'], exp: this.#expiresAt };
     const content = `${encode({ alg: 'HS256' })}.${encode(claims)}`;
     const signature = createHmac('sha256', this.#key).update(content).digest('base64url');

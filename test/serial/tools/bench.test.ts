@@ -58,6 +58,19 @@ test(
   },
 );
 
+test(
+  'npm run bench -- --chat reports each scenario, and finds the results of the model',
+  needs('BEFORE_RELEASE=1'),
+  async () => {
+    const sizes = '--users 10 --messages 300 --sends 1 --warm-up 0 --idle 0.1 --seconds 1'.split(' ');
+    const run = bench('--chat', '--parts', 'gateway,growth,rate', ...sizes);
+    expect(await run.exit(), run.output).toBe(0);
+    expect(run.output.match(/^ +this gateway.* gateway [\d.]+, node [\d.]+ /gm)).toHaveLength(6);
+    expect(run.output).toMatch(/^10 users, 10 messages a second: 10 messages, shown [1-9]\d* times$/m);
+    expect(run.output).toMatch(/All compared results equal the model\n$/);
+  },
+);
+
 test('npm run bench -- --filters gets rows with and without indexes', needs('BEFORE_RELEASE=1'), async () => {
   const run = bench('--filters', '--rounds', '1');
   expect(await run.exit(), run.output).toBe(0);

@@ -22,3 +22,9 @@ export const formatRatio = ({ low, median, high }: Spread): string =>
   `${median.toFixed(2)} (${low.toFixed(2)} to ${high.toFixed(2)})`;
 
 export const format = (value: number): string => Math.round(value).toLocaleString('en-US');
+
+export const judgeMinimum = (ratio: number, target: number): string =>
+  `${ratio.toFixed(2)} (target: at least ${target}, ${ratio >= target ? 'met' : 'MISSED'})`;
+
+export const judgeMaximum = (ratio: number, target: number): string =>
+  `${ratio.toFixed(2)} (target: at most ${target}, ${ratio <= target ? 'met' : 'MISSED'})`;

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, readdir } from 'node:fs/promises';
 
 interface ProcessUsage {
   /** User and system time of all threads, and of children that have exited. */
@@ -37,4 +37,39 @@ export function parseUsage(stat: string, status: string): ProcessUsage {
   const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
   const kilobytes = Number(/^VmRSS:\s*(\d+) kB$/m.exec(status)?.[1]);
   return { cpuMs: ticks * msPerTick, residentBytes: kilobytes * 1024 };
+}
+
+/**
+ * The CPU time of a process and its descendants, in steps of nanoseconds instead of 10 ms. A thread or a child that has exited counts
+ * with its time at the last reading, so read often.
+ */
+export class ExactCpuTime {
+  readonly #pid: number;
+  readonly #msByThread = new Map<string, number>();
+
+  constructor(pid: number) {
+    this.#pid = pid;
+  }
+
+  /** Rejects if the process has exited. */
+  async readMs(): Promise<number> {
+    await this.#readProcess(String(this.#pid));
+    return [...this.#msByThread.values()].reduce((sum, ms) => sum + ms, 0);
+  }
+
+  async #readProcess(pid: string): Promise<void> {
+    const threads = await readdir(`/proc/${pid}/task`);
+    // A thread or a child can exit meanwhile, but the first thread lasts as long as its process.
+    const others = threads.filter((thread) => thread !== pid);
+    await Promise.allSettled(others.map((thread) => this.#readThread(pid, thread)));
+    await this.#readThread(pid, pid);
+  }
+
+  async #readThread(pid: string, thread: string): Promise<void> {
+    const folder = `/proc/${pid}/task/${thread}`;
+    const [nanoseconds] = (await readFile(`${folder}/schedstat`, 'utf8')).split(' ');
+    this.#msByThread.set(thread, Number(nanoseconds) / 1e6);
+    const children = (await readFile(`${folder}/children`, 'utf8')).match(/\d+/g) ?? [];
+    await Promise.allSettled(children.map((child) => this.#readProcess(child)));
+  }
 }

@@ -8,6 +8,7 @@ import { Tokens } from '../../testkit/tokens.js';
 import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
 import { type BenchTarget, startGateway } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
+import { insertTables } from '../harness/insert-tables.js';
 import type { Table } from './dataset.js';
 import { probe } from './requests.js';
 
@@ -27,34 +28,9 @@ interface GatewayOptions extends ClusterOptions {
 
 /** Enough for ten times the organizations. A node takes only what it needs. */
 const memoryBytes = 2 ** 31;
-/** Large transactions slow down later counts. */
-const rowsPerTransaction = 500;
-const rowsPerCall = 5_000;
-
 const filmPermissions = 'users:read,artists:read,films:read,credits:read,reviews:read';
 const trackerPermissions = 'orgs:read,members:read,issues:read,comments:read,comments:write';
 
-/** Bypasses the change log, which no page reads. Tarantool 2.6 stores a time as a string with nanoseconds. */
-const insertRows = `local name, json = ...
-  local space, rows = box.space[name], require('json').decode(json)
-  for column, field in ipairs(space:format()) do
-    if field.name == 'created_at' then
-      for _, row in ipairs(rows) do
-        if field.type == 'datetime' then
-          local datetime = require('datetime')
-          row[column] = datetime.new({timestamp = datetime.parse(row[column]).epoch})
-        else
-          row[column] = row[column]:gsub('Z', '000000Z')
-        end
-      end
-    end
-  end
-  for first = 1, #rows, ${rowsPerTransaction} do
-    box.begin()
-    require('records.catalog.triggers').skip_transaction()
-    for at = first, math.min(#rows, first + ${rowsPerTransaction} - 1) do space:insert(rows[at]) end
-    box.commit()
-  end`;
 const advanceCommentIds = 'box.sequence.comment_ids:set(box.space.comments:len())';
 
 export async function startLoadedGateway(
@@ -73,6 +49,7 @@ export async function startLoadedGateway(
   );
   releases.push(() => cluster.stop());
   await terminal.showProgress('Adding the rows', insertTables(cluster, tables, signal));
+  await cluster.evaluate(advanceCommentIds);
   if (operations !== undefined) await writeOperations(cluster.configPath, operations);
 
   const tokens = new Tokens();
@@ -86,22 +63,4 @@ export async function startLoadedGateway(
   };
   const target = await startGateway({ cluster, directory, releases, probe }, settings);
   return { target, databasePids: cluster.leaderPids, tokens, settings };
-}
-
-async function insertTables(
-  cluster: BenchCluster,
-  tables: readonly Table[],
-  signal: AbortSignal,
-): Promise<void> {
-  for (const { name, rows } of tables) {
-    const tuples: unknown[] = [];
-    const flush = () => cluster.evaluate(insertRows, name, JSON.stringify(tuples.splice(0)));
-    for (const row of rows) {
-      signal.throwIfAborted();
-      tuples.push(Object.values(row));
-      if (tuples.length === rowsPerCall) await flush();
-    }
-    await flush();
-  }
-  await cluster.evaluate(advanceCommentIds);
 }

@@ -1,5 +1,5 @@
 import { alignColumns } from '../../../src/base/terminal.js';
-import { format } from '../harness/format-results.js';
+import { format, judgeMaximum, judgeMinimum } from '../harness/format-results.js';
 import { geometricMean } from '../harness/results.js';
 import type { Timings } from './rounds.js';
 import type { ImportCost } from './site.js';
@@ -53,11 +53,5 @@ function renderTable(
   ]);
   return ['', ...alignColumns([['median ms', subject, baseline, heading], ...rows])];
 }
-
-const judgeMinimum = (ratio: number, target: number): string =>
-  `${ratio.toFixed(2)} (target: at least ${target}, ${ratio >= target ? 'met' : 'MISSED'})`;
-
-const judgeMaximum = (ratio: number, target: number): string =>
-  `${ratio.toFixed(2)} (target: at most ${target}, ${ratio <= target ? 'met' : 'MISSED'})`;
 
 const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;

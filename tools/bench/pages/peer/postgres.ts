@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { DisposeStack } from '../../../../src/base/dispose-stack.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import { runPsql, startPostgres } from '../../harness/postgres.js';
-import { type Table, generateTables, usualOrgCount } from '../dataset.js';
+import { generateTables, usualOrgCount } from '../dataset.js';
 
 /** Starts a private PostgreSQL, and resolves when it has the rows of the pages. */
 export async function startLoadedPostgres(
@@ -25,7 +25,7 @@ export async function startLoadedPostgres(
 }
 
 /** No generated value needs quotes. */
-export function formatCsv(table: Table): string {
+export function formatCsv(table: { readonly rows: Iterable<object> }): string {
   const rows = [...table.rows];
   const lines = [Object.keys(rows[0] ?? {}), ...rows.map((row) => Object.values(row))];
   return lines.map((values) => `${values.join(',')}\n`).join('');

@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, readdir, rename, rm } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { OperatorError } from '../../../../src/base/errors.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import type { Output } from '../../harness/compare.js';
+import { installPeer } from '../../harness/peer-packages.js';
 
 export interface PeerPrograms {
   /** The folder of initdb, postgres and psql. */
@@ -22,7 +22,6 @@ export interface PeerPrograms {
 const run = promisify(execFile);
 const project = join(packageRoot, 'tools/bench/pages/peer/project');
 const minNodeVersion = 22;
-const installTimeoutMs = 300_000;
 const versionTimeoutMs = 10_000;
 
 /** Finds PostgreSQL and Node, and installs the peer's packages once. Rejects with an OperatorError that says what to install. */
@@ -33,13 +32,7 @@ export async function preparePeerPrograms(
   const postgresFolder = await findPostgres(environment);
   const node = await findNode(environment);
 
-  const cache = environment['XDG_CACHE_HOME'] || join(homedir(), '.cache');
-  const folder = join(cache, 'employee-gateway', `pages-peer-${await hashProject()}`);
-  if (!existsSync(folder))
-    await output.terminal.showProgress(
-      `Installing PostGraphile into ${folder}`,
-      install(folder, output.signal),
-    );
+  const folder = await installPeer({ name: 'PostGraphile', project }, environment, output);
 
   const postgresVersion = await readVersion(join(postgresFolder, 'postgres'));
   const versions = `Node ${await readVersion(node)}, PostgreSQL ${postgresVersion}`;
@@ -86,28 +79,4 @@ async function listBinFolders(parent: string): Promise<readonly string[]> {
 async function readVersion(program: string): Promise<string> {
   const { stdout } = await run(program, ['--version'], { timeout: versionTimeoutMs });
   return /\d[\d.]*/.exec(stdout)?.[0] ?? '';
-}
-
-async function hashProject(): Promise<string> {
-  const hash = createHash('sha256');
-  for (const name of ['package-lock.json', 'server.js']) hash.update(await readFile(join(project, name)));
-  return hash.digest('hex').slice(0, 12);
-}
-
-/** The folder gets its name last, so an interrupted installation is never used. */
-async function install(folder: string, signal: AbortSignal): Promise<void> {
-  await mkdir(dirname(folder), { recursive: true });
-  const draft = await mkdtemp(`${folder}-`);
-  try {
-    await cp(project, draft, { recursive: true });
-    // npm can run on an older Node than the peer will.
-    const args = ['ci', '--legacy-peer-deps', '--ignore-scripts', '--no-engine-strict', '--no-audit'];
-    await run('npm', args, { cwd: draft, timeout: installTimeoutMs, signal });
-    await rename(draft, folder);
-  } catch (error) {
-    await rm(draft, { recursive: true, force: true });
-    throw new OperatorError('Cannot install the peer, which needs the npm registry once', [String(error)], {
-      cause: error,
-    });
-  }
 }
