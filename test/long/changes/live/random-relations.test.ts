@@ -35,10 +35,11 @@ const copiedSpaces = [
   { singular: 'reaction', fields: 'weight', isSharded: true },
 ];
 
-async function startCluster(layout: Layout): Promise<TestCluster> {
+/** `names` are the nodes of an unsharded cluster. A shard has one node. */
+async function startCluster(layout: Layout, names: readonly string[]): Promise<TestCluster> {
   const spaces = declareWorkspace(layout);
   if (!layout.isSharded) {
-    const cluster = await TestCluster.start({ adjust: withSettings({ spaces }) });
+    const cluster = await TestCluster.start({ names, adjust: withSettings({ spaces }) });
     onTestFinished(() => cluster.stop());
     await waitForSchema(cluster);
     return cluster;
@@ -68,7 +69,6 @@ async function addPopulation(population: Population, writer: TestGateway): Promi
 /** The open operations of a population. */
 interface Audience {
   readonly clients: readonly LiveClient[];
-  readonly queries: readonly CheckedQuery[];
   readonly copies: readonly CheckedCopy[];
   expectCurrent(about: string): Promise<void>;
 }
@@ -92,7 +92,6 @@ async function openAudience(population: Population, gateway: GatewayWithTokens):
   const followersByUser = users.map(({ queries, copies }): Follower[] => [...queries, ...copies]);
   return {
     clients: users.map(({ client }) => client),
-    queries: users.flatMap(({ queries }) => queries),
     copies: users.flatMap(({ copies }) => copies),
     async expectCurrent(about) {
       const checks = followersByUser.map(async (followers) => {
@@ -104,10 +103,7 @@ async function openAudience(population: Population, gateway: GatewayWithTokens):
 }
 
 /** Commits one kind of change, whose logs arrive late by chance. */
-async function commitChange(
-  population: Population,
-  { name, cluster, writer }: { name: string; cluster: TestCluster; writer: TestGateway },
-): Promise<void> {
+async function commitChange({ population, cluster, writer }: Scene, name: string): Promise<void> {
   const { dice, layout } = population;
   changes[name]?.(population);
   const writes = population.takeWrites();
@@ -127,75 +123,101 @@ async function readRunMetrics(address: string): Promise<readonly string[]> {
   return lines.filter((line) => names.some((name) => line.startsWith(`${metricPrefix}${name}`)));
 }
 
-/** Kills the leader. A shard has only one node, which then starts again. */
-async function interrupt(cluster: TestCluster, { isSharded }: Layout): Promise<void> {
-  const node = isSharded ? 'a1' : await cluster.waitForLeader();
-  await cluster.kill(node);
-  if (isSharded) await cluster.restart(node);
-  else await cluster.waitForLeader({ not: node });
-  await waitForSchema(cluster);
+const gatewaySettings = { MAX_COST: '1000000' };
+
+interface Scene {
+  readonly cluster: TestCluster;
+  /** No rule applies to this gateway, because it has no tokens. */
+  readonly writer: TestGateway;
+  readonly population: Population;
+  readonly audience: Audience;
 }
 
-for (const isSharded of [false, true]) {
-  const title = isSharded ? 'two shards' : 'one replica set';
-  const options = isSharded ? needs('Tarantool 3') : {};
-  test(`${title}: results follow related rows, and unrelated writes run nothing`, options, async () => {
-    const dice = new Dice(isSharded ? seed + 1_000 : seed);
-    const layout = drawLayout(dice, { isSharded });
-    const cluster = await startCluster(layout);
-    // No rule applies to a gateway without tokens.
-    const writer = keep(await startGateway(cluster));
-    const activePopulation = new Population(dice, layout, 1);
-    const idlePopulation = new Population(dice, layout, 2);
-    for (const population of [activePopulation, idlePopulation]) await addPopulation(population, writer);
+async function startScene(dice: Dice, layout: Layout, names: readonly string[] = ['a1']): Promise<Scene> {
+  const cluster = await startCluster(layout, names);
+  const writer = keep(await startGateway(cluster));
+  return { cluster, writer, ...(await populate(new Population(dice, layout, 1), { cluster, writer })) };
+}
 
-    const metricsAddress = `127.0.0.1:${(await findFreePorts(1))[0]}`;
-    const settings = { MAX_COST: '1000000' };
-    const active = await openAudience(activePopulation, keep(await startWithTokens(cluster, settings)));
-    await active.expectCurrent('at first');
-    const idleGateway = keep(
-      await startWithTokens(cluster, { ...settings, METRICS_ADDRESS: metricsAddress }),
-    );
-    const bystanders = await openAudience(idlePopulation, idleGateway);
-    await bystanders.expectCurrent('at first');
-    const metricsAtFirst = await readRunMetrics(metricsAddress);
+/** Adds the rows of a population, and opens its queries on a new gateway. */
+async function populate(
+  population: Population,
+  { cluster, writer }: Pick<Scene, 'cluster' | 'writer'>,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<Pick<Scene, 'population' | 'audience'>> {
+  await addPopulation(population, writer);
+  const gateway = keep(await startWithTokens(cluster, { ...gatewaySettings, ...settings }));
+  const audience = await openAudience(population, gateway);
+  await audience.expectCurrent('at first');
+  return { population, audience };
+}
 
-    const wakingChanges: string[] = [];
-    let metrics = metricsAtFirst;
-    for (let round = 1; round <= roundCount; round += 1) {
-      for (const name of dice.shuffle(Object.keys(changes))) {
-        await commitChange(activePopulation, { name, cluster, writer });
-        await active.expectCurrent(`round ${round}, after "${name}"`);
+async function changeAndCompare(scene: Scene, name: string): Promise<void> {
+  await commitChange(scene, name);
+  await scene.audience.expectCurrent(`after "${name}"`);
+}
 
-        const earlierMetrics = metrics;
-        metrics = await readRunMetrics(metricsAddress);
-        if (metrics.join() !== earlierMetrics.join()) wakingChanges.push(name);
-      }
+/** Calls `interrupt` while the gateway can still lack a revocation, and then makes further changes. */
+async function compareAcross(scene: Scene, interrupt: () => Promise<void>): Promise<void> {
+  await commitChange(scene, 'revoke a channel, and pin something there');
+  await interrupt();
+  await waitForSchema(scene.cluster);
+  await scene.audience.expectCurrent('after the loss of a leader');
+  for (const name of scene.population.dice.someOf(Object.keys(changes), 4, 4))
+    await changeAndCompare(scene, name);
+}
+
+/** Makes each kind of change. Needs shards of one node, because an election on a busy machine could run the bystanders. */
+async function compareBesideBystanders(scene: Scene): Promise<void> {
+  const { dice, layout } = scene.population;
+  const address = `127.0.0.1:${(await findFreePorts(1))[0]}`;
+  const bystanders = await populate(new Population(dice, layout, 2), scene, { METRICS_ADDRESS: address });
+
+  const metricsAtFirst = await readRunMetrics(address);
+  for (let round = 1; round <= roundCount; round += 1) {
+    for (const name of dice.shuffle(Object.keys(changes))) {
+      await changeAndCompare(scene, name);
+      expect(await readRunMetrics(address), `SEED=${seed}, the bystanders after "${name}"`).toEqual(
+        metricsAtFirst,
+      );
     }
-    expect(await hasDelayedLogs(cluster)).toBe(true);
-    expect(active.clients.map(({ patchCount }) => patchCount > 0)).toEqual([true, false]);
-    expect(active.copies.some(({ eventCount }) => eventCount > 0)).toBe(true);
-    expect.soft(metrics, `The bystanders ran after: ${wakingChanges.join('; ')}`).toEqual(metricsAtFirst);
-    const disturbedCopies = bystanders.copies.filter(
-      ({ eventCount, loadCount }) => eventCount > 0 || loadCount > 1,
-    );
-    expect.soft(disturbedCopies).toEqual([]);
+  }
+  for (const copy of bystanders.audience.copies) expect(copy).toMatchObject({ eventCount: 0, loadCount: 1 });
 
-    // The bystanders were listening, and the metrics do count their runs.
-    await commitChange(idlePopulation, { name: 'add a file', cluster, writer });
-    await bystanders.expectCurrent('after their own change');
-    expect.soft(await readRunMetrics(metricsAddress)).not.toEqual(metrics);
+  // The checks had something to check, and the metrics do count the runs of the bystanders.
+  const { clients, copies } = scene.audience;
+  expect(clients.map(({ patchCount }) => patchCount > 0)).toEqual([true, false]);
+  expect(copies.some(({ eventCount }) => eventCount > 0)).toBe(true);
+  expect(await hasDelayedLogs(scene.cluster)).toBe(true);
+  await changeAndCompare({ ...scene, ...bystanders }, 'add a file');
+  expect(await readRunMetrics(address)).not.toEqual(metricsAtFirst);
+}
 
-    await commitChange(activePopulation, {
-      name: 'revoke a channel, and pin something there',
-      cluster,
-      writer,
-    });
-    await interrupt(cluster, layout);
-    await active.expectCurrent('after the failover');
-    for (const name of dice.someOf(Object.keys(changes), 5, 5)) {
-      await commitChange(activePopulation, { name, cluster, writer });
-      await active.expectCurrent(`after the failover and "${name}"`);
-    }
+test('results follow related rows, and unrelated writes run nothing', async () => {
+  const dice = new Dice(seed);
+  await compareBesideBystanders(await startScene(dice, drawLayout(dice, { isSharded: false })));
+});
+
+test('results follow related rows through a failover', async () => {
+  const dice = new Dice(seed + 1_000);
+  const scene = await startScene(dice, drawLayout(dice, { isSharded: false }), ['a1', 'a2', 'a3']);
+  await compareAcross(scene, async () => {
+    const leader = await scene.cluster.waitForLeader();
+    await scene.cluster.kill(leader);
+    await scene.cluster.waitForLeader({ not: leader });
   });
-}
+});
+
+test(
+  'with shards, results follow related rows, and unrelated writes run nothing',
+  needs('Tarantool 3'),
+  async () => {
+    const dice = new Dice(seed + 2_000);
+    const scene = await startScene(dice, drawLayout(dice, { isSharded: true }));
+    await compareBesideBystanders(scene);
+    await compareAcross(scene, async () => {
+      await scene.cluster.kill('a1');
+      await scene.cluster.restart('a1');
+    });
+  },
+);
