@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { needs } from '../../support/needs.js';
 import { useProject } from '../releases/project.js';
@@ -133,10 +134,12 @@ const readTotals = (ids: readonly number[], ...derived: readonly object[]) => ({
   derived,
 });
 
-const hasMember = {
-  $related: [{ space: 'members', by: 'channel_id', is_list: true, filter: { user_id: { eq: 1 } } }],
-};
-const inOwnChannel = { $related: [{ space: 'channels', by: 'channel_id', filter: hasMember }] };
+const hasMember = (user: number) => ({
+  $related: [{ space: 'members', by: 'channel_id', is_list: true, filter: { user_id: { eq: user } } }],
+});
+const inChannelOf = (user: number) => ({
+  $related: [{ space: 'channels', by: 'channel_id', filter: hasMember(user) }],
+});
 const lastTime = { take: 'max', field: 'at' };
 
 test.each([
@@ -156,7 +159,7 @@ test.each([
   },
   {
     name: 'a rule that depends on the join is tested once',
-    total: { ...lastTime, access: inOwnChannel },
+    total: { ...lastTime, access: inChannelOf(1) },
     plan: 'test related channels for each parent, seek messages by [channel_id = each, at, id]',
     totals: [6000, null, null],
     maxSteps: 18,
@@ -202,9 +205,21 @@ test('a maximum passes only the values that a rule of the field hides', async ()
 });
 
 test('an index counts under a rule that depends on the join', needs('Tarantool 3'), async () => {
-  const answer = await explain(readTotals([1, 3], defineTotal({ take: 'count', access: inOwnChannel })));
+  const answer = await explain(readTotals([1, 3], defineTotal({ take: 'count', access: inChannelOf(1) })));
   expect(answer.results).toEqual([[6000], [0]]);
   expect(answer.examined).toBeLessThan(20);
+});
+
+test('a relation that several rules of a request have is evaluated once for each value', async () => {
+  const read = readTotals([1], defineTotal({ ...lastTime, access: inChannelOf(1) }));
+  const withOneRule = await explain(read);
+  const withTwoRules = await explain({ ...read, access: hasMember(1) });
+  expect(withTwoRules).toMatchObject({ results: [[6000]], examined: withOneRule.examined });
+});
+
+test('relations of rules that differ in one value share no results', async () => {
+  const read = readTotals([1], defineTotal({ ...lastTime, access: inChannelOf(2) }));
+  expect(await explain({ ...read, access: hasMember(1) })).toMatchObject({ results: [[null]] });
 });
 
 test('a long read that sorts by a maximum does not scan the related space', async () => {
@@ -265,4 +280,20 @@ describe.each(['min', 'max'])('the %s from an index equals that of a scan', (tak
       expect(seek.results, JSON.stringify(filter)).toEqual(scan.results);
     }
   });
+});
+
+test('the stamp of a read that has yielded has the write that came meanwhile', async () => {
+  const readDuringWrite = `local answers = require('records.read.answers')
+    local build = answers.build
+    answers.build = function(...)
+      answers.build = build
+      box.space.members:insert({3, 9})
+      return build(...)
+    end
+    local stamp = records.pages({...}, {logs = {'members'}}).stamp
+    return stamp.last[1] - stamp.first[1]`;
+  await waitFor('the changes are recorded', () =>
+    lua(`return require('records.changes.recorder').position('members') ~= nil`),
+  );
+  expect(await lua(readDuringWrite, readTotals([1], defineTotal(lastTime)))).toBe(1);
 });

@@ -4,6 +4,7 @@
 -- A live query names spaces in `options.logs`. Its reply gets a stamp: the numbers of the last entries in the change logs of these
 -- spaces, before and after the read. The stamp tells the gateway which changes the result includes.
 local consistency = require('records.read.consistency')
+local fiber = require('fiber')
 local long_reads = require('records.storage.long_reads')
 local recorder = require('records.changes.recorder')
 local spaces = require('records.catalog.spaces')
@@ -52,13 +53,21 @@ local function list_log_ends(catalog, names)
     return numbers
 end
 
+-- Returns a number that each yield of this fiber changes. Returns NaN on Tarantool 2.6, which cannot tell.
+local function count_switches()
+    local current = fiber.self()
+    return current.csw and current:csw() or 0 / 0
+end
+
 local function read_and_stamp(read, request, options, hash)
     local catalog = validation.parse_or_raise(spaces.catalog, hash)
     local first = options.logs and list_log_ends(catalog, options.logs)
+    local switches = first and count_switches()
     local reply = read(request, options, catalog)
     reply.status = reply.status or 'ok'
     if first then
-        reply.stamp = {first = first, last = list_log_ends(catalog, options.logs)}
+        local has_yielded = count_switches() ~= switches
+        reply.stamp = {first = first, last = has_yielded and list_log_ends(catalog, options.logs) or first}
     end
     return reply
 end

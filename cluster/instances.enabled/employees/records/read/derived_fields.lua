@@ -13,21 +13,23 @@ local DEFINITION_KEYS = validation.set({
 ---@class DerivedScope
 ---@field catalog table
 ---@field stored_names table<string, string> As in the catalog.
----@field spaces table<table, table> Maps each served space that the request reads to its copy with the derived fields.
+---@field spaces table<table, table> Maps each served space that the request reads to its variant with the derived fields.
 ---@field filters table[] The compiled filters and rules inside the derived fields.
 ---@field meter Meter Set when the read begins.
 local Scope = {}
 Scope.__index = Scope
 
+-- Copying a served space would take a tenth of a small read.
+local function inherit(own, base)
+    return setmetatable(own, {__index = base})
+end
+
 --- Like Catalog:find().
 function Scope:find(name)
     local served = self.catalog:find(name)
     if served ~= nil and self.spaces[served] == nil then
-        local space = table.copy(served)
-        space.catalog = self
-        space.by_name = table.copy(served.by_name)
-        space.orders = {}
-        self.spaces[served] = space
+        local own = {catalog = self, by_name = inherit({}, served.by_name), orders = {}, rule_relations = {}}
+        self.spaces[served] = inherit(own, served)
     end
     return self.spaces[served]
 end

@@ -15,6 +15,7 @@
 -- keeps it for get_rule(). Neither the budget nor the advice of a read concerns it.
 local conditions = require('records.read.conditions')
 local relations = require('records.read.relations')
+local repeated_rules = require('records.read.repeated_rules')
 local residuals = require('records.read.residuals')
 local rule_walks = require('records.read.rule_walks')
 local tuple_fields = require('records.values.tuple_fields')
@@ -97,11 +98,11 @@ end
 local add, new
 
 local function add_clause(compiled, clause, branches, access)
-    clause.filters, clause.is_rule = {}, compiled.is_rule
+    clause.filters, clause.is_rule = clause.filters or {}, compiled.is_rule
     compiled.has_relations = compiled.has_relations or clause.kind == 'related'
     for i, branch in ipairs(branches) do
         local space = clause.space or compiled.space
-        local inner = compiled.is_rule and filter.compile_rule(space, branch)
+        local inner = clause.filters[i] or compiled.is_rule and filter.compile_rule(space, branch)
             or clause.kind == 'related' and filter.compile(space, branch, access) or new(space, branch)
         clause.filters[i], compiled.has_relations = inner, compiled.has_relations or inner.has_relations
         compiled.tests_strings = compiled.tests_strings or inner.tests_strings
@@ -188,8 +189,9 @@ function add(compiled, given)
         elseif key == '$search' then
             add_words(compiled, value)
         elseif key == '$related' then
+            local parse = compiled.is_rule and repeated_rules.parse_relation or relations.parse
             for _, relation in ipairs(value) do
-                add_clause(compiled, relations.parse(space, relation), {relation.filter or {}}, relation.access)
+                add_clause(compiled, parse(space, relation), {relation.filter or {}}, relation.access)
             end
         else
             validation.refuse('%s in a filter', tostring(key))

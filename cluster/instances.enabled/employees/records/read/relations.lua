@@ -229,7 +229,7 @@ function relations.has_match(relation, row, meter, examine)
     elseif relation.is_recursive then
         return walk(relation, value, meter, examine)
     end
-    local known, key = meter:cache(relation), relations.key_of(relation, value)
+    local known, key = meter:cache(relation.original or relation), relations.key_of(relation, value)
     if known[key] == nil then
         known[key] = relations.is_listed(relation, key, meter) or find_match(relation, value, meter, examine)
     end

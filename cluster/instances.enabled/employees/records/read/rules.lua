@@ -83,7 +83,7 @@ function rules.prepare(compiled_filter, meter)
         rules.prepare(relation.filters[1], meter)
         local values = relation.is_list and sources.find_related_values(relation, FEW_ROWS, meter)
         if values then
-            local cache = meter:cache(relation)
+            local cache = meter:cache(relation.original or relation)
             for _, value in ipairs(values) do
                 cache[relations.key_of(relation, value)] = true
             end

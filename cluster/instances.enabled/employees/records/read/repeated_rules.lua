@@ -1,0 +1,47 @@
+-- A request with derived fields has the rule of each space that it reads, and these rules mostly inherit the same relation, such as
+-- "a channel of which the caller is a member". Such a relation is compiled once, and evaluated once for each value.
+--
+-- Each occurrence is a clause of its own, because the test of a block depends on whether its clause is negated (read/block_filters.lua).
+local relations = require('records.read.relations')
+
+local repeated_rules = {}
+
+-- True if two parts of a request are the same. Integers of 64 bits never are.
+local function are_equal(a, b)
+    if type(a) ~= 'table' or type(b) ~= 'table' then
+        return rawequal(a, b)
+    end
+    for key, value in pairs(a) do
+        if not are_equal(value, b[key]) then
+            return false
+        end
+    end
+    for key in pairs(b) do
+        if rawequal(a[key], nil) then
+            return false
+        end
+    end
+    return true
+end
+
+--- Like relations.parse(), for a relation in a rule. If the request has had the same relation, the result is a copy of that `original`,
+--- with its compiled filter.
+---@param space table Has `rule_relations` if it is a space of one request (read/derived_fields.lua).
+function repeated_rules.parse_relation(space, given)
+    -- A walk in a tree keeps more than its results.
+    if space.rule_relations == nil or given.is_recursive then
+        return relations.parse(space, given)
+    end
+    for _, earlier in ipairs(space.rule_relations) do
+        if are_equal(earlier.given, given) then
+            local copy = table.copy(earlier.relation)
+            copy.original = earlier.relation
+            return copy
+        end
+    end
+    local relation = relations.parse(space, given)
+    table.insert(space.rule_relations, {given = given, relation = relation})
+    return relation
+end
+
+return repeated_rules
