@@ -9,11 +9,11 @@ import type { ChatPlan } from './arguments.js';
 import { Audience } from './audience.js';
 import { startGatewaySide } from './gateway.js';
 import { ChatModel } from './model.js';
-import { prepareZero, startZeroSide, zeroName } from './peer/zero.js';
 import { type SideCosts, renderCosts, renderGrowthRatios, renderPeerRatios, renderRate } from './report.js';
 import { runScenarios } from './scenarios.js';
 import type { Side } from './side.js';
 import { measureSteadyRate } from './steady-rate.js';
+import { prepareZero, startZeroSide, zeroName } from './zero.js';
 
 const growthFactor = 10;
 

@@ -3,28 +3,28 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { z } from 'zod';
-import { OperatorError } from '../../../../src/base/errors.js';
-import { packageRoot } from '../../../../src/base/package-root.js';
-import { startNode } from '../../../../src/local/node-process.js';
-import { findParentDeathWrapper } from '../../../../src/local/parent-death-signal.js';
-import { findFreePorts } from '../../../testkit/free-ports.js';
-import { Tokens } from '../../../testkit/tokens.js';
-import { waitFor } from '../../../testkit/wait-for.js';
-import type { ClusterOptions } from '../../harness/bench-cluster.js';
-import type { Output } from '../../harness/compare.js';
-import { installPeer } from '../../harness/peer-packages.js';
-import { runPsql, startPostgres } from '../../harness/postgres.js';
-import { ExactCpuTime } from '../../harness/process-usage.js';
-import { formatCsv } from '../../pages/peer/postgres.js';
-import { findPostgres } from '../../pages/peer/programs.js';
-import { type ChatModel, listSizes } from '../model.js';
-import { type ChatClient, CountedSockets, type Side } from '../side.js';
+import { OperatorError } from '../../../src/base/errors.js';
+import { packageRoot } from '../../../src/base/package-root.js';
+import { startNode } from '../../../src/local/node-process.js';
+import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
+import { findFreePorts } from '../../testkit/free-ports.js';
+import { Tokens } from '../../testkit/tokens.js';
+import { waitFor } from '../../testkit/wait-for.js';
+import type { ClusterOptions } from '../harness/bench-cluster.js';
+import type { Output } from '../harness/compare.js';
+import { installPeer } from '../harness/peer-packages.js';
+import { runPsql, startPostgres } from '../harness/postgres.js';
+import { ExactCpuTime } from '../harness/process-usage.js';
+import { formatCsv } from '../pages/peer/postgres.js';
+import { findPostgres } from '../pages/peer/programs.js';
+import { type ChatModel, listSizes } from './model.js';
+import { type ChatClient, CountedSockets, type Side } from './side.js';
 
 export const zeroName = 'Zero';
 
 export interface ZeroPrograms {
   readonly postgresFolder: string;
-  /** The files of project/, beside their packages. */
+  /** The files of peer/project, beside their packages. */
   readonly folder: string;
 }
 
