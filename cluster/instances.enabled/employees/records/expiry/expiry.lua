@@ -33,10 +33,10 @@ local STALL_PAUSE_SECONDS = 0.01
 
 ---@class SpaceProgress
 ---@field source string The term and the index for which the scans were made.
----@field live Scan
----@field full Scan
+---@field live ExpiryScan
+---@field full ExpiryScan
 ---@field full_begins_at number On the clock of fibers.
----@field last_full Scan? The last full scan that has reached its end.
+---@field last_full ExpiryScan? The last full scan that has reached its end.
 
 ---@type table<string, SpaceProgress> By the stored name of a space.
 local progress_by_space = {}

@@ -17,7 +17,7 @@ local scans = {}
 -- The change log gets a copy of each removed row, so large rows make smaller batches.
 local MAX_BATCH_BYTES = 2 ^ 18
 
----@class Scan
+---@class ExpiryScan
 ---@field from any The stored time after which the scan begins. Nil to begin with the earliest time.
 ---@field last_row table? The last row that the scan has examined.
 ---@field removed integer
@@ -27,13 +27,13 @@ local MAX_BATCH_BYTES = 2 ^ 18
 ---@field first_reason string? Why the first of these rows cannot be removed.
 ---@field wasted_seconds number The time that was spent on rows that have stayed.
 
----@param from any See Scan.
----@return Scan
+---@param from any See ExpiryScan.
+---@return ExpiryScan
 function scans.new(from)
     return {from = from, removed = 0, postponed = 0, refused = 0, refused_ids = {}, wasted_seconds = 0}
 end
 
----@param scan Scan
+---@param scan ExpiryScan
 local function iterate_remaining(scan, index)
     -- Null sorts first, so the rows that never expire are not visited.
     local start_key = {scan.from}
@@ -51,7 +51,7 @@ local function iterate_remaining(scan, index)
 end
 
 -- Returns the next due rows, and their size.
----@param scan Scan
+---@param scan ExpiryScan
 ---@param expiring ExpiringSpace
 local function read_batch(scan, expiring)
     local field = expiring.space.expires
@@ -86,7 +86,7 @@ local function select_own_rows(space, rows)
     return own_rows
 end
 
----@param scan Scan
+---@param scan ExpiryScan
 local function note_refusal(scan, space, row, reason)
     scan.refused = scan.refused + 1
     scan.first_reason = scan.first_reason or reason
@@ -120,7 +120,7 @@ local function split_batch(rows, suspects)
 end
 
 -- Removes as many of the rows as possible: a batch that fails is split, until the rows that fail are alone.
----@param scan Scan
+---@param scan ExpiryScan
 local function remove_rows(scan, space, rows, is_allowed)
     local result = removal.remove(space, rows, is_allowed)
     if result.status == 'removed' then
@@ -139,7 +139,7 @@ local function remove_rows(scan, space, rows, is_allowed)
 end
 
 --- Removes the next batch of rows. Returns false if the scan has found no further due row. Yields.
----@param scan Scan
+---@param scan ExpiryScan
 ---@param expiring ExpiringSpace
 ---@param is_allowed fun(): boolean False when rows may no longer be removed.
 ---@return boolean
