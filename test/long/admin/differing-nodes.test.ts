@@ -142,6 +142,22 @@ describe('Three nodes', () => {
     expect(findings[0]).toEqual(sameRows);
   });
 
+  test(
+    'keep no finalizer for each compared row, which would block all nodes at once',
+    needs('Tarantool 3'),
+    async () => {
+      const countFinalizers = `collectgarbage()
+      local before = misc.getmetrics().gc_steps_finalize
+      local rows = require('records.comparison.row_ranges').checksum({space = 'notes'}).count
+      collectgarbage()
+      return {rows = rows, finalizers = misc.getmetrics().gc_steps_finalize - before}`;
+      const reply = await cluster().evaluate(await cluster().waitForLeader(), countFinalizers);
+      const { rows, finalizers } = z.object({ rows: z.number(), finalizers: z.number() }).parse(reply);
+      expect(rows).toBe(1_000);
+      expect(finalizers).toBeLessThan(rows / 2);
+    },
+  );
+
   test('say what is compared only in part', async () => {
     expect((await check(cluster())).findings[0]).toContain('vinyl, which only --rows compares: visits');
     expect((await check(cluster(), ['--rows'])).findings[0]).toContain(

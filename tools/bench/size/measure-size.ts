@@ -23,8 +23,8 @@ import {
 } from './steps.js';
 
 const writesPerSecond = 200;
-/** The first requests of a gateway are slow, and must not count for a step. */
-const warmUpMs = 3_000;
+/** A gateway needs about this long under load until its code is optimized. Its slow requests until then must not count for a step. */
+const warmUpMs = 15_000;
 const maxShownDifferences = 10;
 
 /** `npm run bench -- --size`. Resolves to the report. Rejects with LoadError if a command or a write has failed, or a row differs. */

@@ -1,6 +1,7 @@
 -- Reads a range of the primary index of a stored space, and reduces its rows to checksums, for comparison.lua.
 local digests = require('records.values.digests')
 local garbage = require('records.storage.garbage')
+local indexes = require('records.catalog.indexes')
 local json = require('json')
 local key_cursors = require('records.storage.key_cursors')
 local key_def = require('key_def')
@@ -10,10 +11,11 @@ local time_hints = require('records.catalog.time_hints')
 
 local row_ranges = {}
 
--- A checksum of this much takes about 1 ms, in which the node serves nothing else.
-local CHECKSUM_LIMITS = {rows = 1000, bytes = 2 ^ 19}
+-- A checksum of this much takes about 1 ms, in which the node serves nothing else. It borrows its rows: the finalizers of a whole
+-- space would accumulate, and block all nodes at once for 10 to 20 ms (measured).
+local CHECKSUM_READ = {rows = 1000, bytes = 2 ^ 19, can_borrow = true}
 -- A list is asked for the range of a checksum, which can have grown since.
-local LIST_LIMITS = {rows = 2 * CHECKSUM_LIMITS.rows, bytes = 2 * CHECKSUM_LIMITS.bytes}
+local LIST_READ = {rows = 2 * CHECKSUM_READ.rows, bytes = 2 * CHECKSUM_READ.bytes, can_borrow = false}
 
 ---@class RowRange
 ---@field space string The stored name.
@@ -22,6 +24,7 @@ local LIST_LIMITS = {rows = 2 * CHECKSUM_LIMITS.rows, bytes = 2 * CHECKSUM_LIMIT
 
 ---@class RangeRows
 ---@field rows table[] Tuples.
+---@field is_borrowed boolean True if the rows are valid only until the fiber yields: see indexes.borrowing().
 ---@field key_fields BoundField[]
 ---@field is_cut boolean True if the range has further rows.
 ---@field write_count integer? In vinyl: the number of committed writes to the space before the read. Memtx is read without a yield.
@@ -51,9 +54,10 @@ end
 
 -- A space that this node lacks is empty.
 ---@param range RowRange
+---@param options {rows: integer, bytes: number, can_borrow: boolean}
 ---@return RangeRows
-local function read(range, limits)
-    local found = {rows = {}, key_fields = {}, is_cut = false}
+local function read(range, options)
+    local found = {rows = {}, is_borrowed = false, key_fields = {}, is_cut = false}
     local space = box.space[range.space]
     local primary = space and space.index[0]
     if primary == nil then
@@ -69,11 +73,13 @@ local function read(range, limits)
     found.key_fields = key_cursors.list_fields(primary)
     local start_key = range.after and key_cursors.decode(found.key_fields, range.after)
     local is_after_end = compile_end_test(primary, found.key_fields, range.last)
+    found.is_borrowed = options.can_borrow and indexes.CAN_BORROW and space.engine == 'memtx'
+    local index = {handle = primary, is_borrowing = found.is_borrowed}
     local bytes = 0
-    for _, row in primary:pairs(start_key, {iterator = start_key and 'GT' or 'ALL'}) do
+    for row in indexes.open(index, start_key or {}, {iterator = start_key and 'GT' or 'ALL'}) do
         if is_after_end(row) then
             break
-        elseif #found.rows == limits.rows or bytes >= limits.bytes then
+        elseif #found.rows == options.rows or bytes >= options.bytes then
             found.is_cut = true
             break
         end
@@ -90,13 +96,15 @@ end
 ---@param range RowRange
 ---@return {checksum: string, count: integer, last: string?}
 function row_ranges.checksum(range)
-    local found = read(range, CHECKSUM_LIMITS)
+    local found = read(range, CHECKSUM_READ)
     local count = #found.rows
     local result = {checksum = string.hex(digests.sha1(msgpack.encode(found.rows))), count = count}
     if found.is_cut then
         result.last = key_cursors.encode(found.key_fields, found.rows[count])
     end
-    garbage.collect_after(count)
+    if not found.is_borrowed then
+        garbage.collect_after(count)
+    end
     return result
 end
 
@@ -104,7 +112,7 @@ end
 ---@param range RowRange
 ---@return RangeRows
 function row_ranges.capture(range)
-    return read(range, LIST_LIMITS)
+    return read(range, LIST_READ)
 end
 
 ---@param field table A result of key_cursors.list_fields().
