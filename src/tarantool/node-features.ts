@@ -19,6 +19,8 @@ export const nodeFeatures = {
   failedKeys: '0.8.0',
   /** Counts and lists its rows, so that `check` can compare nodes. */
   comparison: '0.9.0',
+  /** Remembers the rows that a task with `each` must skip. */
+  laterRows: '0.9.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;

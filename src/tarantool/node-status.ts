@@ -58,8 +58,6 @@ export interface NodeStatus {
   readonly canRelay?: boolean | undefined;
   /** True if `records.pages` takes batches of all kinds of reads; absent from older nodes. */
   readonly canReadBatches?: boolean | undefined;
-  /** True if the node remembers the rows that a task with `each` must skip; absent from older nodes. */
-  readonly knowsLaterRows?: boolean | undefined;
   /** Sorted by path; absent if there are no problems, and from older nodes. The list of the leader is the most complete. */
   readonly declarationProblems?: readonly ReportedDeclarationProblem[] | undefined;
   /** Absent unless the cluster is sharded. */
@@ -322,7 +320,6 @@ const statusSchema = z
     handover_term: term.optional(),
     package_version: text.optional(),
     read_batches: z.boolean().optional(),
-    knows_later_rows: z.boolean().optional(),
     can_relay: z.boolean().optional(),
     declaration: declarationSchema.optional(),
     declaration_problems: problemsSchema.nullish(),
@@ -347,7 +344,6 @@ const statusSchema = z
       package_version,
       can_relay,
       read_batches,
-      knows_later_rows,
       declaration_problems,
       buckets,
       fiber_failures,
@@ -359,7 +355,6 @@ const statusSchema = z
       packageVersion: package_version,
       canRelay: can_relay,
       canReadBatches: read_batches,
-      knowsLaterRows: knows_later_rows,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,

@@ -116,7 +116,7 @@ function adviseOnMissingNodes(facts: ClusterFacts): string {
 }
 
 /** True if another node is the leader, and this node does not replicate from it. */
-function isCutOffFromLeader({ name, status }: ReachableNode, leader: string | null): boolean {
+export function isCutOffFromLeader({ name, status }: ReachableNode, leader: string | null): boolean {
   if (leader === null || name === leader) return false;
   const link = status.replication.find(({ peer }) => peer === leader);
   return !isReplicating(link?.upstream);

@@ -3,6 +3,7 @@ import { NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { ReplicaSetView } from '../../replicaset/view.js';
 import { findLeaderStatus } from '../../shards/observed-shards.js';
+import { hasFeature } from '../../tarantool/node-features.js';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Id } from '../model/ids.js';
 import type { NewTask, QueueLimits, TaskCompletion, TaskProgress } from '../query/tasks.js';
@@ -212,7 +213,7 @@ export interface QueueRequest<Name extends QueueOperation> {
 /** True if the leader is too old for `find_log_end`, and for the requests about later rows. It would report them as a failure. */
 export function lacksLaterRows(view: ReplicaSetView): boolean {
   const status = findLeaderStatus(view);
-  return status !== null && status.knowsLaterRows !== true;
+  return status !== null && !hasFeature(status, 'laterRows');
 }
 
 /** Sends a request to the leader. All requests are idempotent, so they are repeated like reads. Rejects like `ReplicaSet.read`. */

@@ -156,7 +156,6 @@ local function status(caller, tunnel_request)
         package_version = version,
         can_relay = true,
         read_batches = true,
-        knows_later_rows = true,
         declaration = declaration(caller),
         declaration_problems = declaration_problems(),
         buckets = shard.status(),

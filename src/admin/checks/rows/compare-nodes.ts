@@ -12,7 +12,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../../base/clock.js';
 import { NodeError } from '../../../tarantool/errors.js';
 import { hasFeature, nodeFeatures } from '../../../tarantool/node-features.js';
-import { isReplicating } from '../../../tarantool/node-status.js';
+import { isCutOffFromLeader } from '../cluster-checks.js';
 import {
   type ClusterFacts,
   connectToNodeOnce,
@@ -100,10 +100,7 @@ function findObstacle({ name, result }: NodeFacts, leader: string | null): strin
   if (result.kind === 'failure') return 'unreachable';
   if (!hasFeature(result.status, 'comparison')) return `older than version ${nodeFeatures.comparison}`;
   if (result.diagnosis instanceof NodeError) return 'records.diagnosis cannot be called';
-
-  const link = result.status.replication.find(({ peer }) => peer === leader);
-  const isFollower = leader !== null && name !== leader;
-  return isFollower && !isReplicating(link?.upstream) ? 'no replication from the leader' : null;
+  return isCutOffFromLeader({ name, ...result }, leader) ? 'no replication from the leader' : null;
 }
 
 /** A failed connection is returned too: its first call fails with the reason. */

@@ -111,4 +111,9 @@ function ownership.requests()
     return box.space[requests_name]
 end
 
+-- True for the stored name of a space that this project or vshard keeps for itself.
+function ownership.is_internal(name)
+    return IS_INTERNAL[name] or name:startswith('records.') or box.space[name] == ownership.requests()
+end
+
 return ownership

@@ -5,9 +5,6 @@ local spaces = require('records.catalog.spaces')
 
 local row_counts = {}
 
--- The internal spaces whose names do not begin with `records.`, besides that of the stored replies.
-local IS_INTERNAL = {_bucket = true, election_terms = true}
-
 ---@class CountedSpace
 ---@field name string The stored name.
 ---@field declared_name string?
@@ -19,8 +16,7 @@ local IS_INTERNAL = {_bucket = true, election_terms = true}
 ---@param name string The stored name.
 ---@return boolean
 function row_counts.is_readable(name)
-    local is_internal = name:startswith('records.') or IS_INTERNAL[name] or box.space[name] == ownership.requests()
-    return is_internal or spaces.declared()[name] ~= nil or ownership.is_claimed(name)
+    return ownership.is_internal(name) or spaces.declared()[name] ~= nil or ownership.is_claimed(name)
 end
 
 ---@return CountedSpace
