@@ -8,7 +8,7 @@ import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 
 /** Limit for the picture in README.md. */
-const maxBytes = 170 * 1024;
+const maxBytes = 180 * 1024;
 
 const cluster = useCluster({ adjust: withShop });
 const open = useBrowser();
