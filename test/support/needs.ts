@@ -25,8 +25,9 @@ export const isTarantoolAtLeast = (version: string): boolean =>
 /** True in the run before a release, which has time for more tests and for more generated cases. */
 export const isBeforeRelease = process.env['BEFORE_RELEASE'] === '1';
 
-/** How many cases a long test generates: all before a release, and half of them otherwise. */
-export const scaleCases = (count: number): number => (isBeforeRelease ? count : Math.ceil(count / 2));
+/** How many cases a long test generates: all before a release, and `gateCount` otherwise. */
+export const scaleCases = (count: number, gateCount = Math.ceil(count / 2)): number =>
+  isBeforeRelease ? count : gateCount;
 
 const probes: Record<Need, () => boolean> = {
   'Tarantool 2': () => !isTarantoolAtLeast('3'),

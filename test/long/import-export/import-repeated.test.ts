@@ -1,4 +1,4 @@
-// @module-tag before-release: the gate tests interrupted imports, and imports after a release.
+// @module-tag before-release: the gate tests interrupted imports.
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from 'vitest';

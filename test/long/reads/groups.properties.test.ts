@@ -24,7 +24,7 @@ import {
 /* Generated requests for groups, totals and offsets get the answers of an independent evaluation, in every kind of space. */
 
 const { engine } = await findTestTarantool();
-const rounds = process.env['FULL_SIZE'] === '1' ? 80 : scaleCases(16);
+const rounds = process.env['FULL_SIZE'] === '1' ? 80 : scaleCases(16, 4);
 // Each of two shards has more rows than one call examines.
 const sales = drawSales(new Random(seed), 4_400);
 const timeZones =

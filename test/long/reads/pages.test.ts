@@ -189,7 +189,7 @@ describe('records.pages, count and get return the same as the model, on the lead
       await expectSamePages(node, { ...request, descending: false, after: null });
       await expectSamePages(node, { ...request, descending: true, after: null });
     });
-    await fc.assert(property, { numRuns: scaleCases(300) });
+    await fc.assert(property, { numRuns: scaleCases(300, 75) });
   });
 
   test('pages after any row, existing or removed', async () => {
@@ -206,7 +206,7 @@ describe('records.pages, count and get return the same as the model, on the lead
         await expectSamePages(leader, request);
       },
     );
-    await fc.assert(property, { numRuns: scaleCases(300) });
+    await fc.assert(property, { numRuns: scaleCases(300, 75) });
   });
 
   test('counts with any filter', async () => {
@@ -214,7 +214,7 @@ describe('records.pages, count and get return the same as the model, on the lead
     const property = fc.asyncProperty(questions, async ({ node, filter }) => {
       expect(await countAll(queryNode(node), filter)).toBe(await countAll(askModel, filter));
     });
-    await fc.assert(property, { numRuns: scaleCases(300) });
+    await fc.assert(property, { numRuns: scaleCases(300, 75) });
   });
 
   test('several pages in one call', async () => {

@@ -99,7 +99,7 @@ class World {
 }
 
 // Each schema takes a while to build, and type-graphql keeps its classes.
-const declarations = [shippedSpaces, ...fc.sample(declarationsOfTwo(), { numRuns: scaleCases(7) })];
+const declarations = [shippedSpaces, ...fc.sample(declarationsOfTwo(), { numRuns: scaleCases(7, 2) })];
 
 function declarationsOfTwo(): fc.Arbitrary<readonly Space[]> {
   const permission = fc.constantFrom({}, { permission: 'secrets:read' }, { permission: 'plans:read' });

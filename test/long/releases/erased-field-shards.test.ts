@@ -1,4 +1,4 @@
-// @module-tag before-release: the gate tests each kind of release, and generated releases.
+// @module-tag before-release: the gate tests generated releases.
 import { expect, test } from 'vitest';
 import { groupByShard, withSharding } from '../../../tools/testkit/sharded-nodes.js';
 import { withSettings } from '../../support/cluster.js';

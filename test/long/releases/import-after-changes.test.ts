@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests imports and releases separately.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests generated releases, and rebuilds.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';

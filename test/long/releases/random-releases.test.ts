@@ -22,7 +22,7 @@ import {
   type Field,
 } from './declarations.js';
 
-const defaultRounds = scaleCases(10);
+const defaultRounds = scaleCases(10, 3);
 const rounds = Number(process.env['RELEASES'] ?? defaultRounds);
 
 /** What clients have written or seen. A value that was shown once stays, until its field is erased. */

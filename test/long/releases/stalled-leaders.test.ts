@@ -1,4 +1,4 @@
-// @module-tag before-release: the gate tests each kind of release, and generated releases.
+// @module-tag before-release: the gate tests generated releases.
 import { mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';

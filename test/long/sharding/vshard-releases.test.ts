@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests shards with one release of vshard.
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { releaseEnvironment } from '../../../tools/testkit/sharded-nodes.js';
 import { run } from '../../support/adopted.js';

@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests tasks, imports and undo separately.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';

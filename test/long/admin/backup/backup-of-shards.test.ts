@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests backups of one replica set.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { findBucketProblems, readManifest } from '../../../../src/admin/backup/manifest.js';

@@ -80,7 +80,7 @@ describe('generated programs', alsoOnTarantool2, () => {
   test('give the results of a model, with either isolation', async () => {
     let state = createState();
     let commitCount = 0;
-    const programCount = scaleCases(600);
+    const programCount = scaleCases(600, 150);
     for (let seed = 1; seed <= programCount; seed += 1) {
       const expected = await runOnModel(seed, state);
       expect(

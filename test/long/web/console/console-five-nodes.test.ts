@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate tests the layout of the console with three nodes.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
 import { leaderInDrawing } from '../../../support/browser/console-page.js';

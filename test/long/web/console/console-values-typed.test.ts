@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate has console-values.test.ts.
 import type { Page } from 'playwright-core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startGateway, type GatewayUnderTest } from '../../../contract/http/gateway-under-test.js';

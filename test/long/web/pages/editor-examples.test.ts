@@ -1,3 +1,4 @@
+// @module-tag before-release: the gate runs the examples of Playground and GraphiQL for the shipped spaces.
 import { onTestFinished, test } from 'vitest';
 import { useBrowser } from '../../../support/browser/browser.js';
 import { seeText } from '../../../support/browser/editor-scenario.js';
