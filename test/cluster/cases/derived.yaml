@@ -21,6 +21,7 @@ spaces:
     rows: [[1, Sales, 1], [2, legal, 2], [3, Labs, 3], [4, Empty, null]]
   staffers:
     read: { is_hidden: { eq: false } }
+    indexes: [[division_id, pay]]
     fields:
       - { name: id, type: unsigned }
       - { name: login, type: string, unique: true }
