@@ -1,4 +1,5 @@
-import { Kind, type FieldNode, type GraphQLResolveInfo, type ValueNode } from 'graphql';
+import { Kind, OperationTypeNode, type FieldNode, type GraphQLResolveInfo, type ValueNode } from 'graphql';
+import { getOperationKind } from '../../base/operation-kind.js';
 import { isResolverWrapped } from './own-resolvers.js';
 
 /*
@@ -29,8 +30,9 @@ export function cacheByArguments<Args, Result extends object>(
 ): (args: Args, info: GraphQLResolveInfo) => Result {
   const getCache = cacheBySelection((info) => {
     const hasVariables = info.fieldNodes.some(hasVariableArguments);
-    // A root field is resolved once per execution, so no later call would have the same variables.
-    const isUsedOnce = hasVariables && info.path.prev === undefined;
+    // A root field is resolved once per execution, so no later call would have the same variables. The runs of a live query share them.
+    const isLive = getOperationKind(info.operation) === OperationTypeNode.SUBSCRIPTION;
+    const isUsedOnce = hasVariables && info.path.prev === undefined && !isLive;
     if (isUsedOnce) return null;
     // A plugin that wraps the resolver can pass other arguments in each call.
     if (isResolverWrapped(info)) return null;

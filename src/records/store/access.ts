@@ -83,6 +83,8 @@ export class Access implements Viewpoint {
   readonly #bypassed: Bypass;
   readonly #filtersByRulePath = new Map<string, RowFilter>();
   readonly #updateCases = new Map<Space, readonly UpdateCase<RowFilter>[]>();
+  /** A nested list asks for its rule once for each parent. */
+  readonly #readFilters = new Map<Space, RowFilter>();
   readonly #masks = new Map<Space, FieldMask>();
   readonly #restrictions = new Map<Space, ReadRestriction>();
   /** Caches `#restrictFilter` for the filter of a nested list, which is the same object for all parent rows. */
@@ -142,7 +144,11 @@ export class Access implements Viewpoint {
 
   /** Returns the filter of the rows that the caller can see. */
   getReadFilter(space: Space): RowFilter {
-    return this.getRuleFilter(space, findRulePath(space, 'read'));
+    const known = this.#readFilters.get(space);
+    if (known !== undefined) return known;
+    const filter = this.getRuleFilter(space, findRulePath(space, 'read'));
+    this.#readFilters.set(space, filter);
+    return filter;
   }
 
   /** Returns the mask that hides fields of a space from the caller. */

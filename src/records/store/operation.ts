@@ -5,6 +5,7 @@ import { BytesExceededError } from '../model/errors.js';
 import type { LogEndStamp } from '../query/position.js';
 import type { ExaminedRowsTally, Read, ReadKind, ReadResults } from '../query/read.js';
 import type { WriteStep } from '../query/write.js';
+import type { TemplateCache } from './batches/templates.js';
 import { GroupBudget } from './group-budget.js';
 
 /** Counts the rows that nodes examine for some reads, and can stop those reads. */
@@ -51,6 +52,8 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
   readonly stepCount?: number;
   /** Receives the ends of the change logs from each reply to a read whose mode has `logs`. Set by live queries. */
   readonly onStamp?: (shard: string, stamp: LogEndStamp) => void;
+  /** Takes the place of the shared cache of requests. Set by live queries, which repeat theirs in each run. */
+  readonly templates?: TemplateCache;
   /** Called when a read has proved expensive, and continues as a long scan. Set by live queries. */
   readonly onScan?: () => void;
 }

@@ -53,7 +53,7 @@ export class BatchReader {
   #add(lookup: Lookup, step: ReadStep, operation: StoreOperation): void {
     if (step.isScan === true) operation.onScan?.();
     const { mode } = lookup.read;
-    const template = this.#templates.get(lookup.read, step);
+    const template = (operation.templates ?? this.#templates).get(lookup.read, step);
     const scheduler = this.#getScheduler(mode);
 
     const { arrivals } = scheduler;

@@ -6,7 +6,7 @@ import type { Reader } from '../reader.js';
 import { isTemporaryOutage, liveRetryDelayMs, type SpaceListener } from '../watches/followed-space.js';
 import type { Impact } from '../watches/router.js';
 import type { LiveScope } from './live-scope.js';
-import type { Lookup } from './lookup.js';
+import type { Lookup, LookupGroup } from './lookup.js';
 import { QueryWatches } from './query-watches.js';
 import { LiveRun, type WatchedReads } from './run.js';
 import { SnapshotCheck } from './snapshot-check.js';
@@ -189,18 +189,15 @@ export class LiveQuery<T> implements SpaceListener {
 
   /** The pacer limits the total weight of the runs that start together. */
   #estimateWeight(): number {
-    const sentLookups = this.#listLookups().filter(({ lookup }) => !this.#canReuse(lookup)).length;
+    let sentLookups = 0;
+    for (const { lookups } of this.#reads.values()) {
+      for (const lookup of lookups.values()) if (!this.#canReuse(lookup)) sentLookups += 1;
+    }
     return Math.max(1, sentLookups / weightUnit.lookups, this.#resultCharacters / weightUnit.characters);
   }
 
   #canReuse(lookup: Lookup): boolean {
     return !this.#mustReadAll && lookup.isReusable;
-  }
-
-  #listLookups(): readonly { readonly watched: WatchedRead; readonly lookup: Lookup }[] {
-    return [...this.#reads.values()].flatMap((watched) =>
-      Array.from(watched.lookups.values(), (lookup) => ({ watched, lookup })),
-    );
   }
 
   async #run(): Promise<void> {
@@ -244,18 +241,20 @@ export class LiveQuery<T> implements SpaceListener {
    * results of the others only once it is known that they still hold: they can have rows that the caller has lost.
    */
   async #offerResults(run: LiveRun, check: SnapshotCheck): Promise<void> {
-    const lookups = this.#listLookups();
-    const kept = lookups.filter(({ lookup }) => this.#canReuse(lookup));
-    const outdated = lookups.filter(({ lookup }) => !this.#canReuse(lookup));
+    const replies: Promise<unknown>[] = [];
+    const keptGroups = new Set<LookupGroup>();
+    for (const watched of this.#reads.values()) {
+      for (const lookup of watched.lookups.values()) {
+        if (this.#canReuse(lookup)) keptGroups.add(lookup.group);
+        else replies.push(run.resend(watched, lookup));
+      }
+    }
     this.#mustReadAll = false;
-    const replies = outdated.map(({ watched, lookup }) => run.resend(watched, lookup));
-    if (kept.length === 0) return;
+    if (keptGroups.size === 0) return;
 
     await Promise.all(replies);
-    const keptLookups = kept.map(({ lookup }) => lookup);
-    const areChangesKnown = await check.waitForEarlierChanges(keptLookups, this.#watches);
-    if (!areChangesKnown) return;
-    for (const { watched, lookup } of kept) if (lookup.isReusable) run.reuse(watched, lookup);
+    const areChangesKnown = await check.waitForEarlierChanges([...keptGroups], this.#watches);
+    if (areChangesKnown) run.reuseResults();
   }
 
   /** Publishes the result of a run, or schedules its repetition. Resolves to null if the query was closed meanwhile. */

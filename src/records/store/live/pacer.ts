@@ -23,7 +23,9 @@ interface PacerOptions {
 
 /** A round ends after this time even if some of its jobs still run. */
 const roundTimeoutMs = 50;
-/** The rest after a round, as a multiple of the round's duration. */
+/** A rest ends if no ordinary operation arrives for this long: a client that sends one after another is faster. */
+const quietMs = 10;
+/** The longest rest after a round, as a multiple of the round's duration. */
 const restFactor = 2;
 /** The rest is limited, because a very long round has spent its time waiting rather than working. */
 const maxRestMs = 2_000;
@@ -64,12 +66,21 @@ export class Pacer {
       while (this.#runningJobs.size >= maxRunningJobs) await Promise.race(this.#runningJobs);
       await setImmediate();
 
-      if (countOrdinaryOperations() > operationsBefore) {
-        const roundMs = clock.now() - startedAt;
-        await delay(Math.min(restFactor * roundMs, maxRestMs));
-      }
+      const roundMs = clock.now() - startedAt;
+      await this.#rest(Math.min(restFactor * roundMs, maxRestMs), operationsBefore);
     }
     this.#isDraining = false;
+  }
+
+  /** Waits for as long as further ordinary operations arrive, but at most `limitMs`. */
+  async #rest(limitMs: number, operationsBefore: number): Promise<void> {
+    const { clock, countOrdinaryOperations } = this.#options;
+    const endAt = clock.now() + limitMs;
+    let seenOperations = operationsBefore;
+    while (countOrdinaryOperations() > seenOperations && clock.now() < endAt) {
+      seenOperations = countOrdinaryOperations();
+      await delay(Math.min(quietMs, endAt - clock.now()));
+    }
   }
 
   /** Starts one job of each owner in turn until the round is full, and returns the promises of these jobs. */

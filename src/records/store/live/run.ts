@@ -50,14 +50,14 @@ interface ReadUse {
 /** A lookup counts as long if it needs more than this many replies per shard. */
 const maxShortReplies = 4;
 /** How many of the latest reads a further read is compared with, before its request is serialized to find its `ReadUse`. */
-const maxRecentReads = 8;
+const maxRecentUses = 8;
 /** The most that a query keeps for its next run: several times a large page. Further results are read again in each run. */
 const keptLimits = { rows: 5_000, bytes: 2 ** 20 };
 
 /**
  * Serves the reads of one execution of a live query. `LiveQuery` calls the methods in this order:
  *
- * 1. `resend` and `reuse` offer results for the lookups of the previous run.
+ * 1. `resend` and `reuseResults` offer results for the lookups of the previous run.
  * 2. `read` serves each read of the execution, with an offered result if there is one.
  * 3. `finish` returns the reads that the execution has used.
  */
@@ -77,13 +77,14 @@ export class LiveRun {
   readonly #usesByText = new Map<string, ReadUse>();
   readonly #usesByRead = new Map<WatchedRead, ReadUse>();
   /** The newest is first. */
-  readonly #recentReads: { readonly read: Read; readonly use: ReadUse }[] = [];
+  #recentUses: readonly ReadUse[];
 
   constructor(scope: RunScope, previousReads: WatchedReads) {
     this.#scope = scope;
     this.#mode = getStampedMode(scope.stampedNames);
     this.stamps = new LogStamps(scope.stampedNames);
-    for (const [text, watched] of previousReads) this.#addUse(text, watched);
+    const uses = Array.from(previousReads, ([text, watched]) => this.#addUse(text, watched));
+    this.#recentUses = uses.slice(0, maxRecentUses);
   }
 
   /** Sends a lookup of the previous run again. Resolves when it has settled. */
@@ -93,11 +94,15 @@ export class LiveRun {
     return Promise.resolve(result).catch(() => null);
   }
 
-  /** Offers the result that a lookup has kept from an earlier run. */
-  reuse(watched: WatchedRead, lookup: Lookup): void {
-    const { key, result } = lookup;
-    if (result !== undefined)
-      this.#getUse(watched).offers.set(toMapKey(key), { lookup, result, isSent: false });
+  /** Offers the results of the previous run that are neither outdated nor sent again. */
+  reuseResults(): void {
+    for (const { watched, offers } of this.#usesByText.values()) {
+      for (const [mapKey, lookup] of watched.lookups) {
+        const { result, isOutdated } = lookup;
+        if (result !== undefined && !isOutdated && !offers.has(mapKey))
+          offers.set(mapKey, { lookup, result, isSent: false });
+      }
+    }
   }
 
   /** Reads like `Reader.read`, but always from the leader, and records that the query depends on the read. */
@@ -139,14 +144,14 @@ export class LiveRun {
   }
 
   #findUse(requested: Read): ReadUse {
-    for (const { read, use } of this.#recentReads) if (areAlike(read, requested)) return use;
+    for (const use of this.#recentUses) if (areAlike(use.watched.lastRequested, requested)) return use;
 
     // A changed row is compared with the last row of a page.
     const read = requested.kind === 'page' ? withOrderFields(requested) : requested;
     const { text } = new ReadTemplate(read, { sendsRule: true });
     const use = this.#usesByText.get(text) ?? this.#addUse(text, this.#scope.createWatchedRead(read));
-    if (this.#recentReads.length === maxRecentReads) this.#recentReads.pop();
-    this.#recentReads.unshift({ read: requested, use });
+    use.watched.lastRequested = requested;
+    this.#recentUses = [use, ...this.#recentUses.slice(0, maxRecentUses - 1)];
     return use;
   }
 
@@ -209,6 +214,7 @@ export class LiveRun {
       observer,
       subject,
       groupBudget: this.#groupBudget,
+      templates: use.watched.templates,
     };
     return { group, operation };
   }

@@ -4,7 +4,7 @@ import { logTimeoutMs, type FollowedSpace } from '../watches/followed-space.js';
 import { maxHeldChanges, type Change, type Hold } from '../watches/journal.js';
 import type { Impact } from '../watches/router.js';
 import type { Watcher } from '../watches/watcher.js';
-import type { Lookup, LookupGroup } from './lookup.js';
+import type { LookupGroup } from './lookup.js';
 import type { LiveRun } from './run.js';
 import type { WatchedRead } from './watched-read.js';
 
@@ -60,12 +60,11 @@ export class SnapshotCheck {
    * lookups which it outdates. `followedSpaces` must be those of the run's stamps, in their order. Resolves to false in doubt.
    */
   async waitForEarlierChanges(
-    kept: readonly Lookup[],
+    keptGroups: readonly LookupGroup[],
     { followedSpaces, replay }: { followedSpaces: readonly FollowedSpace[]; replay: Promise<void> },
   ): Promise<boolean> {
     const { stamps } = this.#run;
-    const groups = new Set(kept.map(({ group }) => group));
-    const shards = new Set([...groups].flatMap((group) => group.stamps.shards));
+    const shards = new Set(keptGroups.flatMap((group) => group.stamps.shards));
     const silentShards = [...shards].filter((shard) => !stamps.hasShard(shard));
 
     return this.#waitInTime(async () => {

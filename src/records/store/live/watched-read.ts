@@ -9,6 +9,7 @@ import { listGroupingFields } from '../../query/grouping.js';
 import type { ReadMode } from '../../query/read-mode.js';
 import type { Read } from '../../query/read.js';
 import { findParent } from '../alike-reads.js';
+import { TemplateCache } from '../batches/templates.js';
 import { listDecidingFields } from '../changes/rewind.js';
 import { readJoinValue } from '../row-tests.js';
 import type { Impact, ImpactReceiver } from '../watches/router.js';
@@ -48,6 +49,9 @@ export class WatchedRead implements ImpactReceiver {
   readonly sample: Read;
   /** Null unless the reads are pages in a known order. */
   readonly bounds: PageBounds | null;
+  readonly templates = new TemplateCache();
+  /** The read that the execution has last asked for. The next run usually asks for an alike one. */
+  lastRequested: Read;
   /** The lookups that the last run has used. */
   lookups: Lookups = new Map();
   /** Cover the keys of `lookups`. Replaced by another array when they change. */
@@ -71,6 +75,7 @@ export class WatchedRead implements ImpactReceiver {
     const { space, rule = everyRow } = sample;
     const parent = findParent(sample);
     this.sample = sample;
+    this.lastRequested = sample;
     this.bounds = PageBounds.of(sample);
     this.#options = options;
     this.#keyFields = sample.kind === 'row' ? space.key : parent === null ? [] : [parent.field];

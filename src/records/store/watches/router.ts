@@ -73,6 +73,9 @@ class TestNode {
   }
 }
 
+/** Applying this many tests to a row is cheaper than looking them up. */
+const maxUnindexedTests = 3;
+
 /** The tests of the same rows. */
 class TestLevel {
   readonly #index = new WatchIndex<TestNode>();
@@ -108,6 +111,8 @@ class TestLevel {
 
   /** Returns the tests that some of the rows pass, each with these rows. */
   match(rows: readonly Row[], changedFields: Change['changedFields']): ReadonlyMap<TestNode, readonly Row[]> {
+    if (changedFields === null && this.#entries.size <= maxUnindexedTests) return this.#matchEach(rows);
+
     const rowsByNode = new Map<TestNode, Row[]>();
     for (const row of rows) {
       this.#index.forEachCandidate(row, changedFields, (node) => {
@@ -116,6 +121,15 @@ class TestLevel {
         matchingRows.push(row);
         rowsByNode.set(node, matchingRows);
       });
+    }
+    return rowsByNode;
+  }
+
+  #matchEach(rows: readonly Row[]): ReadonlyMap<TestNode, readonly Row[]> {
+    const rowsByNode = new Map<TestNode, Row[]>();
+    for (const { node } of this.#entries.values()) {
+      const matchingRows = rows.filter((row) => node.matches(row));
+      if (matchingRows.length > 0) rowsByNode.set(node, matchingRows);
     }
     return rowsByNode;
   }
