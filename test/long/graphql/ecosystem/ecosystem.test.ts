@@ -176,7 +176,9 @@ test('Relay keeps the rows of two types apart, refetches them, pages a relation,
 
 test('urql and Relay show no value of the previous user, and their live queries go on', async () => {
   const { url } = await serve(withTokens());
-  await writeFile(inProject('schema.graphql'), await (await fetch(`${url}/schema.graphql`)).text());
+  // A gateway with authentication does not show its schema.
+  const local = await serve();
+  await writeFile(inProject('schema.graphql'), await (await fetch(`${local.url}/schema.graphql`)).text());
   await saveRecipe('relay.config.json', 'schemaConfig');
   await saveRecipe('environment.js', 'getDataID');
   await saveRecipe('client.js', 'export const createUrqlClient');
