@@ -1,5 +1,4 @@
-import { Kind, OperationTypeNode, type FieldNode, type GraphQLResolveInfo, type ValueNode } from 'graphql';
-import { getOperationKind } from '../../base/operation-kind.js';
+import { Kind, type FieldNode, type GraphQLResolveInfo, type ValueNode } from 'graphql';
 import { isResolverWrapped } from './own-resolvers.js';
 
 /*
@@ -30,9 +29,8 @@ export function cacheByArguments<Args, Result extends object>(
 ): (args: Args, info: GraphQLResolveInfo) => Result {
   const getCache = cacheBySelection((info) => {
     const hasVariables = info.fieldNodes.some(hasVariableArguments);
-    // A root field is resolved once per execution, so no later call would have the same variables. The runs of a live query share them.
-    const isLive = getOperationKind(info.operation) === OperationTypeNode.SUBSCRIPTION;
-    const isUsedOnce = hasVariables && info.path.prev === undefined && !isLive;
+    // A root field is resolved once per execution, so no later call would have the same variables.
+    const isUsedOnce = hasVariables && info.path.prev === undefined;
     if (isUsedOnce) return null;
     // A plugin that wraps the resolver can pass other arguments in each call.
     if (isResolverWrapped(info)) return null;

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../base/group-by.js';
 import type { SwapRemoveMember } from '../../../tarantool/swap-remove-set.js';
 import type { Ticket } from './fair-queue.js';
 import type { ReadJob } from './job.js';
@@ -15,6 +16,8 @@ export interface ShortCall extends SwapRemoveMember {
 
 /** With fewer operations, a second call costs more time than the split saves. */
 const minOperationsToSplit = 10;
+/** The expected time of one call of live queries. A node stops after 5 ms (read/calls.lua), and the rest must be sent again. */
+const maxLiveCallMs = 4;
 
 /**
  * Divides a large call of nested queries between two calls, so that the gateway handles the first reply while the node
@@ -25,9 +28,9 @@ export function splitCall(call: ShortCall): readonly ShortCall[] {
   // A call has no more operations than jobs, so a small call is recognized without counting its operations.
   if (call.jobs.length < minOperationsToSplit) return [call];
 
-  // Only live queries ask for the ends of change logs. Their reads are mostly equal, and should see one state of the data.
+  // Only live queries ask for the ends of change logs.
   const isForLiveQueries = call.jobs[0].mode.logs !== undefined;
-  if (isForLiveQueries) return [call];
+  if (isForLiveQueries) return splitByCallers(call);
 
   const operations = [...new Set(call.jobs.map(({ operation }) => operation))];
   const lookupCount = call.jobs.reduce((count, { lookups }) => count + lookups.length, 0);
@@ -38,6 +41,26 @@ export function splitCall(call: ShortCall): readonly ShortCall[] {
   // `splice` removes the second half from `operations`, and rounds a fractional index down.
   const laterOperations = operations.splice(operations.length / 2);
   return [operations, laterOperations].flatMap((half) => selectOperations(call, new Set(half)) ?? []);
+}
+
+/**
+ * Divides a call of live queries if the node would stop before its end. Equal reads are cheap, and so stay together. So do the reads of
+ * one caller, which should see one state of the data.
+ */
+function splitByCallers(call: ShortCall): readonly ShortCall[] {
+  const parts: Set<object>[] = [];
+  let partMs = Infinity;
+  const ticketsByCaller = groupBy(call.tickets, ({ job }) => job.subject);
+  for (const [subject, jobs] of groupBy(call.jobs, (job) => job.subject)) {
+    const callerMs = ticketsByCaller.get(subject)?.reduce((sum, { load }) => sum + load, 0) ?? 0;
+    if (partMs + callerMs > maxLiveCallMs) {
+      parts.push(new Set());
+      partMs = 0;
+    }
+    partMs += callerMs;
+    for (const { operation } of jobs) parts.at(-1)?.add(operation);
+  }
+  return parts.length === 1 ? [call] : parts.flatMap((part) => selectOperations(call, part) ?? []);
 }
 
 /** Returns the part of a call that belongs to these operations, or null if they have no job in the call. */

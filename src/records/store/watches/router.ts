@@ -15,6 +15,7 @@ import {
   type RowTest,
 } from './patterns.js';
 import { listJoinValues, type ProbeResult, type ProbeTarget } from './probes.js';
+import { findCandidateRows } from './row-index.js';
 import { WatchIndex, type IndexedFilter } from './watch-index.js';
 import type { Watch } from './watch.js';
 
@@ -71,10 +72,12 @@ class TestNode {
     this.#matcher ??= createLenientMatcher(this.#tested.space, this.#tested.filter);
     return this.#matcher(row);
   }
-}
 
-/** Applying this many tests to a row is cheaper than looking them up. */
-const maxUnindexedTests = 3;
+  selectFrom(rows: readonly Row[]): readonly Row[] {
+    const { space, filter } = this.#tested;
+    return findCandidateRows(rows, space, filter).filter((row) => this.matches(row));
+  }
+}
 
 /** The tests of the same rows. */
 class TestLevel {
@@ -111,8 +114,6 @@ class TestLevel {
 
   /** Returns the tests that some of the rows pass, each with these rows. */
   match(rows: readonly Row[], changedFields: Change['changedFields']): ReadonlyMap<TestNode, readonly Row[]> {
-    if (changedFields === null && this.#entries.size <= maxUnindexedTests) return this.#matchEach(rows);
-
     const rowsByNode = new Map<TestNode, Row[]>();
     for (const row of rows) {
       this.#index.forEachCandidate(row, changedFields, (node) => {
@@ -125,10 +126,13 @@ class TestLevel {
     return rowsByNode;
   }
 
-  #matchEach(rows: readonly Row[]): ReadonlyMap<TestNode, readonly Row[]> {
-    const rowsByNode = new Map<TestNode, Row[]>();
+  /** Like `match`, for the rows of a probe. Goes through the tests or through the rows, whichever are fewer. */
+  matchLinked(rows: readonly Row[]): ReadonlyMap<TestNode, readonly Row[]> {
+    if (rows.length <= this.#entries.size) return this.match(rows, null);
+
+    const rowsByNode = new Map<TestNode, readonly Row[]>();
     for (const { node } of this.#entries.values()) {
-      const matchingRows = rows.filter((row) => node.matches(row));
+      const matchingRows = node.selectFrom(rows);
       if (matchingRows.length > 0) rowsByNode.set(node, matchingRows);
     }
     return rowsByNode;
@@ -225,7 +229,7 @@ function passLevel(
     return Promise.all(level.nodes.flatMap((node) => passNode(node, wideImpacts, prober)));
   }
 
-  const probings = [...level.match(linkedRows, null)].flatMap(([node, rows]) => {
+  const probings = [...level.matchLinked(linkedRows)].flatMap(([node, rows]) => {
     const { locator } = node;
     if (locator === null) return passNode(node, impacts, prober);
     const located = { locator, rows, isChangedRow: false };

@@ -97,7 +97,7 @@ function buildEqualityPrefixes(
 }
 
 /** Returns the values of `eq` or `in`, in each form in which a row can have them. Empty without these conditions. */
-function listEqualValues(field: SpaceField, conditions: FieldConditions): readonly unknown[] {
+export function listEqualValues(field: SpaceField, conditions: FieldConditions): readonly unknown[] {
   const values = [conditions['eq'] ?? conditions['in'] ?? []].flat();
   const { forms } = getFieldType(field);
   return forms === undefined ? values : values.flatMap(forms);
