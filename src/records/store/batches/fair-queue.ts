@@ -47,6 +47,12 @@ interface Caller<Job> {
   pace: { since: number; finished: number };
 }
 
+/**
+ * The subject of the reads that find the live queries which a change concerns. All runs wait for these reads, so they go before those
+ * of any caller, within the limit of one caller. The subject of a user has no control character.
+ */
+export const probeSubject = '\nprobes';
+
 export const maxWaitingPerCaller = 20_000;
 /** Beyond this number, idle callers are forgotten. */
 const maxCallers = 10_000;
@@ -111,6 +117,8 @@ export class FairQueue<Job extends FairJob> {
 
     this.#waitingCallers.sort((a, b) => a.servedMs - b.servedMs);
     this.#minServedMs = Math.max(this.#minServedMs, this.#waitingCallers[0]?.servedMs ?? 0);
+    const probes = this.#callers.get(probeSubject);
+    if (probes !== undefined && this.#hasRoom(probes)) this.#startJobsOf(probes, started);
     for (const caller of this.#waitingCallers) if (this.#hasRoom(caller)) this.#startJobsOf(caller, started);
     this.#dropEmptyQueues();
     return started;

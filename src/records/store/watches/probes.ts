@@ -7,6 +7,7 @@ import { getStampedMode } from '../../query/read-mode.js';
 import { createFirstRowsRead, type Read } from '../../query/read.js';
 import { maxListLength } from '../../values/filter-operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
+import { probeSubject } from '../batches/fair-queue.js';
 import { buildValuesFilter, splitIntoChunks } from '../joins/substitution.js';
 import type { StoreOperation } from '../operation.js';
 import type { Reader } from '../reader.js';
@@ -43,9 +44,6 @@ export interface ProbeScope {
 
 /** Reading more rows for one change would cost about as much as running the queries. */
 export const maxLinkedRows = 1_000;
-
-/** The reads of probes take turns with those of all callers, under this name. */
-const probeSubject = 'probes of changes';
 
 /** The reads for one link, which share a request because they have one operation. */
 interface LinkReads {
