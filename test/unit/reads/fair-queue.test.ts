@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import {
   FairQueue,
   maxWaitingPerCaller,
+  probeSubject,
   type FairJob,
   type Ticket,
 } from '../../../src/records/store/batches/fair-queue.js';
@@ -45,6 +46,12 @@ test('callers get equal time, not equal numbers of jobs', () => {
   add('light', 200);
   const served = serveRounds(110, { heavy: 10, light: 1 });
   expect(served.filter((subject) => subject === 'heavy')).toHaveLength(10);
+});
+
+test('probes go before callers that have had less time', () => {
+  add('light', 3);
+  add(probeSubject, 2);
+  expect(serveRounds(3, { [probeSubject]: 10, light: 1 })).toEqual([probeSubject, probeSubject, 'light']);
 });
 
 test('a new caller goes first, but has no credit for its idle time', () => {

@@ -23,8 +23,8 @@ interface PacerOptions {
 
 /** A round ends after this time even if some of its jobs still run. */
 const roundTimeoutMs = 50;
-/** A rest ends if no ordinary operation arrives for this long: a client that sends one after another is faster. */
-const quietMs = 10;
+/** More than an operation takes, so a client that sends one after another gets the longest rest. A single mutation delays little. */
+const restPerOperationMs = 10;
 /** The longest rest after a round, as a multiple of the round's duration. */
 const restFactor = 2;
 /** The rest is limited, because a very long round has spent its time waiting rather than working. */
@@ -72,14 +72,15 @@ export class Pacer {
     this.#isDraining = false;
   }
 
-  /** Waits for as long as further ordinary operations arrive, but at most `limitMs`. */
+  /** Waits for a time in proportion to the ordinary operations since the start of the round, but at most `limitMs`. */
   async #rest(limitMs: number, operationsBefore: number): Promise<void> {
     const { clock, countOrdinaryOperations } = this.#options;
-    const endAt = clock.now() + limitMs;
-    let seenOperations = operationsBefore;
-    while (countOrdinaryOperations() > seenOperations && clock.now() < endAt) {
-      seenOperations = countOrdinaryOperations();
-      await delay(Math.min(quietMs, endAt - clock.now()));
+    const startedAt = clock.now();
+    for (;;) {
+      const earnedMs = restPerOperationMs * (countOrdinaryOperations() - operationsBefore);
+      const leftMs = startedAt + Math.min(earnedMs, limitMs) - clock.now();
+      if (leftMs < 1) return;
+      await delay(leftMs);
     }
   }
 

@@ -256,13 +256,17 @@ function toKeptResult(read: Read, result: ReadResult): ReadResult | undefined {
 }
 
 function limitKeptResults(reads: WatchedReads): void {
+  // A query with a single lookup runs only when that is outdated.
+  const [firstRead] = reads.values();
+  const hasOneLookup = reads.size === 1 && firstRead?.lookups.size === 1;
   const total = { rows: 0, bytes: 0 };
   for (const { lookups } of reads.values()) {
     for (const lookup of lookups.values()) {
       if (lookup.result === undefined) continue;
       total.rows += countRows(lookup.result);
       total.bytes += lookup.bytes;
-      if (total.rows > keptLimits.rows || total.bytes > keptLimits.bytes) lookup.result = undefined;
+      const exceedsLimits = total.rows > keptLimits.rows || total.bytes > keptLimits.bytes;
+      if (hasOneLookup || exceedsLimits) lookup.result = undefined;
     }
   }
 }
