@@ -154,7 +154,9 @@ test('a subscriber under a rule without relations gets each of its rows once, be
 });
 
 test('a change that is linked to more than 1,000 rows runs the query, and is counted', async () => {
-  await write(`box.atomic(function() for i = 1, 1001 do s.memberships:insert({${crowd}, 'fan' .. i}) end end)`);
+  await write(
+    `box.atomic(function() for i = 1, 1001 do s.memberships:insert({${crowd}, 'fan' .. i}) end end)`,
+  );
   await open('user0', '{ messages { totalCount } }');
   const unchanged = 'live_query_runs_total{result="unchanged"}';
   const unchangedBefore = await readMetric(unchanged);
