@@ -71,6 +71,7 @@ export class ServedApi {
       unusedApi = this.#current;
       this.#current = newApi;
       unusedApi.pipeline.retire();
+      for (const observer of this.#options.observers ?? []) observer.apiReplaced?.();
     };
 
     const switching = switchToNewApi();

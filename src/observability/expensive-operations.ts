@@ -25,6 +25,7 @@ export interface LiveCost {
   maxMs: number;
   /** For each space, the number of runs that its changes have caused. */
   readonly runsBySpace: Record<string, number>;
+  readonly needlessRunsBySpace: Record<string, number>;
 }
 
 /** The totals of the GraphQL operations with one signature. Subscriptions and live queries have no count and no duration. */
@@ -82,12 +83,15 @@ export class ExpensiveOperations implements OperationObserver {
   liveRunEnded({ definition }: ObservedOperation, { outcome, cause, durationMs }: ObservedLiveRun): void {
     if (definition === null) return;
 
+    const isNeedless = outcome !== 'changed';
+    const runsBySpace = cause === null ? {} : { [cause]: 1 };
     addToLiveCost(this.#getOrAddCurrentCost(definition), {
       runs: 1,
-      needlessRuns: outcome === 'changed' ? 0 : 1,
+      needlessRuns: isNeedless ? 1 : 0,
       totalMs: durationMs,
       maxMs: durationMs,
-      runsBySpace: cause === null ? {} : { [cause]: 1 },
+      runsBySpace,
+      needlessRunsBySpace: isNeedless ? runsBySpace : {},
     });
   }
 
@@ -100,6 +104,11 @@ export class ExpensiveOperations implements OperationObserver {
     cost.count += 1;
     cost.totalMs += durationMs;
     cost.maxMs = Math.max(cost.maxMs, durationMs);
+  }
+
+  /** Forgets the largest reads, whose plans and missing indexes a new declaration can outdate. */
+  apiReplaced(): void {
+    for (const cost of this.#periods.flatMap(({ costs }) => [...costs.values()])) cost.largestRead = null;
   }
 
   /** Returns the totals of the recent periods, the most expensive operation first. */
@@ -174,15 +183,28 @@ function addToTotal(total: OperationCost, cost: OperationCost): void {
 }
 
 function addToLiveCost(cost: OperationCost, added: LiveCost): void {
-  // Without a prototype, because a space can be named `constructor`.
-  cost.live ??= { runs: 0, needlessRuns: 0, totalMs: 0, maxMs: 0, runsBySpace: Object.create(null) };
+  cost.live ??= {
+    runs: 0,
+    needlessRuns: 0,
+    totalMs: 0,
+    maxMs: 0,
+    runsBySpace: createCounts(),
+    needlessRunsBySpace: createCounts(),
+  };
   const { live } = cost;
   live.runs += added.runs;
   live.needlessRuns += added.needlessRuns;
   live.totalMs += added.totalMs;
   live.maxMs = Math.max(live.maxMs, added.maxMs);
-  for (const [space, runs] of Object.entries(added.runsBySpace))
-    live.runsBySpace[space] = (live.runsBySpace[space] ?? 0) + runs;
+  addCounts(live.runsBySpace, added.runsBySpace);
+  addCounts(live.needlessRunsBySpace, added.needlessRunsBySpace);
+}
+
+/** Without a prototype, because a space can be named `constructor`. */
+const createCounts = (): Record<string, number> => Object.create(null);
+
+function addCounts(counts: Record<string, number>, added: Readonly<Record<string, number>>): void {
+  for (const [name, count] of Object.entries(added)) counts[name] = (counts[name] ?? 0) + count;
 }
 
 function removeCheapest(costs: CostsBySignature): void {

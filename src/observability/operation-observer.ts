@@ -107,6 +107,8 @@ export interface OperationObserver {
   readonly watchedWidely?: (space: string, reason: WideWatchReason) => void;
   /** Called when the response is ready, the client has cancelled, or the subscription has ended. */
   readonly completed?: (operation: ObservedOperation, result: OperationResult) => void;
+  /** Called when the gateway begins to serve a new version of the project. */
+  readonly apiReplaced?: () => void;
   /** Called when a request or a WebSocket was rejected with this code before it became an operation. */
   readonly requestRejected?: (code: string) => void;
 }

@@ -141,6 +141,7 @@ test('the list needs cluster:manage, and has an open live query with the field o
     await waitFor('the first result', () => live.events.length > 0);
     const cost = await costOf('Mine', admin);
     expect(cost).toMatchObject({ count: 0, largestRead: { filter: ['code eq'], missingIndex: codeIndex } });
+    expect(cost).toMatchObject({ live: { runs: 1, needlessRuns: 0 } });
     expect(JSON.stringify(cost)).not.toContain('secret');
     await live.stop();
   } finally {

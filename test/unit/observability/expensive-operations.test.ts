@@ -2,12 +2,13 @@ import { getOperationAST, parse } from 'graphql';
 import { expect, test } from 'vitest';
 import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 import { ExpensiveOperations } from '../../../src/observability/expensive-operations.js';
+import type { ObservedRead } from '../../../src/observability/operation-observer.js';
 
 function observe() {
   let now = 0;
   const clock = { now: () => now, date: () => new Date(now) };
   const operations = new ExpensiveOperations(clock);
-  function run(text: string, durationMs: number): void {
+  function run(text: string, durationMs: number, read?: ObservedRead): void {
     const tracker = new OperationTracker({
       requestId: '',
       subject: '',
@@ -18,9 +19,15 @@ function observe() {
     tracker.definition = getOperationAST(parse(text)) ?? null;
     tracker.admit();
     now += durationMs;
+    if (read !== undefined) tracker.reportRead(read, durationMs);
     tracker.end();
   }
-  return { run, list: () => operations.list(), passMinutes: (minutes: number) => (now += minutes * 60_000) };
+  return {
+    run,
+    operations,
+    list: () => operations.list(),
+    passMinutes: (minutes: number) => (now += minutes * 60_000),
+  };
 }
 
 test('documents that differ in literals and aliases are one entry, for a quarter of an hour', () => {
@@ -47,4 +54,24 @@ test('many different operations displace only the cheapest', () => {
     { totalMs: 40 },
     { signature: expect.stringMatching(/^.{400}…$/) },
   ]);
+});
+
+test('after a release, an operation no longer shows the plan that it had without the new index', () => {
+  const { run, list, operations } = observe();
+  const readWithPlan = (plan: string, rowsExamined: number): ObservedRead => ({
+    rowsExamined,
+    describe: () => ({
+      space: 'rows',
+      read: 'page',
+      filter: [],
+      order: [],
+      rowsExamined,
+      plan,
+      missingIndex: null,
+    }),
+  });
+  run('{ rows }', 30, readWithPlan('scan', 9_000));
+  operations.apiReplaced();
+  run('{ rows }', 1, readWithPlan('seek', 16));
+  expect(list()).toMatchObject([{ count: 2, largestRead: { plan: 'seek' } }]);
 });

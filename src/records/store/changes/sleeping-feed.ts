@@ -83,9 +83,9 @@ export function followWithSleep<T>(subscription: FeedSubscription<T>): ClosableG
 
   async function next(): Promise<IteratorResult<T, undefined>> {
     try {
-      while (!isClosed) {
+      for (;;) {
         const { done, value } = await events.next();
-        if (done === true) break;
+        if (done === true || isClosed) return iteratorDone;
         if (!(value instanceof Bedtime)) return { done: false, value };
         await sleep(value.position);
       }
@@ -93,7 +93,6 @@ export function followWithSleep<T>(subscription: FeedSubscription<T>): ClosableG
       close();
       throw error;
     }
-    return iteratorDone;
   }
 
   return createGenerator(next, close);

@@ -140,7 +140,6 @@ export class SnapshotCheck {
 
   /** Resolves to false if the wait fails or takes too long. */
   #waitInTime(wait: () => Promise<boolean>): Promise<boolean> {
-    const createError = () => new Error('The change logs are late');
-    return runWithTimeout(wait, logTimeoutMs, createError).catch(() => false);
+    return runWithTimeout(wait, logTimeoutMs, () => new Error('The change logs are late')).catch(() => false);
   }
 }

@@ -67,6 +67,10 @@ export const hasConditions = (filter: RowFilter): boolean => Object.keys(filter)
 /** True if a link leads to at most one row on each level. */
 export const leadsToOneRow = ({ space, to }: Link): boolean => space.key.length === 1 && space.key[0] === to;
 
+/** In a space that another program has created, an index of strings can have an undeclared collation. */
+const canBeCollated = ({ type, collation, isExisting }: SpaceField): boolean =>
+  collation !== null || (type === 'string' && isExisting);
+
 /** A relation with its names resolved. */
 interface ResolvedRelation {
   /** The conditions that a related row must meet to count. */
@@ -84,9 +88,6 @@ export function resolveRelation(
 ): ResolvedRelation {
   const other = findSpace(related.space, spaces);
   const [near, far] = getJoinFields(space, related, other);
-  // In a space that another program has created, an index of strings can have an undeclared collation.
-  const canBeCollated = ({ type, collation, isExisting }: SpaceField) =>
-    collation !== null || (type === 'string' && isExisting);
   const isExact = near.type === far.type && !canBeCollated(near) && !canBeCollated(far);
   const isTree = related.is_recursive !== undefined;
   return {

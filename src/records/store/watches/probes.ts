@@ -45,10 +45,28 @@ export interface ProbeScope {
 /** Reading more rows for one change would cost about as much as running the queries. */
 export const maxLinkedRows = 1_000;
 
+class TooManyRowsError extends Error {}
+
+/** Stops reads that examine far more rows than they may return, as when the node must sort all rows with a value. */
+class ReadBudget {
+  error: Error | null = null;
+  #rowsLeft = 0;
+
+  addRead(): void {
+    this.#rowsLeft += 4 * maxLinkedRows;
+  }
+
+  addExamined(rows: number): void {
+    this.#rowsLeft -= rows;
+    if (this.#rowsLeft < 0) this.error ??= new TooManyRowsError();
+  }
+}
+
 /** The reads for one link, which share a request because they have one operation. */
 interface LinkReads {
   readonly operation: StoreOperation;
   readonly stamps: LogStamps;
+  readonly budget: ReadBudget;
 }
 
 /** The probes for the changes that have arrived together. Each target is read once for each value. */
@@ -69,7 +87,7 @@ export class Probes {
   /** Finds the rows that are linked to a row which has `value` at the start of the path. Never rejects. */
   find(target: ProbeTarget, value: StoredValue): Promise<ProbeResult> {
     const key = `${target.key} ${value}`;
-    const result = this.#results.get(key) ?? this.#followPath(target, value).catch(() => 'error' as const);
+    const result = this.#results.get(key) ?? this.#followPath(target, value).catch(toWideReason);
     this.#results.set(key, result);
     return result;
   }
@@ -120,9 +138,13 @@ export class Probes {
   ): Promise<ProbeResult> {
     const { reader, journal, findFollowedSpace } = this.#scope;
     const { space, to: field } = link;
-    const { operation, stamps } = this.#getReads(link);
+    const { operation, stamps, budget } = this.#getReads(link);
     const reads = splitIntoChunks(values, maxListLength).map((chunk) => buildLinkRead(link, chunk, fields));
-    const pages = await Promise.all(reads.map((read) => reader.read(read, operation)));
+    const send = (read: Read<'page'>) => {
+      budget.addRead();
+      return reader.read(read, operation);
+    };
+    const pages = await Promise.all(reads.map(send));
     const rows = pages.flatMap((page) => page.rows);
     if (rows.length > maxLinkedRows) return 'many_rows';
 
@@ -139,15 +161,21 @@ export class Probes {
     if (known !== undefined) return known;
 
     const stamps = new LogStamps([link.space.name]);
+    const budget = new ReadBudget();
     const operation: StoreOperation = {
+      meter: budget,
       deadlineAt: this.#deadlineAt,
       subject: probeSubject,
       onStamp: (shard, stamp) => stamps.add(shard, stamp),
     };
-    this.#readsByLink.set(link, { operation, stamps });
-    return { operation, stamps };
+    const reads = { operation, stamps, budget };
+    this.#readsByLink.set(link, reads);
+    return reads;
   }
 }
+
+const toWideReason = (error: unknown): WideWatchReason =>
+  error instanceof TooManyRowsError ? 'many_rows' : 'error';
 
 /** Returns the distinct values of a field by which rows can be joined. */
 export function listJoinValues(rows: readonly Row[], field: SpaceField): readonly StoredValue[] {
@@ -174,7 +202,7 @@ function buildLinkRead(
     parent,
     fields: chooseProjection(space, fields),
     omitsPosition: true,
-    // Without an index, the probe fails instead of scanning the space for each change.
-    isTentative: true,
+    // Another program's space can lack the index. Then the probe fails, instead of scanning the space for each change.
+    isTentative: space.isExisting && !field.isIndexed,
   };
 }

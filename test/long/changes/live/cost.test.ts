@@ -34,14 +34,19 @@ const spaces = {
     rows: [1, 2, 3].map((each) => [each, team, 'first']),
   },
   reactions: { read: { message: 'readable' }, fields: [id, reference('message_id', 'messages')] },
-  tags: {
-    fields: [{ ...text('id'), collation: 'unicode_ci' }],
-    derived: { use_count: { count: 'uses' } },
-    rows: [['Red']],
-  },
-  uses: { fields: [id, { ...text('tag_id'), references: 'tags' }] },
+  tags: { existing: true, fields: [text('id')], derived: { use_count: { count: 'uses' } } },
+  uses: { existing: true, fields: [id, { ...text('tag_id'), references: 'tags' }] },
   notes: { read: { owner: { claim: 'sub' } }, fields: [id, text('owner')] },
 };
+
+const createExistingSpaces = `
+  local function create(name, format) return box.schema.space.create(name, {is_sync = true, format = format}) end
+  local tags = create('tags', {{'id', 'string'}})
+  tags:create_index('id', {parts = {{1, 'string', collation = 'unicode_ci'}}})
+  tags:insert({'Red'})
+  local uses = create('uses', {{'id', 'unsigned'}, {'tag_id', 'string'}})
+  uses:create_index('id')
+  uses:create_index('tag_id', {unique = false, parts = {{2, 'string', collation = 'unicode_ci'}}})`;
 
 /** Records the space and the number of keys of each read in a batch, and each request for the end of a change log. */
 const recordReads = `
@@ -67,6 +72,7 @@ const write = (chunk: string) => onLeader(cluster(), `local s = box.space ${chun
 const takeReads = () => onLeader(cluster(), `local reads = seen_reads; seen_reads = {}; return reads`);
 
 beforeAll(async () => {
+  await onLeader(cluster(), createExistingSpaces);
   await waitForSchema(cluster());
   await onLeader(cluster(), recordReads);
   const address = `127.0.0.1:${(await findFreePorts(1))[0]}`;
@@ -136,6 +142,8 @@ test('a message of other users costs one read, whatever the number of queries an
   expect(events).toEqual(users.map(() => ({ data: { messageChanged: { id: '10' } } })));
 });
 
+const isOwn = (noteId: number) => noteId % 7 === 1 || noteId % 10 === 0;
+
 test('a subscriber under a rule without relations gets each of its rows once, between those of others', async () => {
   const client = new LiveClient(await gateway.as({ sub: 'ann' }));
   const list = await client.ask('{ notes { changesCursor } }');
@@ -146,23 +154,27 @@ test('a subscriber under a rule without relations gets each of its rows once, be
   );
 
   const ids = Array.from({ length: 120 }, (_, index) => index + 1);
-  const isOwn = (noteId: number) => noteId % 7 === 1 || noteId % 10 === 0;
   for (const noteId of ids) await write(`s.notes:insert({${noteId}, '${isOwn(noteId) ? 'ann' : 'bob'}'})`);
   const expected = ids.filter(isOwn).map((noteId) => ({ noteChanged: { id: String(noteId) } }));
   await waitFor('the last note arrives', () => events.length >= expected.length);
   expect(events).toEqual(expected);
 });
 
-test('a change that is linked to more than 1,000 rows runs the query, and is counted', async () => {
+test('a change runs other queries only if it is linked to more than 1,000 rows, and that is counted', async () => {
   await write(
-    `box.atomic(function() for i = 1, 1001 do s.memberships:insert({${crowd}, 'fan' .. i}) end end)`,
+    `box.atomic(function() for i = 1, 1000 do s.memberships:insert({${crowd}, 'fan' .. i}) end end)`,
   );
+  const results = await open('fan1', '{ messages { totalCount } }');
   await open('user0', '{ messages { totalCount } }');
+  await write(`s.messages:insert({20, ${crowd}, 'to 1,000'})`);
+  await waitFor('a fan has the message', () => results.length === 2);
+  expect(await readMetric('live_query_wide_watches_total')).toBe(0);
+
   const unchanged = 'live_query_runs_total{result="unchanged"}';
   const unchangedBefore = await readMetric(unchanged);
-  await write(`s.messages:insert({20, ${crowd}, 'hidden'})`);
+  await write(`s.memberships:insert({${crowd}, 'fan1001'}) s.messages:insert({21, ${crowd}, 'to more'})`);
   await expect.poll(() => readMetric(unchanged), { timeout: 30_000 }).toBe(unchangedBefore + 1);
-  expect(await readMetric('live_query_wide_watches_total{space="messages",reason="many_rows"}')).toBe(1);
+  expect(await readMetric('live_query_wide_watches_total{space="messages",reason="many_rows"}')).toBe(2);
 });
 
 test('a reference in another spelling of a collated key is noticed, and its query is listed with the space', async () => {
@@ -178,7 +190,12 @@ test('a reference in another spelling of a collated key is noticed, and its quer
   expect(operations).toContainEqual(
     expect.objectContaining({
       signature: expect.stringContaining('useCount'),
-      live: expect.objectContaining({ runs: 2, needlessRuns: 0, runsBySpace: { uses: 1 } }),
+      live: expect.objectContaining({
+        runs: 2,
+        needlessRuns: 0,
+        runsBySpace: { uses: 1 },
+        needlessRunsBySpace: {},
+      }),
     }),
   );
 });

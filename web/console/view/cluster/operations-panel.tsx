@@ -94,12 +94,16 @@ function OperationRow(cost: OperationCost) {
 }
 
 /** Tells how many runs of a live query were needless, and which spaces have caused the most runs. */
-function LiveRuns({ needlessRuns, runsBySpace }: NonNullable<OperationCost['live']>) {
+function LiveRuns({ needlessRuns, runsBySpace, needlessRunsBySpace }: NonNullable<OperationCost['live']>) {
+  const needlessBySpace = new Map(Object.entries(needlessRunsBySpace));
   const causes = Object.entries(runsBySpace).toSorted(([, a], [, b]) => b - a);
-  const causeTexts = causes.map(([space, runs]) => `${space} (${formatCount(runs)})`);
+  const causeTexts = causes.map(
+    ([space, runs]) =>
+      `${space} (${formatCount(runs)}, needless: ${formatCount(needlessBySpace.get(space) ?? 0)})`,
+  );
   return (
     <p class="muted">
-      Live query; runs that sent nothing: {formatCount(needlessRuns)}
+      Live query; needless runs, which sent nothing: {formatCount(needlessRuns)}
       {causes.length > 0 && `; run by changes of: ${causeTexts.join(', ')}`}
     </p>
   );
