@@ -105,6 +105,12 @@ export class Alarm implements SpaceListener, ImpactReceiver {
     this.#ring();
   }
 
+  /** The subscriber's own reads decide whether it can go on, and notice a release. */
+  noteInterruption(): void {
+    this.noteProgress();
+    this.#ring();
+  }
+
   noteProgress(): void {
     const sleep = this.#sleep;
     if (sleep === null) return;

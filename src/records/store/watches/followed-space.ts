@@ -28,6 +28,8 @@ export interface SpaceListener {
   invalidate(space: Space): void;
   /** Called for an entry that records that rows have moved between shards. */
   noteLink?(): void;
+  /** Called each time the reading of a log has failed. No changes arrive from that log until a retry succeeds, which may be never. */
+  noteInterruption?(): void;
   /** Called now and then while the log grows. */
   noteProgress?(): void;
   /** Called when the space cannot be followed. */
@@ -198,6 +200,7 @@ export class FollowedSpace {
         if (signal.aborted) break;
         // An expired cursor fails no listener: the retry starts at the end of the log, and invalidates all of them.
         if (!(error instanceof CursorExpiredError)) this.#failListeners(error);
+        for (const listener of this.listeners) listener.noteInterruption?.();
         await delay(liveRetryDelayMs);
       }
     }
