@@ -130,11 +130,21 @@ export class WatchedRead implements ImpactReceiver {
     const isSelected = changedFields?.some((field) => this.#isSelected(field)) ?? true;
     if (!isVisible && !isSelected) return { lookups: [], isVisible };
 
-    const bounds = locator.hasOwnRows ? this.bounds : null;
-    const lookups = rows.flatMap((row) =>
-      this.#findLookups(row, locator.keyField).filter(({ endKey }) => bounds?.excludes(row, endKey) !== true),
-    );
+    const lookups = rows.flatMap((row) => {
+      const candidates = this.#findLookups(row, locator.keyField);
+      return locator.hasOwnRows ? candidates.filter((lookup) => this.#canContain(lookup, row)) : candidates;
+    });
     return { lookups, isVisible };
+  }
+
+  /** False if a row sorts outside the page of a lookup, or if their composite keys differ after the first part. */
+  #canContain({ key, endKey }: Lookup, row: Row): boolean {
+    if (!Array.isArray(key)) return this.bounds?.excludes(row, endKey) !== true;
+    return this.#keyFields.every((field, index) => {
+      const ofRow = toValueCode(field, readJoinValue(row, field));
+      const ofLookup = toValueCode(field, key[index]);
+      return ofRow === null || ofLookup === null || ofRow === ofLookup;
+    });
   }
 
   #isUsed(fieldIndex: number): boolean {
