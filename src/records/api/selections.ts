@@ -103,7 +103,7 @@ export interface ConnectionSelection {
   readonly needsRows: boolean;
   /** True if the connection must know whether another page follows. */
   readonly needsPageInfo: boolean;
-  /** True if `changesCursor` is selected, which needs the position at which the change log ends. */
+  /** True if a field is selected that tells where the page was read. A live query then does not keep the page for its next run. */
   readonly needsPosition: boolean;
   /** True if the connection makes cursors, which need the fields of the order. */
   readonly needsCursors: boolean;
@@ -123,6 +123,9 @@ export const wholeConnection: ConnectionSelection = {
 /** The fields of a connection that can be resolved without reading a page of rows. */
 const fieldsWithoutPage = new Set(['totalCount', 'groups']);
 
+/** The fields of a connection that can change while its rows stay: the end of the change log, and the node. */
+const positionFields = new Set(['changesCursor', 'answeredBy']);
+
 /** Finds out what is selected of the connection that is being resolved. */
 export function parseConnectionSelection(space: Space, info: GraphQLResolveInfo): ConnectionSelection {
   const { fragments } = info;
@@ -135,7 +138,7 @@ export function parseConnectionSelection(space: Space, info: GraphQLResolveInfo)
   if (isSeenByPlugin) return { ...wholeConnection, needsRows };
 
   const needsPageInfo = pickByName(connectionFields, 'pageInfo').length > 0;
-  const needsPosition = pickByName(connectionFields, 'changesCursor').length > 0;
+  const needsPosition = connectionFields.some(({ field }) => positionFields.has(field.name));
   const rowParents = [...pickByName(connectionFields, 'nodes'), ...pickByName(edgeFields, 'node')];
   const usedFields = listUsedFields(rowParents, fragments);
   const projection = usedFields === null ? undefined : chooseProjection(space, usedFields);
