@@ -187,7 +187,7 @@ export class Router {
     };
   }
 
-  /** Resolves when all receivers have been called. Never rejects. */
+  /** Resolves when all receivers have been called. */
   async route(changes: readonly Change[], prober: Prober): Promise<void> {
     const impactsByNode = new Map<TestNode, Impact[]>();
     for (const change of changes) {

@@ -101,7 +101,9 @@ export class Watcher {
     }
 
     const hold = this.journal.hold(offset);
-    await router.route(changes, this.#createProbes(hold));
+    await router
+      .route(changes, this.#createProbes(hold))
+      .catch((error: unknown) => this.#failListeners(changes, error));
     this.journal.release(hold);
   }
 
@@ -144,9 +146,18 @@ export class Watcher {
     let unroutedChanges = 0;
     for (const { changes } of this.#unrouted) unroutedChanges += changes.length;
     const prober = unroutedChanges > maxUnroutedChanges ? overloadedProber : this.#createProbes(batch.hold);
-    await this.#router.route(batch.changes, prober);
+    await this.#router
+      .route(batch.changes, prober)
+      .catch((error: unknown) => this.#failListeners(batch.changes, error));
     this.#unrouted.delete(batch);
     this.journal.release(batch.hold);
+  }
+
+  /** After a defect, it is unknown whom the changes concern. A listener that went on would keep an old result unnoticed. */
+  #failListeners(changes: readonly Change[], error: unknown): void {
+    for (const space of new Set(changes.map((change) => change.space))) {
+      for (const listener of this.#followedSpaces.get(space)?.listeners ?? []) listener.fail(error);
+    }
   }
 
   #createProbes({ offset }: Hold): Probes {
