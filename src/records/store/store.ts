@@ -451,8 +451,9 @@ export class Store {
     });
     // Evaluates the filter and the rules on a changed row before it becomes an event.
     const prepare = view.createPreparer(scope);
-    const onPosition = (position: ChangeLogPosition | ChangeLogPositions) =>
-      progress?.notePosition(() => encodeChangesCursor(space, position));
+    const onProgress = (getPosition: () => ChangeLogPosition | ChangeLogPositions) =>
+      progress?.notePosition(() => encodeChangesCursor(space, getPosition()));
+    const onPosition = (position: ChangeLogPosition | ChangeLogPositions) => onProgress(() => position);
     const toEvent = (entry: ChangeLogEntry, positions?: ChangeLogPositions) => {
       const event = toRowChange(entry, view, positions);
       if (event === null) onPosition(positions ?? entry);
@@ -475,7 +476,7 @@ export class Store {
       const { rules } = view;
       return followWithRelatedRules(
         feed,
-        { space, filter, rules, dependencies, after, prepare, applyRules, toEvent, onPosition, createAlarm },
+        { space, filter, rules, dependencies, after, prepare, applyRules, toEvent, onProgress, createAlarm },
         scope,
       );
     }
@@ -486,7 +487,7 @@ export class Store {
         ? shardedFeed.subscribe(space, position, convert, hooks)
         : feed.subscribe(space, position && requireSinglePosition(position), convert, hooks);
     if (!hasConditions(seenRows)) return subscribe(after, toEvent);
-    return followWithSleep({ subscribe, after, toEvent, onPosition, createAlarm });
+    return followWithSleep({ subscribe, after, toEvent, onProgress, createAlarm });
   }
 
   /** Reads past changes. The rules are evaluated on each version of a row. Rejects like `readHistory`. */

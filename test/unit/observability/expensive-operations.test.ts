@@ -56,20 +56,21 @@ test('many different operations displace only the cheapest', () => {
   ]);
 });
 
+const readWithPlan = (plan: string, rowsExamined: number): ObservedRead => ({
+  rowsExamined,
+  describe: () => ({
+    space: 'rows',
+    read: 'page',
+    filter: [],
+    order: [],
+    rowsExamined,
+    plan,
+    missingIndex: null,
+  }),
+});
+
 test('after a release, an operation no longer shows the plan that it had without the new index', () => {
   const { run, list, operations } = observe();
-  const readWithPlan = (plan: string, rowsExamined: number): ObservedRead => ({
-    rowsExamined,
-    describe: () => ({
-      space: 'rows',
-      read: 'page',
-      filter: [],
-      order: [],
-      rowsExamined,
-      plan,
-      missingIndex: null,
-    }),
-  });
   run('{ rows }', 30, readWithPlan('scan', 9_000));
   operations.apiReplaced();
   run('{ rows }', 1, readWithPlan('seek', 16));

@@ -34,8 +34,8 @@ interface DependentSubscription<T> extends SubscribedRows {
   readonly prepare: PrepareRow;
   /** Converts an entry to its event. Returns null to skip the entry. */
   readonly toEvent: (entry: ChangeLogEntry, positions: ChangeLogPositions) => T | null;
-  /** Gets the positions at the start and after each batch: related changes move them without an event. */
-  readonly onPosition: (positions: ChangeLogPositions) => void;
+  /** Called at the start, after each batch and during a sleep: skipped and related changes move the positions without an event. */
+  readonly onProgress: (getPositions: () => ChangeLogPositions) => void;
   readonly createAlarm: () => Alarm;
 }
 
@@ -135,7 +135,7 @@ class DependentSubscriber<T> {
       // True if the last batch has reached the end of the subscribed log.
       let isAtEnd = false;
       while (!this.#isClosed) {
-        this.#subscription.onPosition(this.#cursor);
+        this.#reportProgress();
         if (isAtEnd && this.#canSleep) await this.#sleep();
         else if (!this.#hasWork) await this.#waitForArrival();
 
@@ -188,19 +188,30 @@ class DependentSubscriber<T> {
   /** Stops reading the logs until the alarm rings, and then opens them behind the changes that do not concern the subscriber. */
   async #sleep(): Promise<void> {
     for (const log of this.#allLogs) log.pause();
-    await this.#alarm.sleep((space, routedPositions) => {
-      const [routedPosition] = routedPositions.values();
-      // A space whose rule refers to the space itself has two positions.
-      const cursorKeys = space === this.#subscription.space ? [ownLogName, space.name] : [space.name];
-      for (const key of cursorKeys) {
-        const position = this.#cursor.get(key);
-        if (position !== undefined) this.#cursor.set(key, chooseLater(position, routedPosition));
-      }
-      this.#subscription.onPosition(this.#cursor);
+    await this.#alarm.sleep({
+      skipTo: (space, positions) => this.#skipTo(space, positions),
+      onProgress: () => this.#reportProgress(),
     });
 
     for (const log of this.#relatedLogs) await this.#openLog(log, log.space.name);
     await this.#openLog(this.#subscribedLog, ownLogName);
+  }
+
+  #skipTo(space: Space, routedPositions: ChangeLogPositions): void {
+    const [routedPosition] = routedPositions.values();
+    // A space whose rule refers to the space itself has two positions.
+    const cursorKeys = space === this.#subscription.space ? [ownLogName, space.name] : [space.name];
+    for (const key of cursorKeys) {
+      const position = this.#cursor.get(key);
+      if (position !== undefined) this.#cursor.set(key, chooseLater(position, routedPosition));
+    }
+  }
+
+  #reportProgress(): void {
+    this.#subscription.onProgress(() => {
+      this.#alarm.skipChanges();
+      return this.#cursor;
+    });
   }
 
   #waitForArrival(): Promise<void> {

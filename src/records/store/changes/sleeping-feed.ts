@@ -5,7 +5,7 @@ import {
   type ChangeLogPosition,
   type ChangeLogPositions,
 } from '../../query/position.js';
-import { chooseLater, type Alarm } from '../watches/alarm.js';
+import { chooseLater, type Alarm, type Sleeper } from '../watches/alarm.js';
 
 /** A position in the only log of a space, or one for each shard. */
 type Position = ChangeLogPosition | ChangeLogPositions;
@@ -18,8 +18,8 @@ export interface FeedSubscription<T> {
   readonly subscribe: <Event>(after: Position | null, toEvent: ToEvent<Event>) => ClosableGenerator<Event>;
   readonly after: Position | null;
   readonly toEvent: ToEvent<T>;
-  /** Gets the position after changes that were skipped in the sleep. */
-  readonly onPosition: (position: Position) => void;
+  /** Called when a sleeping subscriber has changes to skip. The function returns the position after them. */
+  readonly onProgress: (getPosition: () => Position) => void;
   readonly createAlarm: () => Alarm;
 }
 
@@ -37,7 +37,7 @@ class Bedtime {
  * subscriber sleeps until its alarm rings (watches/alarm.ts). Throws like `subscribe`.
  */
 export function followWithSleep<T>(subscription: FeedSubscription<T>): ClosableGenerator<T> {
-  const { subscribe, toEvent, onPosition } = subscription;
+  const { subscribe, toEvent, onProgress } = subscription;
   /** The entries that had arrived when the alarm was set. It does not ring for them. */
   let unwatchedPositions: ChangeLogPositions = new Map();
   let isClosed = false;
@@ -59,15 +59,22 @@ export function followWithSleep<T>(subscription: FeedSubscription<T>): ClosableG
 
   async function sleep(start: Position): Promise<void> {
     let position = start;
+    const getPosition = (): Position => {
+      alarm.skipChanges();
+      return position;
+    };
+    const sleeper: Sleeper = {
+      skipTo(_space, routedPositions) {
+        position = skipTo(position, routedPositions);
+      },
+      onProgress: () => onProgress(getPosition),
+    };
+
     void events.return(undefined);
+    sleeper.onProgress();
     try {
       // The alarm can have rung since the entry was skipped.
-      if (alarm.isSet) {
-        await alarm.sleep((_space, routedPositions) => {
-          position = skipTo(position, routedPositions);
-          onPosition(position);
-        });
-      }
+      if (alarm.isSet) await alarm.sleep(sleeper);
     } catch (error) {
       // Adds the position at which the subscription resumes with the new declaration of the spaces.
       throw error instanceof DeclarationReplacedError ? new DeclarationReplacedError(position) : error;

@@ -21,11 +21,14 @@ export interface AlarmOptions extends Pick<StoreOperation, 'observer'> {
   readonly filter: RowFilter;
 }
 
-/** Gets the positions, by shard, up to which no change in the logs of a space concerns the subscriber. */
-export type SkipChanges = (space: Space, positions: ChangeLogPositions) => void;
+export interface Sleeper {
+  /** Gets the positions, by shard, up to which no change in the logs of a space concerns the subscriber. */
+  readonly skipTo: (space: Space, positions: ChangeLogPositions) => void;
+  /** Called now and then while there are changes to skip. */
+  readonly onProgress: () => void;
+}
 
-interface Sleep {
-  readonly skipChanges: SkipChanges;
+interface Sleep extends Sleeper {
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
@@ -78,9 +81,9 @@ export class Alarm implements SpaceListener, ImpactReceiver {
   }
 
   /** Resolves when the alarm rings or is closed. Rejects if a log cannot be read. The alarm must be set. */
-  sleep(skipChanges: SkipChanges): Promise<void> {
+  sleep(sleeper: Sleeper): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#sleep = { skipChanges, resolve, reject };
+      this.#sleep = { ...sleeper, resolve, reject };
     });
   }
 
@@ -95,27 +98,32 @@ export class Alarm implements SpaceListener, ImpactReceiver {
   receive({ change, wideReason }: Impact): void {
     if (wideReason !== null && this.isSet)
       this.#options.observer?.reportWideWatch(change.space.name, wideReason);
-    this.noteProgress();
+    this.skipChanges();
     this.#ring();
   }
 
   /** The subscriber itself must read a link, to keep the changes of the moved rows in order. */
   noteLink(): void {
-    this.noteProgress();
+    this.skipChanges();
     this.#ring();
   }
 
   /** The subscriber's own reads decide whether it can go on, and notice a release. */
   noteInterruption(): void {
-    this.noteProgress();
+    this.skipChanges();
     this.#ring();
   }
 
   noteProgress(): void {
+    this.#sleep?.onProgress();
+  }
+
+  /** Moves a sleeping subscriber past the changes that have not rung the alarm. */
+  skipChanges(): void {
     const sleep = this.#sleep;
     if (sleep === null) return;
     for (const followed of this.#followedSpaces)
-      sleep.skipChanges(followed.space, this.#options.watcher.findRoutedPositions(followed));
+      sleep.skipTo(followed.space, this.#options.watcher.findRoutedPositions(followed));
   }
 
   /** The subscriber finds out by itself whether it has missed changes. */
@@ -125,7 +133,7 @@ export class Alarm implements SpaceListener, ImpactReceiver {
 
   /** A subscriber that is awake gets the error from its own reads, and never sleeps again. */
   fail(error: unknown): void {
-    this.noteProgress();
+    this.skipChanges();
     this.#sleep?.reject(error);
     this.close();
   }

@@ -54,7 +54,7 @@ export function isTemporaryOutage(
 /** How long a read waits for log entries. The gateway normally gets them within milliseconds of their commit. */
 export const logTimeoutMs = 1_000;
 /** The least time between two calls of `noteProgress`, which cost time for each listener. */
-const progressIntervalMs = 5_000;
+const progressIntervalMs = 1_000;
 
 interface FollowerOptions {
   readonly attachSources: AttachSources;

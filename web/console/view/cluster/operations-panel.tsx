@@ -55,8 +55,7 @@ function OperationTable({ operations }: { operations: readonly OperationCost[] |
 
 /** Shows the cost of one operation, which its `signature` identifies. */
 function OperationRow(cost: OperationCost) {
-  // A gateway of version 0.8 sends no `live`.
-  const { signature, rowsExamined, largestRead, live = null } = cost;
+  const { signature, rowsExamined, largestRead, live } = cost;
   const count = live?.runs ?? cost.count;
   const { totalMs, maxMs } = live ?? cost;
   // A subscription, or a query that is still running, has examined rows but has no count and no duration.
@@ -71,7 +70,7 @@ function OperationRow(cost: OperationCost) {
             <code>{signature}</code>
           </summary>
         </details>
-        {live !== null && <LiveRuns {...live} />}
+        {live && <LiveRuns {...live} />}
         {largestRead !== null && <LargestRead {...largestRead} />}
       </th>
       <td data-label="Runs" class="number">
