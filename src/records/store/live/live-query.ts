@@ -283,7 +283,12 @@ export class LiveQuery<T> implements SpaceListener {
     this.#watches.register(reads, check.startOffset);
     const isSnapshot = await check.areRepliesAlike(this.#watches.followedSpaces, this.#watches.replay);
     if (!this.#isRunning()) return null;
-    if (!isSnapshot && !this.#noteTornRun()) return this.#repeatRun(0);
+    if (!isSnapshot) {
+      this.#torn.runs += 1;
+      this.#torn.ms += this.#scope.clock.now() - this.#runStartedAt;
+      const hasTriedEnough = this.#torn.runs >= tornLimits.runs && this.#torn.ms >= tornLimits.ms;
+      if (!hasTriedEnough) return this.#repeatRun(0);
+    }
 
     const { characters, isChanged } = this.#request.onResult(result, isSnapshot);
     this.#resultCharacters = characters;
@@ -309,13 +314,6 @@ export class LiveQuery<T> implements SpaceListener {
     return Math.min(Math.max(liveRetryDelayMs, outageMs / 4), maxRetryDelayMs);
   }
 
-  /** Returns true if the query has tried enough to get a snapshot. */
-  #noteTornRun(): boolean {
-    this.#torn.runs += 1;
-    this.#torn.ms += this.#scope.clock.now() - this.#runStartedAt;
-    return this.#torn.runs >= tornLimits.runs && this.#torn.ms >= tornLimits.ms;
-  }
-
   /** Ends a published run, and schedules the next run if one is needed already. */
   #becomeIdle({ run, check, isSnapshot }: { run: LiveRun; check: SnapshotCheck; isSnapshot: boolean }): void {
     this.#state = 'idle';
@@ -326,10 +324,8 @@ export class LiveQuery<T> implements SpaceListener {
 
     // When these impacts arrived, the query still had the lookups of the previous run.
     for (const { watched, impact } of check.impacts) this.#applyImpact(watched, impact);
-    const [newestChange] = check.knowsAllChanges
-      ? []
-      : this.#scope.watcher.journal.listSince(check.startOffset).slice(-1);
-    if (newestChange !== undefined) this.#reportWideWatch(newestChange.space, 'backlog');
+    const { floodingSpace } = check;
+    if (floodingSpace !== null) this.#reportWideWatch(floodingSpace, 'backlog');
     if (this.#mustReadAll || !isSnapshot || !check.knowsAllChanges) return this.#readAllSoon();
 
     const hasFailedRead = run.errors.length > 0;

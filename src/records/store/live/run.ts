@@ -51,7 +51,7 @@ interface ReadUse {
 const maxShortReplies = 4;
 /** How many of the latest reads a further read is compared with, before its request is serialized to find its `ReadUse`. */
 const maxRecentUses = 8;
-/** The most that a query keeps for its next run: several times a large page. Further results are read again in each run. */
+/** The most that a query keeps for its next run: several times a large page. `bytes` counts only large results. Further results are read again in each run. */
 const keptLimits = { rows: 5_000, bytes: 2 ** 20 };
 
 /**

@@ -1,4 +1,5 @@
 import { runWithTimeout } from '../../../base/clock.js';
+import type { Space } from '../../model/space.js';
 import { unknownLogEnd } from '../../query/position.js';
 import { logTimeoutMs, type FollowedSpace } from '../watches/followed-space.js';
 import { maxHeldChanges, type Change, type Hold } from '../watches/journal.js';
@@ -45,6 +46,12 @@ export class SnapshotCheck {
   /** False if changes during the run were missed, or too many. */
   get knowsAllChanges(): boolean {
     return this.impacts.length < maxHeldChanges && this.#watcher.journal.hasAllSince(this.startOffset);
+  }
+
+  /** The space of the newest change if the changes during the run were too many, otherwise null. */
+  get floodingSpace(): Space | null {
+    if (this.knowsAllChanges) return null;
+    return this.#watcher.journal.listSince(this.startOffset).at(-1)?.space ?? null;
   }
 
   record(watched: WatchedRead, impact: Impact): void {
