@@ -45,14 +45,15 @@ export class PageBounds {
     return { field: order.field, ends: [startKey[0], endKey[0]] };
   }
 
-  /** True if the row is known to sort after the end of the page, or before its start. */
+  /** True if the row is known to sort after the end of the page, or before its start. The row of a cursor is not on the page. */
   excludes(row: Row, endKey: EndKey): boolean {
     const order = this.#order;
     const key = order.readSortKey(row);
     if (endKey !== null && order.isKnownBefore(endKey, key)) return true;
 
-    const startCursor = this.#page.after;
-    return startCursor !== null && order.isKnownBefore(key, order.parseKey(startCursor));
+    const { after, before } = this.#page;
+    if (before !== null && order.isKnownAtOrBefore(order.parseKey(before), key)) return true;
+    return after !== null && order.isKnownAtOrBefore(key, order.parseKey(after));
   }
 }
 

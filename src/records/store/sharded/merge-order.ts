@@ -77,6 +77,11 @@ export class MergeOrder {
     return this.#canCompare(a) && this.#canCompare(b) && this.#compare(a, b) < 0;
   }
 
+  /** Like `isKnownBefore`, but also true for equal keys. */
+  isKnownAtOrBefore(a: SortKey, b: SortKey): boolean {
+    return this.#canCompare(a) && this.#canCompare(b) && this.#compare(a, b) <= 0;
+  }
+
   #canCompare(key: SortKey): boolean {
     return this.#sortFields.every(({ field, compare }, index) => {
       if (compare === null) return false;
