@@ -266,7 +266,7 @@ function toConnectionRejection(error: unknown): unknown {
 }
 
 export function createTooManyOperationsError(): GraphQLError {
-  const message = `A connection may run ${maxOperations} operations at once`;
+  const message = `A connection may run ${maxOperations} operations at once; end one of them, or open another connection`;
   const extensions = { code: 'OVERLOADED', limit: 'operations', max: maxOperations };
   return new GraphQLError(message, { extensions });
 }

@@ -231,7 +231,9 @@ describe('an operation over a socket', () => {
     }
     const messages: string[] = [];
     while (messages.length < 101) messages.push(JSON.stringify(await socket.next()));
-    expect(messages.filter((message) => message.includes('"OVERLOADED"'))).toHaveLength(1);
+    expect(messages.filter((message) => message.includes('"OVERLOADED"'))).toEqual([
+      expect.stringContaining('end one of them, or open another connection'),
+    ]);
     expect(messages.filter((message) => message.includes('"next"'))).toHaveLength(100);
     socket.close();
     await socket.closed;
