@@ -16,7 +16,7 @@ test.each(examples)('docs/clients.md links to %s', (path) => {
 
 const read = (path: string) => readFile(join(packageRoot, 'examples', path), 'utf8');
 
-test.each(['react/codegen.yml', 'react/vite.config.ts'])(
+test.each(['clients/endless-list.ts', 'react/codegen.yml', 'react/vite.config.ts'])(
   'docs/clients.md contains the recipe %s verbatim',
   async (path) => {
     const code = await read(path);
