@@ -12,7 +12,6 @@ import { startWithTokens, type GatewayWithTokens } from '../../../support/caller
 import { onLeader } from '../../../support/changes.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { insertRows } from '../../../support/insert-rows.js';
-import { waitForReplication } from '../../../support/replication.js';
 
 /* The endless list of docs/clients.md, with the default limits of production. The tests share one list, and run in order. */
 
@@ -53,6 +52,8 @@ let shown: { rows: readonly Message[]; hasMore: boolean } = { rows: [], hasMore:
 const problems: unknown[] = [];
 
 const write = (chunk: string) => onLeader(cluster(), `local s = box.space ${chunk}`);
+const print = () => shown.rows.map((row) => `${row.id} ${row.body}`).join();
+const retryWait = async () => void (await whileOffline());
 const addMessages = (first: number, last: number, messageId = 'id') =>
   insertRows(cluster(), { space: 'messages', first, last, row: `{${messageId}, 1, 1, 'text'}` });
 
@@ -72,7 +73,6 @@ async function expectCurrent(): Promise<void> {
         if row[2] == 1 then table.insert(rows, row[1] .. ' ' .. row[4]) end
     end
     return table.concat(rows, ',')`);
-  const print = () => shown.rows.map((row) => `${row.id} ${row.body}`).join();
   await waitFor('the list equals the space', () => problems.length > 0 || print() === stored, patience);
   expect(problems).toEqual([]);
 }
@@ -92,7 +92,6 @@ beforeAll(async () => {
 
   const { url, headers } = await gateway.as({ sub: 'ann' });
   const token = z.string().parse(headers['authorization']).replace('Bearer ', '');
-  const retryWait = async () => void (await whileOffline());
   socket = createSocket((options) => createClient({ ...options, webSocketImpl: WebSocket, retryWait }), {
     url,
     getToken: () => token,
@@ -162,7 +161,6 @@ test('a reconnect brings more than a page of new rows, and the changes of old pa
 });
 
 test('a failover loses nothing', async () => {
-  await waitForReplication(cluster());
   const leader = await cluster().waitForLeader();
   await write(`s.messages:update(50, {{'=', 4, 'before'}})`);
   await cluster().kill(leader);
