@@ -6,6 +6,7 @@ import {
   GraphQLNonNull,
   isInputType,
   Kind,
+  OperationTypeNode,
   typeFromAST,
   type FieldNode,
   type GraphQLField,
@@ -16,6 +17,7 @@ import {
   valueFromAST,
 } from 'graphql';
 import { isObject } from '../../base/json.js';
+import { getOperationKind } from '../../base/operation-kind.js';
 import { hasVariableArguments } from '../../records/api/field-cache.js';
 
 /*
@@ -24,6 +26,11 @@ import { hasVariableArguments } from '../../records/api/field-cache.js';
  */
 
 export type InputValues = Readonly<Record<string, unknown>>;
+
+export type CoerceVariables = (
+  given: InputValues,
+  options: { hideSuggestions: boolean },
+) => ReturnType<typeof getVariableValues>;
 
 /** A variable, or a field of an input object. */
 interface InputDefinition {
@@ -36,7 +43,34 @@ interface InputDefinition {
 const maxErrors = 50;
 
 /** Returns a faster equivalent of `getVariableValues` for one operation, which must be valid. */
-export function planVariables(schema: GraphQLSchema, { variableDefinitions = [] }: OperationDefinitionNode) {
+export function planVariables(schema: GraphQLSchema, operation: OperationDefinitionNode): CoerceVariables {
+  const coerceVariables = createVariableCoercer(schema, operation);
+  const isRepeated = getOperationKind(operation) === OperationTypeNode.SUBSCRIPTION;
+  return isRepeated ? reuseCoercedVariables(coerceVariables) : coerceVariables;
+}
+
+/**
+ * Gives all runs of a live query the same object of variables, so that its arguments are parsed once (field-cache.ts). Variables with
+ * objects are coerced each time, because a resolver can change these.
+ */
+function reuseCoercedVariables(coerceVariables: CoerceVariables): CoerceVariables {
+  const results = new WeakMap<InputValues, ReturnType<CoerceVariables>>();
+  return (given, options) => {
+    const known = results.get(given);
+    if (known !== undefined) return known;
+
+    const result = coerceVariables(given, options);
+    const values = result.coerced && Object.values(result.coerced);
+    const isImmutable = values?.every((value) => value === null || typeof value !== 'object') ?? false;
+    if (isImmutable) results.set(given, result);
+    return result;
+  };
+}
+
+function createVariableCoercer(
+  schema: GraphQLSchema,
+  { variableDefinitions = [] }: OperationDefinitionNode,
+): CoerceVariables {
   const definitions: InputDefinition[] = [];
   for (const { variable, type: typeNode, defaultValue } of variableDefinitions) {
     const type = typeFromAST(schema, typeNode);
@@ -48,10 +82,7 @@ export function planVariables(schema: GraphQLSchema, { variableDefinitions = [] 
   // The fast path assigns to a plain object, where the key `__proto__` would set the prototype.
   const canUseFastPath = definitions.every(({ name }) => name !== '__proto__');
 
-  return (
-    given: InputValues,
-    options: { hideSuggestions: boolean },
-  ): ReturnType<typeof getVariableValues> => {
+  return (given, options) => {
     try {
       if (canUseFastPath) return { coerced: coerceAll(given, definitions) };
     } catch {

@@ -32,7 +32,7 @@ import {
   findTypeCondition,
   type Fragments,
 } from './collect-fields.js';
-import { planArguments, planVariables, type InputValues } from './inputs.js';
+import { planArguments, planVariables, type CoerceVariables, type InputValues } from './inputs.js';
 
 /*
  * graphql-js collects fields, resolvers and types again for each object of a response. A plan collects them once per operation,
@@ -103,7 +103,7 @@ export interface OperationPlan {
   readonly schema: GraphQLSchema;
   readonly operation: OperationDefinitionNode;
   readonly fragments: Readonly<Record<string, FragmentDefinitionNode>>;
-  readonly coerceVariables: ReturnType<typeof planVariables>;
+  readonly coerceVariables: CoerceVariables;
   readonly root: SelectionPlan;
 }
 

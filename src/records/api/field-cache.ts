@@ -1,4 +1,5 @@
-import { Kind, type FieldNode, type GraphQLResolveInfo, type ValueNode } from 'graphql';
+import { Kind, OperationTypeNode, type FieldNode, type GraphQLResolveInfo, type ValueNode } from 'graphql';
+import { getOperationKind } from '../../base/operation-kind.js';
 import { isResolverWrapped } from './own-resolvers.js';
 
 /*
@@ -23,14 +24,16 @@ export function cacheBySelection<Result>(
   };
 }
 
-/** Like `cacheBySelection`, for a function that also depends on the arguments. With variables, it runs once per execution. */
+/** Like `cacheBySelection`, for a function that also depends on the arguments. With variables, it runs once per operation. */
 export function cacheByArguments<Args, Result extends object>(
   compute: (args: Args, info: GraphQLResolveInfo) => Result,
 ): (args: Args, info: GraphQLResolveInfo) => Result {
   const getCache = cacheBySelection((info) => {
     const hasVariables = info.fieldNodes.some(hasVariableArguments);
-    // A root field is resolved once per execution, so no later call would have the same variables.
-    const isUsedOnce = hasVariables && info.path.prev === undefined;
+    // A root field is resolved once per execution. Only a live query has further executions with the same variables.
+    const isRootField = info.path.prev === undefined;
+    const isUsedOnce =
+      hasVariables && isRootField && getOperationKind(info.operation) !== OperationTypeNode.SUBSCRIPTION;
     if (isUsedOnce) return null;
     // A plugin that wraps the resolver can pass other arguments in each call.
     if (isResolverWrapped(info)) return null;
@@ -41,7 +44,7 @@ export function cacheByArguments<Args, Result extends object>(
     const cache = getCache(info);
     if (cache === null) return compute(args, info);
 
-    // Each execution has its own object `variableValues`, so a result that depends on variables is not reused by the next one.
+    // Each operation has its own object `variableValues`, so a result that depends on variables is not reused by the next one.
     const key = cache.hasVariables ? info.variableValues : info.fieldNodes;
     let result = cache.results.get(key);
     if (result === undefined) {

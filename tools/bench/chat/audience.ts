@@ -20,7 +20,7 @@ export class Audience {
   readonly side: Side;
   readonly #signal: AbortSignal;
   readonly #clients = new Map<string, ChatClient>();
-  /** Of the online users. */
+  /** The open screens of each online user. */
   readonly #screens = new Map<string, Map<View['name'], OpenScreen>>();
   #problem: string | null = null;
   #unacknowledgedCount = 0;

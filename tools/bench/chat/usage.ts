@@ -13,7 +13,7 @@ export interface Usage {
 
 /** Longer than a pause between two runs of a live query, which must not pass for the end of the work. */
 const quietMs = 400;
-/** Of one core. */
+/** The servers count as quiet while they use at most this share of one core. */
 const maxQuietShare = 0.1;
 const quietTimeoutMs = 120_000;
 

@@ -267,18 +267,19 @@ export class LiveQuery<T> implements SpaceListener {
     this.#reads = run.finish();
     this.#hasLongReads = run.isLong;
     const reads = [...this.#reads.values()];
-    const newSpaces = this.#watches.follow(reads.flatMap(({ watches }) => watches.map(({ space }) => space)));
+    const newSpaces = this.#watches.followSpacesOf(reads);
 
     const isOutage = (error: unknown) =>
       isTemporaryOutage(error, { toleratesOutdatedNode: this.#hasResult || this.waitsForNodes });
     if (run.errors.some(isOutage)) return this.#repeatRun(this.#noteOutage());
     this.#outageStartedAt = null;
 
-    const startsInTime = await Promise.all(
-      newSpaces.map((followed) => followed.hasStartedBefore(run.stamps)),
-    );
-    if (!this.#isRunning()) return null;
-    if (startsInTime.includes(false) || !newSpaces.every(({ isReady }) => isReady)) return this.#repeatRun(0);
+    if (newSpaces.length > 0) {
+      const startsInTime = await Promise.all(newSpaces.map((each) => each.hasStartedBefore(run.stamps)));
+      if (!this.#isRunning()) return null;
+      if (startsInTime.includes(false) || !newSpaces.every(({ isReady }) => isReady))
+        return this.#repeatRun(0);
+    }
 
     this.#watches.register(reads, check.startOffset);
     const isSnapshot = await check.areRepliesAlike(this.#watches.followedSpaces, this.#watches.replay);

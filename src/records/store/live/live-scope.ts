@@ -13,7 +13,7 @@ interface LiveEnvironment {
 
 /** The objects that all live queries share. */
 export interface LiveScope extends LiveEnvironment {
-  /** They schedule the runs. Queries with long reads have a separate pacer, so that they do not delay the other queries. */
+  /** A pacer starts the runs that are due. Queries with long reads have a separate pacer, so that they do not delay the other queries. */
   readonly pacers: { readonly short: Pacer; readonly long: Pacer };
 }
 

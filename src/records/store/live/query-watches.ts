@@ -33,6 +33,13 @@ export class QueryWatches {
     return newlyFollowed;
   }
 
+  /** Like `follow`, for the spaces that some reads watch. */
+  followSpacesOf(reads: readonly WatchedRead[]): readonly FollowedSpace[] {
+    const changedReads = reads.filter((read) => this.#registrations.get(read)?.watches !== read.watches);
+    if (changedReads.length === 0) return [];
+    return this.follow(changedReads.flatMap(({ watches }) => watches.map(({ space }) => space)));
+  }
+
   /** Registers exactly the present watches of these reads. New watches also get the changes since an offset of the journal. */
   register(reads: readonly WatchedRead[], sinceOffset: number): void {
     const added = new Map<WatchedRead, readonly Watch[]>();

@@ -134,8 +134,7 @@ export class LiveRun {
     const reads = new Map<string, WatchedRead>();
     for (const [text, { watched, usedLookups, usedFields }] of this.#usesByText) {
       if (usedLookups.size === 0) continue;
-      // Custom code can go on reading after its execution has failed, so the watched read gets a copy.
-      watched.adopt(new Map(usedLookups), usedFields);
+      watched.adopt(usedLookups, usedFields);
       reads.set(text, watched);
     }
     if ([...this.usedGroups.keys()].some(hasManyReplies)) this.isLong = true;

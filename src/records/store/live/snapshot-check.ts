@@ -86,6 +86,8 @@ export class SnapshotCheck {
    */
   async areRepliesAlike(followedSpaces: readonly FollowedSpace[], replay: Promise<void>): Promise<boolean> {
     const { stamps, usedGroups } = this.#run;
+    if (stamps.areAllEqual) return true;
+
     const logs = followedSpaces.flatMap((followed) =>
       stamps.shards.filter((shard) => followed.hasLogOn(shard)).map((shard) => ({ followed, shard })),
     );

@@ -53,7 +53,7 @@ export class WatchedRead implements ImpactReceiver {
   /** The read that the execution has last asked for. The next run usually asks for an alike one. */
   lastRequested: Read;
   /** The lookups that the last run has used. */
-  lookups: Lookups = new Map();
+  readonly lookups = new Map<unknown, Lookup>();
   /** Cover the keys of `lookups`. Replaced by another array when they change. */
   watches: readonly Watch[] = [];
 
@@ -63,9 +63,9 @@ export class WatchedRead implements ImpactReceiver {
   /** The rows that the reads depend on, for any key. Includes the rule. */
   readonly #filter: RowFilter;
   /** The indexes of the fields by which the reads filter, order or aggregate. */
-  readonly #decidingFields: ReadonlySet<number>;
+  readonly #decidingFields: readonly number[];
   /** The indexes of the fields that the last run has accessed in the returned rows. */
-  #usedFields: ReadonlySet<number> = new Set();
+  #usedFields: readonly number[] = [];
   #span: FieldSpan | null = null;
   /** The lookups by the code of the first part of their keys. Null until a change needs it. */
   #lookupsByCode: ReadonlyMap<string | null, readonly Lookup[]> | null = null;
@@ -84,7 +84,7 @@ export class WatchedRead implements ImpactReceiver {
     this.#filter = intersectFilters([filter, rule]);
     const testedFields = listDecidingFields(space, this.#filter, options.spaces);
     const decidingFields = [...this.#keyFields, ...testedFields, ...listOrderOrGroupFields(sample)];
-    this.#decidingFields = new Set(decidingFields.map(({ index }) => index));
+    this.#decidingFields = [...new Set(decidingFields.map(({ index }) => index))];
   }
 
   /** Returns the read for one key. The reads for all keys are alike, so that they share a request. */
@@ -100,17 +100,18 @@ export class WatchedRead implements ImpactReceiver {
     return Object.assign({}, sample, { mode, filter, parent: { field, id, sharedFilter, filter } });
   }
 
-  /** Takes over what a run has used. */
+  /** Copies what a run has used. Custom code can go on reading after its execution has failed. */
   adopt(lookups: Lookups, usedFields: ReadonlySet<number>): void {
     const hasSameKeys =
       lookups.size === this.lookups.size && [...lookups.keys()].every((key) => this.lookups.has(key));
     // Only a list without a parent has the key null, and so a single range.
     const span = this.bounds?.findSpan(lookups.get(null)?.endKey ?? null) ?? null;
-    const hasSameSpan = isDeepStrictEqual(span?.ends, this.#span?.ends);
+    const hasSameSpan = span === this.#span || isDeepStrictEqual(span?.ends, this.#span?.ends);
 
-    this.lookups = lookups;
+    if (!hasSameKeys) this.lookups.clear();
+    for (const [key, lookup] of lookups) this.lookups.set(key, lookup);
     this.#lookupsByCode = null;
-    this.#usedFields = usedFields;
+    this.#usedFields = [...usedFields];
     this.#span = span;
     if (!hasSameKeys || !hasSameSpan) this.watches = this.#createWatches();
   }
@@ -148,7 +149,7 @@ export class WatchedRead implements ImpactReceiver {
   }
 
   #isUsed(fieldIndex: number): boolean {
-    return this.#decidingFields.has(fieldIndex) || this.#usedFields.has(fieldIndex);
+    return this.#decidingFields.includes(fieldIndex) || this.#usedFields.includes(fieldIndex);
   }
 
   #isSelected(fieldIndex: number): boolean {

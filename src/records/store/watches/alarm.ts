@@ -102,13 +102,7 @@ export class Alarm implements SpaceListener, ImpactReceiver {
     this.#ring();
   }
 
-  /** The subscriber itself must read a link, to keep the changes of the moved rows in order. */
-  noteLink(): void {
-    this.skipChanges();
-    this.#ring();
-  }
-
-  /** The subscriber's own reads decide whether it can go on, and notice a release. */
+  /** The subscriber's own reads keep the changes of moved rows in order, decide whether it can go on, and notice a release. */
   noteInterruption(): void {
     this.skipChanges();
     this.#ring();

@@ -26,9 +26,7 @@ export interface SpaceListener {
   readonly waitsForNodes: boolean;
   /** Called when changes of the space can have been missed. */
   invalidate(space: Space): void;
-  /** Called for an entry that records that rows have moved between shards. */
-  noteLink?(): void;
-  /** Called each time the reading of a log has failed. No changes arrive from that log until a retry succeeds, which may be never. */
+  /** Called when rows have moved to another shard, or when the reading of a log has failed. Their further changes may never arrive from that log. */
   noteInterruption?(): void;
   /** Called now and then while the log grows. */
   noteProgress?(): void;
@@ -234,7 +232,7 @@ export class FollowedSpace {
       for await (const entry of entries) {
         if (entry.link === undefined)
           this.#options.onChange({ space, shard: source.shardName(), entry, positionBefore: log.position });
-        else for (const listener of this.listeners) listener.noteLink?.();
+        else for (const listener of this.listeners) listener.noteInterruption?.();
         log.position = entry;
         this.#wakeWaiters();
         this.#progressTimer ??= setTimeout(() => this.#reportProgress(), progressIntervalMs).unref();

@@ -7,9 +7,11 @@ import type { Change } from './journal.js';
  * shard ended when the node began the reply (`first`), and when it finished (`last`).
  */
 export class LogStamps {
+  /** The shards that have replied. */
+  shards: readonly string[] = [];
   readonly #spaceNames: readonly string[];
-  /** The lowest `first` and the highest `last` of each shard. Replies need not arrive in the order in which a node has read them. */
-  readonly #merged = new Map<string, LogEndStamp>();
+  /** For each of `shards`, the lowest `first` and the highest `last`. Each open query keeps these, and arrays are smaller than a map. */
+  #merged: readonly LogEndStamp[] = [];
   #latest: LogEndStamp | null = null;
 
   /** Each stamp has one number for each of these spaces. */
@@ -17,13 +19,15 @@ export class LogStamps {
     this.#spaceNames = spaceNames;
   }
 
-  /** The shards that have replied. */
-  get shards(): readonly string[] {
-    return [...this.#merged.keys()];
+  /** True if no log has grown between the start of the first reply of its shard and the end of the last. */
+  get areAllEqual(): boolean {
+    return this.#merged.every(({ first, last }) =>
+      this.#spaceNames.every((_, index) => isKnownEnd(first[index]) && first[index] === last[index]),
+    );
   }
 
   hasShard(shard: string): boolean {
-    return this.#merged.has(shard);
+    return this.shards.includes(shard);
   }
 
   add(shard: string, stamp: LogEndStamp): void {
@@ -31,16 +35,19 @@ export class LogStamps {
     if (stamp === this.#latest) return;
     this.#latest = stamp;
 
-    const { first, last } = this.#merged.get(shard) ?? stamp;
-    this.#merged.set(shard, {
-      first: first.map((end, index) => Math.min(end, stamp.first[index] ?? end)),
-      last: last.map((end, index) => Math.max(end, stamp.last[index] ?? end)),
-    });
+    const index = this.shards.indexOf(shard);
+    if (index === -1) {
+      this.shards = [...this.shards, shard];
+      this.#merged = [...this.#merged, stamp];
+      return;
+    }
+    this.#merged = this.#merged.map((known, at) => (at === index ? mergeStamps(known, stamp) : known));
   }
 
   /** Returns where a log ended before the first reply of a shard, or after its last reply. Can be `unknownLogEnd`. */
   findEnd(side: keyof LogEndStamp, { space, shard }: { space: Space; shard: string }): number {
-    return this.#merged.get(shard)?.[side][this.#spaceNames.indexOf(space.name)] ?? unknownLogEnd;
+    const stamp = this.#merged[this.shards.indexOf(shard)];
+    return stamp?.[side][this.#spaceNames.indexOf(space.name)] ?? unknownLogEnd;
   }
 
   /** True if the change was committed before all replies of its shard. */
@@ -53,3 +60,11 @@ export class LogStamps {
     return change.entry.number <= this.findEnd('last', change);
   }
 }
+
+const isKnownEnd = (end: number | undefined): boolean => end !== undefined && end !== unknownLogEnd;
+
+/** Replies need not arrive in the order in which a node has read them. */
+const mergeStamps = (a: LogEndStamp, b: LogEndStamp): LogEndStamp => ({
+  first: a.first.map((end, index) => Math.min(end, b.first[index] ?? end)),
+  last: a.last.map((end, index) => Math.max(end, b.last[index] ?? end)),
+});
