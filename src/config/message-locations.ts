@@ -13,6 +13,7 @@ import {
   parseDocument,
   visit,
 } from 'yaml';
+import { toNamedFieldPath } from '../records/model/field-paths.js';
 
 /** Returns the message with its location; unchanged if it does not begin with a path of the file. */
 export type LocateMessage = (message: string) => string;
@@ -44,8 +45,17 @@ export function createMessageLocator(configText: string): LocateMessage {
 
     const { line } = lineCounter.linePos(innermost.offset);
     const field = findFieldName(text, document);
-    return field === null ? `line ${line}: ${text}` : `line ${line}, field ${field}: ${text}`;
+    const place = field === null ? `line ${line}` : `line ${line}, field ${field}`;
+    return `${place}: ${nameOtherFields(text, document)}`;
   };
+}
+
+/** Replaces the position by the name in each further path of a message, as in "is taken by spaces.deals.fields[3]". */
+function nameOtherFields(message: string, document: Document): string {
+  return message.replaceAll(/(?<= )spaces\.([^.]+)\.fields\[\d+\]/g, (path, spaceName: string) => {
+    const fieldName = findFieldName(path, document);
+    return fieldName === null ? path : toNamedFieldPath(spaceName, fieldName);
+  });
 }
 
 /** Returns a message without its line, which changes whenever lines above it are added. */

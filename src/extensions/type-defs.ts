@@ -1,4 +1,5 @@
 import { buildClusterFieldPermissions } from '../auth/field-permissions.js';
+import { toNamedFieldPath } from '../records/model/field-paths.js';
 import { listFixedNames, NameRegistry, listScalarTypeNames } from '../records/model/names.js';
 import { listMutationNames, listReadableFields, type Space } from '../records/model/space.js';
 import { listRelationKeys } from '../records/query/filter-keys.js';
@@ -135,9 +136,9 @@ function listRowFieldCoordinates(space: Space): readonly string[] {
  * an enum by declaring the same name and values.
  */
 function claimEnumNames(space: Space, names: NameRegistry): void {
-  for (const { index, enumName, values } of space.fields) {
+  for (const { name: fieldName, enumName, values } of space.fields) {
     if (enumName === null) continue;
-    const place = `spaces.${space.name}.fields[${index}].values`;
+    const place = `${toNamedFieldPath(space.name, fieldName)}.values`;
     for (const name of listScalarTypeNames({ name: enumName })) {
       const meaning = name === enumName ? values?.join() : undefined;
       names.claim(name, { place, meaning });

@@ -48,8 +48,8 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
 function warnOfBypassedRules({ settings, cluster }: Configuration): readonly CheckVerdict[] {
   const mode = decideAccessMode(settings);
   if (mode === 'token-required' || servesVisitors(settings, cluster)) return [];
-  const restrictedSpaces = listDeclaredSpaces(cluster.spaces).filter(({ rules }) =>
-    [...rules.values()].some((rule) => rule !== true),
+  const restrictedSpaces = listDeclaredSpaces(cluster.spaces).filter(
+    ({ hasRules, rules }) => hasRules && [...rules.values()].some((rule) => rule !== true),
   );
   if (restrictedSpaces.length === 0) return [];
 
@@ -72,7 +72,8 @@ function warnOfUnguardedTrees(spaces: readonly Space[]): readonly CheckVerdict[]
     if (walk === undefined || !space.hasMutations) return [];
 
     const reference = findField(walk.by, space);
-    const rulePath = reference.writeRule ?? findRulePath(space, 'write') ?? findRulePath(space, 'update');
+    const fieldRulePath = reference.writeRule ?? reference.updateRule;
+    const rulePath = fieldRulePath ?? findRulePath(space, 'write') ?? findRulePath(space, 'update');
     if (rulePath !== null || findOwnConstraint(space, reference, 'immutable') !== undefined) return [];
     return warning(
       `a rule follows the tree of ${space.name}, so a client that sets ${space.name}.${reference.name} changes who has access`,

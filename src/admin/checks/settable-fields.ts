@@ -33,7 +33,9 @@ export function listWaysToSet(space: Space, field: SpaceField): readonly Rule[] 
   const isChangeable = listChangeableFields(space).includes(field) && !isImmutable;
   const updates = isChangeable ? listUpdateCases(space).filter(({ before }) => isOpen(before)) : [];
   const newRowRule = combineSpaceRules(space, ['read', 'write', 'add']);
-  return [newRowRule, ...updates.map(({ after }) => after)].filter(isOpen);
+  const updateRule = space.rules.get(field.updateRule ?? '') ?? true;
+  const changedRowRules = updates.map(({ after }): Rule => ({ kind: 'and', rules: [after, updateRule] }));
+  return [newRowRule, ...changedRowRules].filter(isOpen);
 }
 
 /** True if a rule admits an ordinary client only to rows that have a claim in the field. */

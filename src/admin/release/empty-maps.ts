@@ -3,9 +3,10 @@
  * rule `{ notes: {} }` as `{ notes: [] }`, which is a mistake.
  */
 import { isObject } from '../../base/json.js';
+import { ruleKinds } from '../../records/model/space.js';
 
 /** The keys of a space and of a field that hold filters. */
-const filterKeys: ReadonlySet<string> = new Set(['read', 'write', 'add', 'update', 'remove', 'derived']);
+const filterKeys: ReadonlySet<string> = new Set([...ruleKinds, 'rules', 'derived']);
 
 /** Returns the key `spaces` of a node with the empty maps that its config.yaml has in rules and derived fields. */
 export function restoreEmptyMaps(spaces: unknown): unknown {
@@ -16,6 +17,8 @@ export function restoreEmptyMaps(spaces: unknown): unknown {
 function restoreInEntry(entry: unknown): unknown {
   return mapValues(entry, (value, key) => {
     if (key === 'fields' && Array.isArray(value)) return value.map(restoreInEntry);
+    // The name of a rule can be `in`, which is no operator here.
+    if (key === 'rules' && isObject(value)) return mapValues(value, restoreInFilter);
     return filterKeys.has(key) ? restoreInFilter(value) : value;
   });
 }

@@ -13,7 +13,7 @@ export interface ReleasedCode {
 export interface NewerKey {
   /** The first version that knows the key. */
   readonly version: string;
-  /** A path such as `spaces.rooms.fields[1].immutable`, or a place in the code with what it uses. */
+  /** A path such as `spaces.rooms.fields.hotel.immutable`, or a place in the code with what it uses. */
   readonly place: string;
 }
 

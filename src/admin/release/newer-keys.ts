@@ -6,6 +6,7 @@ import { derivedKeys } from '../../records/declaration/derived-keys.js';
 import { fieldKeys } from '../../records/declaration/field-key-definitions.js';
 import type { KeyDefinitions } from '../../records/declaration/key-definition.js';
 import { spaceKeys } from '../../records/declaration/space-keys.js';
+import { toNamedFieldPath } from '../../records/model/field-paths.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listNewerCode, type NewerKey, type ReleasedCode } from './newer-code.js';
 
@@ -30,18 +31,18 @@ export function listNewerKeys(project: ReleasedProject): readonly NewerKey[] {
   return [
     ...findInEntry(settings, roleKeys, ''),
     ...withUpdateCases.map(({ name }) => ({ version: '0.7.0', place: `spaces.${name}.update` })),
-    ...Object.entries(asObject(declaration.given)).flatMap(([name, space]) =>
-      findInSpace(space, `spaces.${name}.`),
-    ),
+    ...Object.entries(asObject(declaration.given)).flatMap(([name, space]) => findInSpace(space, name)),
     ...listNewerCode(project, readOwnWrites),
   ];
 }
 
-function findInSpace(space: unknown, prefix: string): readonly NewerKey[] {
+function findInSpace(space: unknown, spaceName: string): readonly NewerKey[] {
+  const prefix = `spaces.${spaceName}.`;
   const { fields, derived } = asObject(space);
-  const inFields = asDeclaredList(fields).flatMap((field, index) =>
-    findInEntry(field, fieldKeys, `${prefix}fields[${index}].`),
-  );
+  const inFields = asDeclaredList(fields).flatMap((field) => {
+    const path = toNamedFieldPath(spaceName, String(asObject(field)['name']));
+    return findInEntry(field, fieldKeys, `${path}.`);
+  });
   const inDerived = Object.entries(asObject(derived)).flatMap(([name, field]) =>
     findInEntry(field, derivedKeys, `${prefix}derived.${name}.`),
   );

@@ -1,4 +1,5 @@
 import { explainViolation } from '../../records/model/constraint-texts.js';
+import { toAllRowsPermissions } from '../../records/model/permissions.js';
 import type { Rule } from '../../records/model/rule.js';
 import {
   findField,
@@ -89,9 +90,18 @@ function canPlaceholderGrant(reference: SpaceField, { space, context }: FileJob)
   );
 }
 
-/** @throws UnreadableFileError if a new row needs a placeholder, with which a row-level rule could show it to other users */
+/** True if the `update` rule of a reference can refuse the last pass of this caller, which replaces the placeholder by an update. */
+const canPlaceholderRemain = ({ updateRule }: SpaceField, { context }: FileJob): boolean =>
+  toAllRowsPermissions(updateRule).some((name) => !context.identity.permissions.has(name));
+
+/**
+ * @throws UnreadableFileError if a new row needs a placeholder, and a row-level rule could show the row to other users meanwhile, or
+ * could keep the import from replacing the placeholder
+ */
 export function assertSafePlaceholders(plan: ImportPlan, row: FileRow, job: FileJob): void {
-  const field = plan.listPlaceholders(row).find((reference) => canPlaceholderGrant(reference, job));
+  const isUnsafe = (reference: SpaceField) =>
+    canPlaceholderGrant(reference, job) || canPlaceholderRemain(reference, job);
+  const field = plan.listPlaceholders(row).find(isUnsafe);
   if (field === undefined) return;
 
   const advice = row.pendingReferences?.includes(field)

@@ -14,6 +14,7 @@ import {
   type Space,
   type SpaceField,
 } from '../model/space.js';
+import { listFieldRulePaths } from '../query/write.js';
 
 /*
  * Tells what the row-level rules deny a client in single rows, so that the console can show what is hidden or read-only. A write that
@@ -45,10 +46,12 @@ export function collectActionRules(
   if (isLimited(space, 'remove')) rules.set('remove', combineSpaceRules(space, ['write', 'remove']));
 
   for (const field of space.fields) {
-    const { graphqlName, readRule, writeRule } = field;
+    const { graphqlName, readRule } = field;
     if (hasAll(listPermissionsToSelect(field)) && dependsOnRow(readRule))
       rules.set(`read ${graphqlName}`, getRule(readRule));
-    if (canWrite(space) && dependsOnRow(writeRule)) rules.set(`write ${graphqlName}`, getRule(writeRule));
+    const updatePaths = listFieldRulePaths(field, 'update');
+    if (canWrite(space) && dependsOnRow(...updatePaths))
+      rules.set(`write ${graphqlName}`, { kind: 'and', rules: updatePaths.map(getRule) });
   }
 
   for (const referrer of space.referrers) {

@@ -62,7 +62,7 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
     const constraints = parseConstraints({ space, spaces: withDerived, declaration, report: reportOnce });
     return { ...space, constraints };
   });
-  const withRules = addParsedRules(withConstraints, declaration);
+  const { spaces: withRules, warnings: ruleWarnings } = addParsedRules(withConstraints, declaration);
   const spaces = withRules.map((space) => addImplicitFields(space, withRules));
 
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);
@@ -70,7 +70,11 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   checkDerivedShards(spaces, report);
   checkTreeShards(spaces, report);
   checkLowercaseClaims(spaces, report);
-  return { spaces, problems, warnings: [...warnings, ...declaredSpaces.flatMap(warnOfPatterns)] };
+  return {
+    spaces,
+    problems,
+    warnings: [...warnings, ...ruleWarnings, ...declaredSpaces.flatMap(warnOfPatterns)],
+  };
 }
 
 function hasAllFields({ name, fields }: Space, declaration: DeclaredMap): boolean {

@@ -173,7 +173,7 @@ const isTimeType = (type: SpaceField['type']): boolean => fieldTypes[type].perio
 function parseAccess(
   keys: DeclaredFieldKeys,
   path: string,
-): Pick<SpaceField, 'permission' | 'readRule' | 'writeRule' | 'preset'> {
+): Pick<SpaceField, 'permission' | 'readRule' | 'writeRule' | 'updateRule' | 'preset'> {
   // `read: { permission: x }` alone is the long form of `permission: x`, and does not count as a rule.
   const { permission: readPermission, ...otherConditions } = asObject(keys.read);
   const hasOnlyPermission = isPermission(readPermission) && Object.keys(otherConditions).length === 0;
@@ -183,6 +183,7 @@ function parseAccess(
     permission: isLongForm ? readPermission : (keys.permission ?? null),
     readRule: 'read' in keys && !isLongForm ? `${path}.read` : null,
     writeRule: 'write' in keys ? `${path}.write` : null,
+    updateRule: 'update' in keys ? `${path}.update` : null,
     preset: parseClaimName(keys.default),
   };
 }

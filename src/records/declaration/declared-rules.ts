@@ -1,9 +1,12 @@
-import { asObject } from '../../base/json.js';
+import { asObject, isObject } from '../../base/json.js';
+import { nameFieldInPath } from '../model/field-paths.js';
 import { camelCase, snakeCase } from '../model/names.js';
 import type { Rule } from '../model/rule.js';
 import {
   getRelationName,
   hasReferentialIntegrity,
+  listDeclaredSpaces,
+  lookUpSpace,
   ruleKinds,
   type Space,
   type SpaceField,
@@ -19,17 +22,21 @@ import { maxListLength } from '../values/filter-operators.js';
 import { asDeclaredList, isNonEmptyMap, isPermission, type DeclaredMap } from './declared-entries.js';
 import {
   findExpansionProblem,
+  findRuleNameProblem,
   InheritableRules,
-  isInheritanceWord,
-  type InheritanceWord,
+  isBuiltInName,
+  listInheritedKeys,
+  maxNamedRules,
+  toRuleKey,
+  toRulePath,
   type ParsedRule,
 } from './inherited-rules.js';
 import { isRowState, parseUpdateCases, summarizeCases } from './update-cases.js';
 import { hintAtName } from './hints.js';
 
 /*
- * Parses the row-level security rules of a space in config.yaml. A rule is true, false, or a filter that can refer to the permissions and
- * token claims of the caller. Only the gateway reads rules: the nodes get the resulting filter for each caller.
+ * Parses the row-level security rules of a space in config.yaml. A rule is true, false, the name of another rule, or a filter that can
+ * refer to the permissions and token claims of the caller. Only the gateway reads rules: the nodes get the resulting filter for each caller.
  *
  * A GraphQL filter ignores empty and null parts. In a rule, such parts are mistakes, because ignoring them would expose
  * more rows than intended.
@@ -48,7 +55,7 @@ interface RuleScope {
 interface RuleContext extends RuleScope {
   /** The space whose fields the current part of the rule tests. */
   readonly space: Space;
-  /** The path of the whole rule in config.yaml. */
+  /** The path of the whole rule, with the name of its field in place of the position. */
   readonly rulePath: string;
   /** The path of the current part, for messages. */
   readonly path: string;
@@ -58,7 +65,7 @@ interface RuleContext extends RuleScope {
   readonly relationDepth: number;
   /** Collects the messages about invalid parts. */
   readonly mistakes: string[];
-  /** Collects the rules that `readable` and `writable` stand for. */
+  /** Collects the rules that names such as `readable` stand for. */
   readonly inherited: Rule[];
 }
 
@@ -70,20 +77,30 @@ type FieldOperator = ReturnType<typeof listFieldOperators>[number];
  * Returns copies of the spaces with their rules, and with the mistakes in those rules. `declaration` has the YAML of all
  * spaces, by name. Rules can follow relations, so all `spaces` must already have their `referrers`.
  */
-export function addParsedRules(spaces: readonly Space[], declaration: DeclaredMap): readonly Space[] {
+export function addParsedRules(
+  spaces: readonly Space[],
+  declaration: DeclaredMap,
+): { readonly spaces: readonly Space[]; readonly warnings: readonly string[] } {
   // The rules of a former space are declared under the new name.
   const getEntry = (space: Space): DeclaredMap => asObject(declaration[space.renamedTo ?? space.name]);
 
-  const inheritable: InheritableRules = new InheritableRules((space, kind) => {
-    const entry = getEntry(space);
-    if (!(kind in entry)) return { rule: true, mistakes: [] };
-    return parseWholeRule(
-      entry[kind],
-      { space, path: `spaces.${space.name}.${kind}` },
-      { spaces, inheritable },
-    );
+  const inheritable: InheritableRules = new InheritableRules(getEntry, (value, place) =>
+    parseWholeRule(value, place, { spaces, inheritable }),
+  );
+  const withRules = spaces.map((space) => addRulesToSpace(space, getEntry(space), { spaces, inheritable }));
+  // An invalid rule is not parsed to its end, so some of its names would seem unused.
+  const hasMistakes = withRules.some(({ ruleMistakes }) => ruleMistakes.length > 0);
+  return { spaces: withRules, warnings: hasMistakes ? [] : warnOfUnusedRules(spaces, inheritable) };
+}
+
+/** The author of an unused rule may believe that it restricts its space. */
+function warnOfUnusedRules(spaces: readonly Space[], inheritable: InheritableRules): readonly string[] {
+  return listDeclaredSpaces(spaces).flatMap((space) => {
+    const keys = inheritable.listDeclaredNames(space).map(toRuleKey);
+    const unusedKeys = keys.filter((key) => !inheritable.isUsed(space, key));
+    const problem = 'restricts nothing, because no other rule uses its name; use it, or delete it';
+    return unusedKeys.map((key) => `${toRulePath(space.name, key)}: ${problem}`);
   });
-  return spaces.map((space) => addRulesToSpace(space, getEntry(space), { spaces, inheritable }));
 }
 
 /** Parses the `filter` of a derived field, which has the syntax of a rule. */
@@ -116,6 +133,10 @@ function addRulesToSpace(
     report: (path, problem) => recordMistake({ path, mistakes }, problem),
   });
 
+  checkRuleNames(entry['rules'], { path: `spaces.${space.name}.rules`, mistakes });
+  for (const key of scope.inheritable.listDeclaredNames(space).map(toRuleKey))
+    addRule(toRulePath(space.name, key), scope.inheritable.get(space, key));
+
   for (const kind of ruleKinds) {
     if (!(kind in entry)) continue;
     const path = `spaces.${space.name}.${kind}`;
@@ -127,9 +148,10 @@ function addRulesToSpace(
   const fieldEntries = asDeclaredList(entry['fields']).map(asObject);
   for (const field of space.fields) {
     const fieldEntry = fieldEntries[field.index] ?? {};
-    // `readRule` and `writeRule` hold the paths of the rules.
+    // `readRule`, `writeRule` and `updateRule` hold the paths of the rules.
     if (field.readRule !== null) parseAndAddRule(field.readRule, fieldEntry['read']);
     if (field.writeRule !== null) parseAndAddRule(field.writeRule, fieldEntry['write']);
+    if (field.updateRule !== null) parseAndAddRule(field.updateRule, fieldEntry['update']);
 
     const defaultPath = `spaces.${space.name}.fields[${field.index}].default`;
     checkClaimDefault(fieldEntry['default'], field, { path: defaultPath, mistakes });
@@ -139,7 +161,25 @@ function addRulesToSpace(
   return { ...space, rules, updateCases, hasRules, ruleMistakes: [...new Set(mistakes)] };
 }
 
-/** Parses the rule at a path of config.yaml, with the rules that it inherits in place of `readable` and `writable`. */
+/** Checks the keys of `rules`, which can have no value. */
+function checkRuleNames(namedRules: unknown, { path, mistakes }: MistakeContext): void {
+  if (namedRules == null) return;
+  if (!isObject(namedRules)) {
+    const example = '{ owned: { owner: { claim: sub } } }';
+    recordMistake({ path, mistakes }, `must be a map of rules by their names, such as ${example}`);
+    return;
+  }
+
+  const names = Object.keys(namedRules);
+  if (names.length > maxNamedRules)
+    recordMistake({ path, mistakes }, `must have ${maxNamedRules} rules at most, not ${names.length}`);
+  for (const name of names) {
+    const problem = findRuleNameProblem(name);
+    if (problem !== null) recordMistake({ path: `${path}.${name}`, mistakes }, problem);
+  }
+}
+
+/** Parses the rule at a path of config.yaml, with the rules that it inherits in place of their names. */
 function parseWholeRule(
   value: unknown,
   { space, path }: Pick<RuleContext, 'space' | 'path'>,
@@ -147,13 +187,15 @@ function parseWholeRule(
 ): ParsedRule {
   const mistakes: string[] = [];
   const inherited: Rule[] = [];
-  const context = { ...scope, space, rulePath: path, path, depth: 0, relationDepth: 0, mistakes, inherited };
+  const rulePath = nameFieldInPath(path, space);
+  const context = { ...scope, space, rulePath, path, depth: 0, relationDepth: 0, mistakes, inherited };
   const rule = parseRule(value, context);
 
   const problem = inherited.length > 0 ? findExpansionProblem(rule) : null;
   return { rule: problem === null ? rule : recordMistake(context, problem), mistakes };
 }
 
+/** Named rules do not count, because they restrict nothing by themselves. */
 const declaresRule = (entry: DeclaredMap): boolean => ruleKinds.some((kind) => kind in entry);
 
 /** Checks that a default which is a map has exactly the form `{ claim: name }`. `field.preset` is that name, or null if it is invalid. */
@@ -181,12 +223,8 @@ function combineWithAnd(rules: readonly Rule[]): Rule {
 
 function parseRule(rule: unknown, context: RuleContext): Rule {
   if (typeof rule === 'boolean') return rule;
-  if (isInheritanceWord(rule)) return parseInheritance(rule, context);
-  if (!isNonEmptyMap(rule)) {
-    const words = context.relationDepth > 0 ? 'readable, writable, true, false' : 'true, false';
-    const example = isInRule(context) ? '{ author: { claim: sub } }' : '{ status: { eq: OPEN } }';
-    return recordMistake(context, `must be ${words}, or a filter such as ${example}`);
-  }
+  if (typeof rule === 'string') return parseRuleName(rule, context);
+  if (!isNonEmptyMap(rule)) return recordMistake(context, explainInvalidRule(rule, context));
   if (context.depth > filterLimits.depth)
     return recordMistake(context, `must be nested ${filterLimits.depth} levels deep at most`);
 
@@ -197,17 +235,49 @@ function parseRule(rule: unknown, context: RuleContext): Rule {
   return combineWithAnd(parts);
 }
 
-/** Parses `readable` or `writable`, which test the row that the nearest enclosing relation leads to. */
-function parseInheritance(word: InheritanceWord, context: RuleContext): Rule {
-  if (context.inheritable === null)
-    return recordMistake(context, `must be a filter; ${word} is for rules only`);
-  if (context.relationDepth === 0)
-    return recordMistake(context, `must name the relation to inherit from, as in { organization: ${word} }`);
+/** Returns the names that can stand in place of a filter at this position. */
+function listRuleNames({ inheritable, space, relationDepth }: RuleContext): readonly string[] {
+  if (inheritable === null) return [];
+  return relationDepth > 0 ? inheritable.listNames(space) : inheritable.listDeclaredNames(space);
+}
 
-  const { rule, mistakes } = context.inheritable.inherit(context.space, word, context);
+/** Parses the name of a rule. It tests the row that the nearest enclosing relation leads to, or else the row itself. */
+function parseRuleName(name: string, context: RuleContext): Rule {
+  const { inheritable, space, relationDepth } = context;
+  if (inheritable === null || !listRuleNames(context).includes(name))
+    return recordMistake(context, explainInvalidRule(name, context));
+
+  // The row itself must match `read` anyway. Without it here, `read` can use the names of its own space.
+  const keys = relationDepth > 0 ? listInheritedKeys(name) : [toRuleKey(name)];
+  const { rule, mistakes } = inheritable.inherit(space, keys, context);
   context.mistakes.push(...mistakes);
   context.inherited.push(rule);
   return rule;
+}
+
+/** Says what can stand in place of a value that is neither a filter nor a known name. */
+function explainInvalidRule(value: unknown, context: RuleContext): string {
+  if (isBuiltInName(value)) {
+    if (!isInRule(context)) return `must be a filter; ${value} is for rules only`;
+    return `must name the relation to inherit from, as in { organization: ${value} }`;
+  }
+
+  const choices = [...listRuleNames(context), 'true', 'false'].join(', ');
+  const example = isInRule(context) ? '{ author: { claim: sub } }' : '{ status: { eq: OPEN } }';
+  const hint = typeof value === 'string' ? hintAtRuleName(value, context) : '';
+  return `must be ${choices}, or a filter such as ${example}${hint}`;
+}
+
+/** The name can be misspelled, or can belong to a space that the tested space refers to. */
+function hintAtRuleName(name: string, context: RuleContext): string {
+  const reference = context.space.fields.find((field) => canInheritThrough(field, name, context));
+  if (reference === undefined) return hintAtName(name, listRuleNames(context));
+  return `; for the rule of ${reference.references}, write { ${snakeCase(getRelationName(reference))}: ${name} }`;
+}
+
+function canInheritThrough({ references }: SpaceField, name: string, context: RuleContext): boolean {
+  const target = references === null ? undefined : lookUpSpace(references, context.spaces);
+  return target !== undefined && context.inheritable?.listNames(target).includes(name) === true;
 }
 
 /** Parses one key of a filter: `permission`, a field, a relation, `not`, `and` or `or`. */
@@ -275,7 +345,7 @@ function parseRelation(value: unknown, relation: RelationKey, context: RuleConte
   if (context.relationDepth === filterLimits.relations)
     return recordMistake(
       context,
-      `must be ${filterLimits.relations} relations deep at most; to reach further, inherit a rule with readable or writable`,
+      `must be ${filterLimits.relations} relations deep at most; to reach further, inherit a rule by a name such as readable`,
     );
 
   const relatedSpace = context.spaces.find(({ name }) => name === relation.space);
@@ -290,13 +360,13 @@ function parseRelation(value: unknown, relation: RelationKey, context: RuleConte
   const { field, isList } = relation;
   const isEnforced = hasReferentialIntegrity(context.space) && hasReferentialIntegrity(relatedSpace);
   // A relation that is written out always asks for its row: `department: {}` has no other purpose.
-  const alwaysExists = isInheritanceWord(value) && isEnforced && !isList && !field.isNullable;
+  const alwaysExists = typeof value === 'string' && isEnforced && !isList && !field.isNullable;
   return { ...toRelationRule(relation, rule), alwaysExists };
 }
 
 /** Parses the conditions on one field, such as `{ eq: 1 }` or `{ claim: sub }`. All conditions must match. */
 function parseConditions(conditions: unknown, field: SpaceField, context: RuleContext): Rule {
-  if (isInheritanceWord(conditions) && field.references !== null) {
+  if (typeof conditions === 'string' && canInheritThrough(field, conditions, context)) {
     const relationName = snakeCase(getRelationName(field));
     return recordMistake(
       context,

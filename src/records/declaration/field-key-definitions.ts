@@ -208,6 +208,12 @@ export const fieldKeys = {
     default: '`false`',
     description: 'With `true`, no two rows can have the same value. Includes `index`.',
   },
+  update: {
+    since: '0.9.0',
+    type: 'any',
+    shape: shapes.rule,
+    description: 'Like `write`, and in addition to it, but [not for a new row](row-rules.md#writes).',
+  },
   values: {
     since: '0.5.0',
     type: 'list',

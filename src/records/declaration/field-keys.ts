@@ -28,7 +28,7 @@ const { generated: _onlyForIds, ...ordinaryKeys } = fieldKeys;
 export const generatedIdKeys = pickKeys(['description', 'generated', 'name', 'renamed_from', 'type']);
 
 /**
- * The YAML keys of a primary key field whose values clients supply. `permission`, `read` and `write` are not allowed, because ids and cursors
+ * The YAML keys of a primary key field whose values clients supply. `permission` and rules are not allowed, because ids and cursors
  * reveal the values of the primary key.
  */
 export const primaryKeyKeys = pickKeys([

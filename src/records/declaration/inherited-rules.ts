@@ -1,19 +1,50 @@
+import { asObject } from '../../base/json.js';
 import { flattenRule, intersectRules, type Rule } from '../model/rule.js';
-import type { Space } from '../model/space.js';
+import { ruleKinds, type Space } from '../model/space.js';
+import { identifierRule, isIdentifier, type DeclaredMap } from './declared-entries.js';
 
 /*
- * Resolves `readable` and `writable` in row-level rules. Each of these words is replaced by the rules of the related
- * space when config.yaml is parsed. So reads, writes, subscriptions and `plan` see only ordinary rules with relations.
+ * Resolves the names in row-level rules: `readable`, `writable`, and those that a space declares under `rules`. Each name is replaced
+ * by the rules that it stands for when config.yaml is parsed. So reads, writes, subscriptions and `plan` see only ordinary rules with
+ * relations.
  */
 
-/** The words by which a rule inherits, each with the rules that the related row must then match. */
-const inheritedKinds = { readable: ['read'], writable: ['read', 'write'] } as const;
+/** The path of an inheritable rule within its space. */
+export type RuleKey = 'read' | 'write' | `rules.${string}`;
 
-export type InheritanceWord = keyof typeof inheritedKinds;
-export type InheritedKind = (typeof inheritedKinds)[InheritanceWord][number];
+/** The names that each space has, with the rules that the related row must then match. */
+const builtInNames = { readable: ['read'], writable: ['read', 'write'] } as const;
 
-export const isInheritanceWord = (value: unknown): value is InheritanceWord =>
-  typeof value === 'string' && Object.hasOwn(inheritedKinds, value);
+export type BuiltInName = keyof typeof builtInNames;
+
+export const isBuiltInName = (value: unknown): value is BuiltInName =>
+  typeof value === 'string' && Object.hasOwn(builtInNames, value);
+
+export const toRuleKey = (declaredName: string): RuleKey => `rules.${declaredName}`;
+
+/** Returns the rules that a related row must match for a name. Each name includes `read`. */
+export const listInheritedKeys = (name: string): readonly RuleKey[] =>
+  isBuiltInName(name) ? builtInNames[name] : ['read', toRuleKey(name)];
+
+/** Far more than the roles of an application. Rules that use each other are parsed by recursion. */
+export const maxNamedRules = 100;
+
+/** Under `rules`, these keys are probably meant as a rule. */
+const ruleKeywords = ['and', 'or', 'not', 'permission', 'before', 'after'];
+/** Where a rule uses one of these names, YAML reads a boolean, null or a number. */
+const yamlValuePattern = /^(?:true|false|yes|no|null|nan|inf|infinity)$/i;
+
+/** Returns why a key of `rules` is no valid name, or null. */
+export function findRuleNameProblem(name: string): string | null {
+  if (!isIdentifier(name)) return identifierRule;
+  if (ruleKinds.some((kind) => kind === name))
+    return `is a reserved name; a named rule restricts nothing by itself, so move ${name} out of rules`;
+  if (isBuiltInName(name))
+    return `is a reserved name, which stands for ${builtInNames[name].join(' and ')}; choose another name`;
+  if (ruleKeywords.includes(name) || yamlValuePattern.test(name))
+    return 'is a reserved name; give the rule a name such as postable';
+  return null;
+}
 
 /** The limits of a rule together with all that it inherits. */
 export const expandedRuleLimits = {
@@ -31,47 +62,75 @@ export interface ParsedRule {
   readonly mistakes: readonly string[];
 }
 
-/** Where a rule says `readable` or `writable`. */
+/** Where a rule uses a name. */
 interface Heir {
-  /** The path of the whole rule, such as `spaces.comments.read`. */
+  /** The path of the whole rule, such as `spaces.comments.read`, with the name of its field in place of the position. */
   readonly rulePath: string;
-  /** The path of the word, such as `spaces.comments.read.booking`. */
+  /** The path of the name, such as `spaces.comments.read.booking`. */
   readonly path: string;
 }
 
 /** Parses each rule that can be inherited only once, and detects cycles among these rules. */
 export class InheritableRules {
-  readonly #parse: (space: Space, kind: InheritedKind) => ParsedRule;
+  readonly #getEntry: (space: Space) => DeclaredMap;
+  readonly #parse: (value: unknown, place: { space: Space; path: string }) => ParsedRule;
   readonly #parsedByPath = new Map<string, ParsedRule>();
+  readonly #usedPaths = new Set<string>();
   /** The paths of the rules that are being parsed. Each rule inherits the next. */
   readonly #chain: string[] = [];
 
-  /** `parse` returns the rule `true` if the space has no rule of the kind. It calls `inherit` for the words that it finds. */
-  constructor(parse: (space: Space, kind: InheritedKind) => ParsedRule) {
+  /** `getEntry` returns the YAML of a space. `parse` calls `inherit` for the names that it finds. */
+  constructor(
+    getEntry: (space: Space) => DeclaredMap,
+    parse: (value: unknown, place: { space: Space; path: string }) => ParsedRule,
+  ) {
+    this.#getEntry = getEntry;
     this.#parse = parse;
   }
 
-  get(space: Space, kind: InheritedKind): ParsedRule {
-    const path = toRulePath(space, kind);
+  /** Returns the valid names under `rules` of a space. */
+  listDeclaredNames(space: Space): readonly string[] {
+    const names = Object.keys(asObject(this.#getEntry(space)['rules']));
+    return names.filter((name) => findRuleNameProblem(name) === null).slice(0, maxNamedRules);
+  }
+
+  /** Returns all names by which a rule can inherit from a related row of this space. */
+  listNames(space: Space): readonly string[] {
+    return [...Object.keys(builtInNames), ...this.listDeclaredNames(space)];
+  }
+
+  /** True if a rule that was parsed so far inherits this rule, also through the former name of its space. */
+  isUsed(space: Space, key: RuleKey): boolean {
+    return this.#usedPaths.has(toRulePath(space.renamedTo ?? space.name, key));
+  }
+
+  /** Returns the rule `true` if the space does not declare the key. */
+  get(space: Space, key: RuleKey): ParsedRule {
+    const path = toRulePath(space.name, key);
     const known = this.#parsedByPath.get(path);
     if (known !== undefined) return known;
 
+    const value = readRule(this.#getEntry(space), key);
+    if (value === undefined) return { rule: true, mistakes: [] };
+
     this.#chain.push(path);
-    const parsed = this.#parse(space, kind);
+    const parsed = this.#parse(value, { space, path });
     this.#chain.pop();
     this.#parsedByPath.set(path, parsed);
     return parsed;
   }
 
-  /** Returns the rule that a word stands for in a row of `space`. A cycle or an invalid inherited rule is a mistake of the heir. */
-  inherit(space: Space, word: InheritanceWord, heir: Heir): ParsedRule {
+  /** Returns the rule that a row of `space` must match for all keys. A cycle or an invalid inherited rule is a mistake of the heir. */
+  inherit(space: Space, keys: readonly RuleKey[], heir: Heir): ParsedRule {
+    for (const key of keys) this.#usedPaths.add(toRulePath(space.renamedTo ?? space.name, key));
+
     const rules: Rule[] = [];
-    for (const kind of inheritedKinds[word]) {
-      const cycleStart = this.#chain.indexOf(toRulePath(space, kind));
+    for (const key of keys) {
+      const cycleStart = this.#chain.indexOf(toRulePath(space.name, key));
       if (cycleStart >= 0)
         return { rule: false, mistakes: [describeCycle(this.#chain.slice(cycleStart), heir)] };
 
-      const { rule, mistakes } = this.get(space, kind);
+      const { rule, mistakes } = this.get(space, key);
       const [mistake] = mistakes;
       if (mistake !== undefined) return { rule: false, mistakes: [describeInheritedMistake(mistake, heir)] };
       rules.push(rule);
@@ -80,7 +139,14 @@ export class InheritableRules {
   }
 }
 
-const toRulePath = ({ name }: Space, kind: InheritedKind): string => `spaces.${name}.${kind}`;
+export const toRulePath = (spaceName: string, key: RuleKey): string => `spaces.${spaceName}.${key}`;
+
+/** Returns undefined if the key is absent. A key without a value is a mistake, and gives null. */
+function readRule(entry: DeclaredMap, key: RuleKey): unknown {
+  const [kind = key, name] = key.split('.');
+  if (name !== undefined) return asObject(entry[kind])[name] ?? null;
+  return kind in entry ? (entry[kind] ?? null) : undefined;
+}
 
 /** The last rule of `cycle` is the heir, which inherits the first rule. */
 function describeCycle(cycle: readonly string[], { path, rulePath }: Heir): string {

@@ -21,7 +21,7 @@ export interface ValueShape {
 }
 
 /** The first version that knows something. 0.5.0, the first that takes releases, also stands for all earlier ones. */
-type Version = '0.5.0' | '0.6.0' | '0.7.0' | '0.8.0';
+type Version = '0.5.0' | '0.6.0' | '0.7.0' | '0.8.0' | '0.9.0';
 
 /** Values of a key that are newer than the key. */
 export interface NewerForm {
@@ -55,6 +55,8 @@ export function oneOf(values: readonly string[]): ValueShape {
 
 const strings = { type: 'array', items: { type: 'string' } };
 const permissions = { ...strings, type: ['array', 'null'] };
+// The keys of a rule are the fields and relations of its space, which a schema cannot know. A string is the name of another rule.
+const rule = { type: ['boolean', 'object', 'string'] };
 
 export const shapes = {
   name: { text: 'string', schema: { type: 'string' } },
@@ -86,6 +88,6 @@ export const shapes = {
   },
   permissions: { text: 'list of permissions', schema: permissions },
   permissionsByRole: { text: 'map', schema: { type: ['object', 'null'], additionalProperties: permissions } },
-  // The keys of a rule are the fields and relations of its space, which a schema cannot know.
-  rule: { text: 'rule', schema: { type: ['boolean', 'object'] } },
+  rule: { text: 'rule', schema: rule },
+  rulesByName: { text: 'map of rules', schema: { type: ['object', 'null'], additionalProperties: rule } },
 } satisfies Record<string, ValueShape>;

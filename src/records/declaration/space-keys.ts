@@ -131,6 +131,13 @@ export const spaceKeys = {
     description:
       'Seed data, added once when the space is created. A row is a list of values, or a map by field name.',
   },
+  rules: {
+    since: '0.9.0',
+    type: 'any',
+    shape: shapes.rulesByName,
+    description:
+      '[Named rules](row-rules.md#named-rules), which other rules use. Alone, they restrict nothing.',
+  },
   search: {
     since: '0.5.0',
     type: 'list',

@@ -61,8 +61,10 @@ function parsePart(value: unknown, path: string, context: CaseContext): readonly
     if (!hasCases(part, context.space)) return parsePart(part, path, context);
 
     const keyPath = `${path}.${name}`;
-    if (name === 'before') return [{ before: context.parseRule(nested, keyPath), after: true }];
-    if (name === 'after') return [{ before: true, after: context.parseRule(nested, keyPath) }];
+    // `unite` takes a case with one object in both states for a plain rule. Each use of a named rule would be the same object.
+    const parseState = () => structuredClone(context.parseRule(nested, keyPath));
+    if (name === 'before') return [{ before: parseState(), after: true }];
+    if (name === 'after') return [{ before: true, after: parseState() }];
 
     const items = [nested].flat().map((item, index) => parsePart(item, `${keyPath}[${index}]`, context));
     return findKeyKind(name, context.space) === 'or'

@@ -44,6 +44,7 @@ const withoutOptions = {
   permission: null,
   readRule: null,
   writeRule: null,
+  updateRule: null,
   preset: null,
   default: null,
   defaultsToNow: false,

@@ -1,3 +1,4 @@
+import { nameFieldInPath } from './field-paths.js';
 import { decideRule, flattenRule, type Permissions, type Rule } from './rule.js';
 import type { Relation, Space, SpaceField } from './space.js';
 
@@ -112,6 +113,15 @@ const allPermissions: Permissions = { has: () => true };
 const negatesPermission = (rule: Rule): boolean =>
   flattenRule(rule).some((part) => part.kind === 'not' && listPermissionsInRule(part).length > 0);
 
+/** Returns what messages call the rules of these spaces, by their paths. */
+export function nameRules(spaces: readonly Space[]): ReadonlyMap<string, string> {
+  const names = new Map<string, string>();
+  for (const space of spaces) {
+    for (const path of space.rules.keys()) names.set(path, nameFieldInPath(path, space));
+  }
+  return names;
+}
+
 /** Creates a function that extends a caller's permissions by the pseudo-permissions of rules. */
 export function createRulePermissions(spaces: readonly Space[]): (given: Permissions) => Permissions {
   const pseudoPermissionTests = new Map<string, (given: Permissions) => boolean>();
@@ -128,8 +138,10 @@ export function createRulePermissions(spaces: readonly Space[]): (given: Permiss
     for (const name of toSomeRowsPermissions(path)) register(name, canMatchRow);
   }
 
+  const ruleNames = nameRules(spaces);
   return (given) => ({
     unattainable,
+    ruleNames,
     has: (name) => {
       const test = pseudoPermissionTests.get(name);
       return test === undefined ? given.has(name) : test(given);
@@ -140,24 +152,30 @@ export function createRulePermissions(spaces: readonly Space[]): (given: Permiss
 const pseudoPermissionPattern = /^(all|some) of (.*)/;
 
 /** Returns the message and the extensions of the error for a missing permission. `coordinate` is like `Employee.salary`. */
-export function describeMissingPermission(coordinate: string, permission: string, given?: Permissions) {
+export function describeMissingPermission(
+  coordinate: string,
+  permission: string,
+  given?: Omit<Permissions, 'has'>,
+) {
   const [, quantifier, rule] = pseudoPermissionPattern.exec(permission) ?? [];
   if (rule === undefined) {
     const message = `${coordinate} needs the permission ${permission}`;
     return { message, extensions: { code: 'FORBIDDEN', coordinate, permission } };
   }
 
+  // Programs can compare the extension `rule`, so it keeps the position of a field.
   const extensions = { code: 'FORBIDDEN', coordinate, rule };
+  const ruleName = given?.ruleNames?.get(rule) ?? rule;
   if (given?.unattainable?.has(permission) === true) {
     const reason =
       quantifier === 'all' ? 'must match every row, and no permission makes it do so' : 'matches no row';
-    return { message: `${coordinate} is closed to all users: the rule ${rule} ${reason}`, extensions };
+    return { message: `${coordinate} is closed to all users: the rule ${ruleName} ${reason}`, extensions };
   }
 
   const requirement =
     quantifier === 'all'
-      ? `for which the rule ${rule} matches every row, such as by a permission that it names`
-      : `with the permissions that the rule ${rule} asks for`;
+      ? `for which the rule ${ruleName} matches every row, such as by a permission that it names`
+      : `with the permissions that the rule ${ruleName} asks for`;
   const message = `${coordinate} needs a token ${requirement}`;
   return { message, extensions };
 }

@@ -8,7 +8,9 @@ import type { StoredValue } from '../values/stored-value.js';
 /** The permissions that a caller has. */
 export interface Permissions extends Pick<ReadonlySet<string>, 'has'> {
   /** The pseudo-permissions of rules (permissions.ts) that no token can have. */
-  readonly unattainable?: ReadonlySet<string>;
+  readonly unattainable?: ReadonlySet<string> | undefined;
+  /** What messages call each rule, by its path: field-paths.ts. */
+  readonly ruleNames?: ReadonlyMap<string, string>;
 }
 
 /** A filter that depends on the caller. Fields have their names in the declaration. */

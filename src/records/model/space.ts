@@ -57,6 +57,8 @@ export interface SpaceField extends Required<FieldLimits> {
   readonly readRule: string | null;
   /** The path of the rule for writing the field: a key of `Space.rules`. */
   readonly writeRule: string | null;
+  /** The path of the rule for giving the field in an update, which applies in addition to `writeRule`. */
+  readonly updateRule: string | null;
   /** The claim of the caller's token that fills the field of a new row if the input has no value. */
   readonly preset: string | null;
   readonly description: string | null;
@@ -158,11 +160,11 @@ export interface Space {
   readonly hasMutations: boolean;
   /** The name of the update input that holds amounts to add. It is chosen so that it conflicts with no field. */
   readonly incrementName: string;
-  /** The rules of the space and of its fields, by their paths. */
+  /** The rules of the space and of its fields, and its named rules, by their paths. */
   readonly rules: ReadonlyMap<string, Rule>;
   /**
-   * True if any rule is declared. The nodes then refuse each call that lacks the key `access`, by which a gateway shows that it
-   * applies rules. A field's `read: { permission }` counts as a rule here, although it is kept in `SpaceField.permission`.
+   * True if any rule is declared, except named rules. The nodes then refuse each call that lacks the key `access`, by which a gateway
+   * shows that it applies rules. A field's `read: { permission }` counts as a rule here, although it is kept in `SpaceField.permission`.
    */
   readonly hasRules: boolean;
   /** Messages about invalid rules, each beginning with the rule's path. If there are any, access to the space is refused. */

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { InputError } from '../../base/errors.js';
 import { findOwnConstraint } from '../model/constraints.js';
 import { RecordError, listRecordErrorCodes, recordErrorKinds } from '../model/errors.js';
+import { nameFieldInPath } from '../model/field-paths.js';
 import { formatId } from '../model/ids.js';
 import { avoidTakenNames, camelCase, pascalCase } from '../model/names.js';
 import { listPermissionsToReveal, toReadPermission } from '../model/permissions.js';
@@ -224,7 +225,9 @@ function describeRules({ id }: WriteProblem, step: WriteStep): string {
   const readPath = findRulePath(step.space, 'read');
   const paths = readPath === null ? writePaths : [readPath, ...writePaths];
   const { rules, updateCases } = step.space;
-  const requirement = `: it must match ${paths.filter((path) => rules.get(path) !== true).join(' and ')}`;
+  const restrictingPaths = paths.filter((path) => rules.get(path) !== true);
+  const ruleNames = restrictingPaths.map((path) => nameFieldInPath(path, step.space));
+  const requirement = `: it must match ${ruleNames.join(' and ')}`;
 
   const hasPlainUpdateRule = updateCases === null && paths.includes(findRulePath(step.space, 'update') ?? '');
   if (!hasPlainUpdateRule) return requirement;

@@ -384,13 +384,20 @@ export function collectPresets(steps: readonly WriteStep[]): ReadonlyMap<string,
 export const listRuleKinds = (kind: StepKind): readonly Exclude<StepKind, 'upsert'>[] =>
   kind === 'upsert' ? ['update', 'add'] : [kind];
 
+/** Returns the paths of the rules for giving a field in a step of this kind. An upsert can be an add, which ignores `update`. */
+export function listFieldRulePaths({ writeRule, updateRule }: SpaceField, kind: StepKind): readonly string[] {
+  const paths = kind === 'update' ? [writeRule, updateRule] : [writeRule];
+  return paths.filter((path) => path !== null);
+}
+
 /**
  * Returns the config.yaml paths of the rules that a step's row must match, besides `read`: one list for each kind in
  * `listRuleKinds`.
  */
 export function listWriteRulePaths(step: WriteStep): readonly (readonly string[])[] {
-  const fieldRules = listGivenFields(step).map(({ writeRule }) => writeRule);
+  const givenFields = listGivenFields(step);
   return listRuleKinds(step.kind).map((kind) => {
+    const fieldRules = givenFields.flatMap((field) => listFieldRulePaths(field, kind));
     const paths = [findRulePath(step.space, 'write'), findRulePath(step.space, kind), ...fieldRules];
     return paths.filter((path) => path !== null);
   });

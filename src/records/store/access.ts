@@ -4,8 +4,14 @@ import { BadInputError, parseEach, createRequiredInputError } from '../../base/e
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { isTakenFromParent, listFieldsRevealedByUpdate } from '../model/constraints.js';
 import { findMaskedField } from '../model/derived.js';
+import { nameFieldInPath } from '../model/field-paths.js';
 import { isNameOfSpace } from '../model/former-names.js';
-import { toAllRowsPermissions, describeMissingPermission, type Permissions } from '../model/permissions.js';
+import {
+  toAllRowsPermissions,
+  describeMissingPermission,
+  nameRules,
+  type Permissions,
+} from '../model/permissions.js';
 import type { Rule, UpdateCase } from '../model/rule.js';
 import {
   canBeGenerated,
@@ -112,8 +118,9 @@ export class Access implements Viewpoint {
     const [mistake] = space.ruleMistakes;
     if (mistake !== undefined) {
       // A mistake has the form "<path in config.yaml>: <problem>".
-      const [mistakePath] = mistake.split(': ', 1);
-      const message = `${space.name} is unavailable: config.yaml has an invalid rule at ${mistakePath}`;
+      const [mistakePath = ''] = mistake.split(': ', 1);
+      const place = nameFieldInPath(mistakePath, space);
+      const message = `${space.name} is unavailable: config.yaml has an invalid rule at ${place}`;
       throw new NotAvailableError({ message });
     }
 
@@ -375,7 +382,8 @@ export class Access implements Viewpoint {
     const { message, extensions } = describeMissingPermission(
       coordinate,
       missingPermission,
-      this.#caller.permissions,
+      // The permissions of custom code and of tasks have no names of rules.
+      { unattainable: this.#caller.permissions.unattainable, ruleNames: nameRules([space]) },
     );
     throw new GraphQLError(message, { extensions });
   }

@@ -49,6 +49,11 @@ const spaces = {
       slug: { unique: true },
     }),
   },
+  topics: {
+    fields: fieldsOf('id:unsigned title:string parent_id:unsigned?', {
+      parent_id: { references: 'topics', update: { permission: 'topics:move' } },
+    }),
+  },
   rooms: {
     fields: fieldsOf('id:unsigned hotel:string next_id:unsigned? code:string?', {
       hotel: { immutable: true },
@@ -318,6 +323,27 @@ test('a private row is never stored without the reference that hides it', async 
   expect(await upload(bob, 'posts.csv', 'id,owner,parentId\n1,bob,2\n2,bob,')).toMatchObject({ added: 2 });
   expect(await cluster().evaluate('instance001', 'return parents')).toEqual(['none', 2]);
   expect(await upload(bob, 'posts.csv?upsert', 'id,parentId\n1,2\n2,1')).toMatchObject({ updated: 2 });
+});
+
+test('the update rule of a field refuses the stored rows of an import, and not the new rows', async () => {
+  expect(await upload(bob, 'topics.csv?upsert', 'id,title,parentId\n1,a,2\n2,b,')).toMatchObject({
+    added: 2,
+  });
+  for (const file of ['id,title,parentId\n1,a,', 'id,parentId\n1,'])
+    expect(placesOf(await upload(bob, 'topics.csv?upsert', file))).toEqual([
+      expect.stringContaining('the rules do not let your token write it'),
+    ]);
+  expect(await upload(bob, 'topics.csv?upsert', 'id,title\n1,c')).toMatchObject({ updated: 1 });
+  expect(await rowsOf('topics')).toEqual(['1,c,2', '2,b,']);
+});
+
+test('a new row is not stored without a reference that the update rule would keep from being set', async () => {
+  const cycle = 'id,title,parentId\n11,a,12\n12,b,11';
+  expect(placesOf(await upload(bob, 'topics.csv', cycle))).toEqual([
+    expect.stringContaining('a row-level rule depends on it'),
+  ]);
+  const mover = await gateway.as({ sub: 'ann' }, 'topics:move');
+  expect(await upload(mover, 'topics.csv', cycle)).toMatchObject({ added: 2, problems: [] });
 });
 
 test.each([

@@ -222,7 +222,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use add, checks, derived, description, existing, expires, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
+      'spaces.bs.colour: is unknown; use add, checks, derived, description, existing, expires, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, rules, search, sharding_key, singular, unique, update, write',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
       'spaces.cs.fields: must be a list of 1 to 100 fields',
@@ -351,7 +351,7 @@ const declarations: readonly Story[] = [
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, inverse_row, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, ordered, pattern, permission, read, references, renamed_from, same, scale, transitions, tree, trim, type, unique, values, write',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, inverse_row, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, ordered, pattern, permission, read, references, renamed_from, same, scale, transitions, tree, trim, type, unique, update, values, write',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
     ],
   ],

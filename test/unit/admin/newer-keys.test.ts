@@ -13,8 +13,8 @@ test('each key of version 0.6.0 is found with its path', () => {
     expires: 'until',
     read: { or: [{ organization: 'readable' }, { owner: { not: 'writable' } }] },
     fields: [
-      { immutable: false, same: [], transitions: {}, pattern: 'a', lowercase: true },
-      { type: 'varbinary', min: 1, max: 2, write: { organization: 'writable' } },
+      { name: 'code', immutable: false, same: [], transitions: {}, pattern: 'a', lowercase: true },
+      { name: 'photo', type: 'varbinary', min: 1, max: 2, write: { organization: 'writable' } },
     ],
   };
   const keys = listNewerKeys({ declaration: { given: { rooms: space }, givenAccess: null } });
@@ -24,10 +24,10 @@ test('each key of version 0.6.0 is found with its path', () => {
     'expires',
     'read.or[0].organization',
     'read.or[1].owner.not',
-    ...['immutable', 'same', 'transitions', 'pattern', 'lowercase'].map((key) => `fields[0].${key}`),
-    'fields[1].min',
-    'fields[1].max',
-    'fields[1].write.organization',
+    ...['immutable', 'same', 'transitions', 'pattern', 'lowercase'].map((key) => `fields.code.${key}`),
+    'fields.photo.min',
+    'fields.photo.max',
+    'fields.photo.write.organization',
   ]);
 });
 
@@ -55,9 +55,11 @@ test('an unreachable node gives a warning, and only for a file with such keys', 
 });
 
 test('derived fields, trees and single rows need version 0.7.0', () => {
-  const keys = listNewerKeys(declaring({ derived: {}, fields: [{ tree: true, inverse_row: 'room' }] }));
+  const keys = listNewerKeys(
+    declaring({ derived: {}, fields: [{ name: 'up', tree: true, inverse_row: 'room' }] }),
+  );
   expect(keys).toEqual(
-    ['derived', 'fields[0].tree', 'fields[0].inverse_row'].map((key) => ({
+    ['derived', 'fields.up.tree', 'fields.up.inverse_row'].map((key) => ({
       version: '0.7.0',
       place: `spaces.rooms.${key}`,
     })),
@@ -67,7 +69,7 @@ test('derived fields, trees and single rows need version 0.7.0', () => {
 test('the additions of version 0.7.0 are found in the file and in the code', () => {
   const code = { place: 'a.ts:1', readOwnWrites: true };
   const keys = listNewerKeys({
-    ...declaring({ fields: [{ on_update: 'now' }, { on_update: { claim: 'sub' } }] }),
+    ...declaring({ fields: [{ on_update: 'now' }, { name: 'editor', on_update: { claim: 'sub' } }] }),
     readOwnWrites: true,
     operations: [
       { ...code, name: 'hire', root: 'Mutation' },
@@ -79,7 +81,7 @@ test('the additions of version 0.7.0 are found in the file and in the code', () 
   });
   expect(keys.map(({ version, place }) => `${version} ${place}`)).toEqual([
     '0.7.0 read_own_writes',
-    '0.7.0 spaces.rooms.fields[1].on_update.claim',
+    '0.7.0 spaces.rooms.fields.editor.on_update.claim',
     '0.7.0 a.ts:1: hire has one function',
     '0.7.0 a.ts:1: hook has readOwnWrites',
     '0.7.0 a.ts:1: payroll has each',
@@ -93,18 +95,33 @@ test('the additions of version 0.8.0 are found in the file and in the code', () 
     spaces.map((space) => ['filter', { kind: 'filter', space, spaces } as const]),
   );
   const keys = listNewerKeys({
-    ...declaring({ fields: [{ ordered: true }], derived }),
+    ...declaring({ fields: [{ name: 'size', ordered: true }], derived }),
     operations: [{ place: 'a', name: 'find', root: 'Query', args, rows: { all: spaces } }],
     tasks: [{ place: 'a', name: 'tag', as: 'task', onDone: () => {}, touch: false }],
   });
   expect(keys.filter(({ version }) => version === '0.8.0').map(({ place }) => place)).toEqual([
-    ...['fields[0].ordered', 'derived.a.average', 'derived.a.scale', 'derived.b.divide'].map(
+    ...['fields.size.ordered', 'derived.a.average', 'derived.a.scale', 'derived.b.divide'].map(
       (key) => `spaces.rooms.${key}`,
     ),
     ...['find has t.filter', 'find has a list in rows', 'tag has as', 'tag has onDone', 'tag has touch'].map(
       (use) => `a: ${use}`,
     ),
   ]);
+});
+
+test('named rules and the update rule of a field are refused beside version 0.8.0', () => {
+  const project = declaring({
+    rules: { owned: true },
+    update: 'owned',
+    fields: [{ name: 'code', update: false }],
+  });
+  const places = ['spaces.rooms.rules', 'spaces.rooms.fields.code.update'];
+  expect(listNewerKeys(project)).toEqual(places.map((place) => ({ version: '0.9.0', place })));
+
+  const checkBeside = (packageVersion: string) => () =>
+    checkVersionsKnowKeys(project, [{ name: 'a', status: { packageVersion } }]);
+  expect(checkBeside('0.8.0')).toThrow('spaces.rooms.fields.code.update: version 0.8.0 does not know this');
+  expect(checkBeside('0.9.0')).not.toThrow();
 });
 
 test('a refusal names only what the oldest version does not know', () => {
@@ -133,7 +150,7 @@ test('text, scale, the default of a nullable field, and before need version 0.7.
         - { name: owner, type: string, is_nullable: true, default: { claim: sub } }`);
   const { spaces } = parseDeclaration(given);
   const keys = listNewerKeys({ declaration: { given, givenAccess: undefined }, spaces });
-  const places = ['update', 'fields[1].type', 'fields[2].scale', 'fields[2].default'];
+  const places = ['update', 'fields.note.type', 'fields.price.scale', 'fields.price.default'];
   expect(keys).toEqual(places.map((place) => ({ version: '0.7.0', place: `spaces.rooms.${place}` })));
 });
 

@@ -94,3 +94,10 @@ test.each(['size: number', 'size: { type: number }', 'size number'])(
     expect(getMessages(config)).toContain('write { name: size, type: number }');
   },
 );
+
+test('a message names the other field that it refers to', () => {
+  const locate = createMessageLocator(buildConfig('type: string'));
+  expect(locate('spaces.notes: the name is taken by spaces.deals.fields[1].inverse; use another')).toBe(
+    'line 12: spaces.notes: the name is taken by spaces.deals.fields.amount.inverse; use another',
+  );
+});

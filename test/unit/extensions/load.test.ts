@@ -234,7 +234,7 @@ test('an operation shares the enum of a field, if it has the same values', async
   await load({ 'a.ts': queryOf('a', "'A'", "returns: t.enum('TaskStatus', ['A', 'B'])") });
   expect(await printWith(['A', 'B'])).toContain('a: TaskStatus!');
   await expect(printWith(['A'])).rejects.toThrow(
-    'TaskStatus is already defined by spaces.tasks.fields[0].values',
+    'TaskStatus is already defined by spaces.tasks.fields.status.values',
   );
 });
 

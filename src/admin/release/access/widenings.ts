@@ -171,6 +171,15 @@ function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePai
   if (!implies(newWriters, formerWriters))
     yield field.writeRule === null ? 'it loses its write rule' : 'its write rule can let more users set it';
 
+  const newUpdaters: RuleFormula = {
+    kind: 'and',
+    parts: [newWriters, formulas.build(spaces.space, field.updateRule)],
+  };
+  if (!implies(newUpdaters, formulas.build(spaces.before, before.updateRule)))
+    yield field.updateRule === null
+      ? 'it loses its update rule'
+      : 'its update rule can let more users change it';
+
   // With `on_update`, the leader sets the field at each update. A preset fills it in a new row, from a claim of the token.
   if (before.isSetOnUpdate && !field.isSetOnUpdate) yield 'clients can set it, without on_update';
   if (before.preset !== null && field.preset !== before.preset)

@@ -18,6 +18,7 @@ import { parseIdempotencyKey } from '../../query/idempotency-keys.js';
 import { parseItems, type Input, type ParseStep } from '../../query/inputs.js';
 import {
   maxSteps,
+  listFieldRulePaths,
   listRuleKinds,
   createSequenceWrite,
   type ProbeWrite,
@@ -242,7 +243,7 @@ export function buildInputMembers(
 ): SchemaMembers {
   if (listFieldPermissions === undefined) return {};
   return buildSchemaMembers(fields, (field) => {
-    const rulePermissions = toSomeRowsPermissions(field.writeRule);
+    const rulePermissions = listFieldRulePaths(field, kind).flatMap(toSomeRowsPermissions);
     // The id of a row reveals its primary key anyway, so a field of that key cannot have a permission or a rule.
     const fieldPermissions = field.isKey ? [] : [...listFieldPermissions(field), ...rulePermissions];
     const constraintPermissions = listConstraintPermissions(space, field, kind === 'add' ? 'new' : 'stored');

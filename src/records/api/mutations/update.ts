@@ -10,6 +10,7 @@ import {
   type SpaceField,
 } from '../../model/space.js';
 import { parseUpdate } from '../../query/inputs.js';
+import { listFieldRulePaths } from '../../query/write.js';
 import { listNewValuePermissions } from './add.js';
 import {
   buildFieldDeprecation,
@@ -64,7 +65,7 @@ input ${inputType} { ${printLines(fields, printNameAndType)} }`,
         ...listPermissionsToReveal([field]),
         ...listChangePermissions(space, field),
         ...listConstraintPermissions(space, field, 'stored'),
-        ...toSomeRowsPermissions(field.writeRule),
+        ...listFieldRulePaths(field, 'update').flatMap(toSomeRowsPermissions),
       ];
       return [`${inputType}.${field.graphqlName}`, { requires, ...buildFieldDeprecation(field) }];
     }),

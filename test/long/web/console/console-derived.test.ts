@@ -33,6 +33,15 @@ tickets:
     - { name: is_open, type: boolean }
     - { name: note, type: string, is_nullable: true, read: { is_open: { eq: true } } }
   rows: [[1, Open, true, null], [2, Closed, false, Done], [3, Fixed, true, null], [4, Secret, true, null]]
+memos:
+  rules: { draft: { state: { eq: draft } } }
+  fields:
+    - { name: id, type: unsigned }
+    - { name: title, type: string }
+    - { name: state, type: string }
+    - { name: folder, type: string, update: draft }
+    - { name: origin, type: string, update: false }
+  rows: [[1, Plan, draft, Inbox, Mail], [2, Report, sent, Archive, Fax]]
 badges:
   fields:
     - { name: id, type: unsigned }
@@ -61,6 +70,8 @@ const untilTexts = (page: Page, selector: string, texts: string) =>
   expect
     .poll(async () => (await page.locator(selector).allTextContents()).join(), { timeout: 30_000 })
     .toBe(texts);
+const listNames = (inputs: { getAttribute(name: string): string | null }[]) =>
+  inputs.map((input) => input.getAttribute('name'));
 const untilNames = (page: Page, names: string) => untilTexts(page, '[data-field=name]', names);
 
 test('labels, derived fields and partly hidden fields are sorted, searched and grouped', async () => {
@@ -146,6 +157,27 @@ test('a row offers no write that a rule refuses, and a hidden value does not loo
   await untilTexts(page, '[data-field=title][aria-readonly=true]', 'Closed,Fixed');
   await caller.post('mutation { updateTicket(input: { id: 1, isOpen: false }) { bookmark } }');
   await untilTexts(page, '.actions button', 'Remove Open,Remove Closed,Edit Fixed');
+});
+
+test('a field is read-only in the rows that fail its update rule, and can be given in a new row', async () => {
+  const page = await open('memos');
+  await untilTexts(page, '[data-field][aria-readonly=true]:not([data-field=id])', 'Mail,Archive,Fax');
+  const untilInputs = (names: readonly string[]) =>
+    expect
+      .poll(() => page.locator('dialog input[name]:read-write').evaluateAll(listNames), { timeout: 30_000 })
+      .toEqual(names);
+
+  await press(page, 'Edit Report');
+  await untilInputs(['title', 'state']);
+  await page.locator('dialog [name=title]').fill('Summary');
+  await page.keyboard.press('Enter');
+  await untilTexts(page, '[data-field=title]', 'Plan,Summary');
+
+  await press(page, 'Edit Plan');
+  await untilInputs(['title', 'state', 'folder']);
+  await page.keyboard.press('Escape');
+  await press(page, 'Add memo');
+  await untilInputs(['title', 'state', 'folder', 'origin']);
 });
 
 const ask = (body: object, headers = caller.headers) =>

@@ -73,3 +73,9 @@ test('the warning about the children of hidden rows has the rule that ends it', 
   expect(rule).toBe('read: { post: readable }');
   expect(listWarnings(declareNotes(rule))).toEqual([]);
 });
+
+test('the update rule of a field guards its preset in updates, but not in new rows', () => {
+  const guarded = fields.replace('{ claim: sub }', '{ claim: sub }, update: false');
+  expect(listWarnings(`posts: { add: ${own}, update: true, fields: ${guarded} }`)).toEqual([]);
+  expect(listWarnings(`posts: { update: true, fields: ${guarded} }`)).toHaveLength(1);
+});

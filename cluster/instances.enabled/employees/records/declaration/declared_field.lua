@@ -20,7 +20,7 @@ local FIELD_KEYS = {
     name = 'any', on_remove = 'string', on_update = 'any', pattern = 'string', permission = 'string', read = 'any',
     references = 'string', renamed_from = 'string', same = 'list', transitions = 'any', trim = 'boolean', type = 'any',
     unique = 'boolean', values = 'list', write = 'any', inverse_row = 'string', tree = 'boolean', scale = 'number',
-    ordered = 'boolean',
+    ordered = 'boolean', update = 'any',
 }
 local SERIAL_KEYS = {description = 'string', generated = 'boolean', name = 'any', renamed_from = 'string', type = 'any'}
 local PRIMARY_KEY_KEYS = {

@@ -19,7 +19,7 @@ local SPACE_KEYS = {
     add = 'any', checks = 'any', description = 'string', existing = 'boolean', expires = 'string', fields = 'any', indexes = 'list',
     is_sync = 'boolean', key = 'list', label = 'list', mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean',
     remove = 'any', removed = 'list', renamed_from = 'string', rows = 'list', search = 'list', sharding_key = 'list', singular = 'string',
-    unique = 'list', update = 'any', write = 'any', derived = 'any',
+    unique = 'list', update = 'any', write = 'any', derived = 'any', rules = 'any',
 }
 -- Used by permissions, JavaScript objects, and an internal space.
 local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})

@@ -1,0 +1,88 @@
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { parse } from 'yaml';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { run } from '../../support/adopted.js';
+import { startWithTokens, type Caller } from '../../support/callers.js';
+import { TestCluster, withSettings } from '../../support/cluster.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
+
+/* What test/cluster/cases/named-rules.yaml cannot reach. Each test continues the previous test. */
+
+const withoutRules = parse(`
+workspaces:
+  fields: [{ name: id, type: unsigned }, { name: owner, type: string }]
+  rows: [[1, ann]]
+channels:
+  fields: [{ name: id, type: unsigned }, { name: workspace_id, type: unsigned, references: workspaces }]
+  rows: [[1, 1]]
+messages:
+  fields: [{ name: id, type: unsigned }, { name: channel_id, type: unsigned, references: channels }]
+  rows: [[1, 1]]
+reactions:
+  fields: [{ name: id, type: unsigned }, { name: message_id, type: unsigned, references: messages }]
+`);
+
+const withRules = structuredClone(withoutRules);
+withRules.workspaces.rules = { owned: { owner: { claim: 'sub' }, channels: {} } };
+withRules.channels.rules = { moderated: { workspace: 'owned' } };
+withRules.messages.rules = { reviewable: { channel: 'moderated' } };
+withRules.messages.fields[1].update = 'reviewable';
+withRules.reactions.read = { message: 'reviewable' };
+
+function subscribe(caller: Caller, document: string) {
+  const subscription = caller.subscribe(document);
+  onTestFinished(() => subscription.stop());
+  const { events } = subscription;
+  return (count: number) => waitFor(`${count} events arrive`, () => (events.length >= count ? events : null));
+}
+
+describe('a project of version 0.8.0 gets named rules', needs('the Git history'), () => {
+  let cluster: TestCluster;
+  const command = (name: string) => run([name], { CLUSTER_CONFIG: cluster.definition.path });
+
+  beforeAll(async () => {
+    cluster = await TestCluster.prepare({ names: ['n1'], adjust: withSettings({ spaces: withoutRules }) });
+    cluster.setApplication(extractOlderApplication('0.8.0', cluster.directory));
+    await cluster.restart('n1');
+    await waitForSchema(cluster);
+  });
+  afterAll(() => cluster.stop());
+
+  test('only after its node is upgraded', async () => {
+    await cluster.reconfigure(withSettings({ spaces: withRules }));
+    const { code, output } = await command('release');
+    expect(code, output).toBe(1);
+    expect(output).toContain('spaces.channels.rules: version 0.8.0 does not know this');
+    expect(output).toContain('spaces.messages.fields.channel_id.update: version 0.8.0 does not know this');
+
+    await cluster.kill('n1', 'SIGTERM');
+    cluster.setApplication(bundledApplicationDir);
+    await cluster.restart('n1');
+    await waitForSchema(cluster);
+    const plan = await command('plan');
+    expect(plan.code, plan.output).toBe(0);
+    expect(plan.output).not.toContain('More users can');
+  });
+
+  test('live queries and subscriptions follow a name over three spaces', async () => {
+    const gateway = await startWithTokens(cluster);
+    onTestFinished(() => gateway.stop());
+    const [ann, bob] = await Promise.all([gateway.as({ sub: 'ann' }), gateway.as({ sub: 'bob' })]);
+    const { data } = await ann.post<{ reactions: { changesCursor: string } }>(
+      '{ reactions { changesCursor } }',
+    );
+    const after = data?.reactions.changesCursor;
+    const events = subscribe(ann, `subscription { reactionChanged(after: "${after}") { kind id } }`);
+    const results = subscribe(bob, 'query @live { reactions { nodes { id } } }');
+    await results(1);
+
+    await ann.post('mutation { addReaction(input: { id: 1, messageId: 1 }) { bookmark } }');
+    await events(1);
+    await ann.post('mutation { updateWorkspace(input: { id: 1, owner: "bob" }) { bookmark } }');
+    expect(await results(2)).toEqual([{ nodes: [] }, { nodes: [{ id: '1' }] }]);
+    expect(await events(2)).toEqual([{ kind: 'ADDED', id: '1' }, 'CURSOR_EXPIRED']);
+  });
+});
