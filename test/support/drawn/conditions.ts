@@ -79,21 +79,27 @@ interface Subject {
   readonly space: Space;
   readonly row: Row | null;
   readonly scope: Scope;
+  /** True if a relation of the rule has led to the row. */
+  readonly isRelated?: boolean;
 }
 
 /** The rules that a word such as `readable` stands for. */
-function listInherited(space: Space, word: string): readonly (Value | undefined)[] {
+function listInherited({ space, isRelated }: Subject, word: string): readonly (Value | undefined)[] {
   if (word === 'readable') return [space.read];
   if (word === 'writable') return [space.read, space.write];
-  throw new Error(`The model does not know the rule ${word}`);
+  const named = space.rules?.[word];
+  if (named === undefined) throw new Error(`The model does not know the rule ${word}`);
+  return isRelated === true ? [space.read, named] : [named];
 }
 
 /** Evaluates a rule or a filter. A rule that is not declared allows every row. */
 export function evaluate(condition: Value | undefined, subject: Subject): Verdict {
   if (condition === undefined) return true;
   if (typeof condition === 'boolean') return condition;
-  if (typeof condition === 'string')
-    return all(listInherited(subject.space, condition).map((rule) => evaluate(rule, subject)));
+  if (typeof condition === 'string') {
+    const owner = { ...subject, isRelated: false };
+    return all(listInherited(subject, condition).map((rule) => evaluate(rule, owner)));
+  }
   return all(Object.entries(toMap(condition)).map(([key, value]) => evaluateKey(key, value, subject)));
 }
 
@@ -133,19 +139,17 @@ function evaluateOperator(field: Field, [name, operand]: [string, Value], { row,
 }
 
 function evaluateRelation(relation: Relation, condition: Value, { space, row, scope }: Subject): Verdict {
-  const target = scope.getSpace(relation.target);
+  const target = { space: scope.getSpace(relation.target), scope, isRelated: true };
   if (row !== null) {
-    const matches = (related: Row) => evaluate(condition, { space: target, row: related, scope }) === true;
+    const matches = (related: Row) => evaluate(condition, { ...target, row: related }) === true;
     return scope.listRelated(row, relation).some(matches);
   }
 
-  if (evaluate(condition, { space: target, row, scope }) === false) return false;
+  if (evaluate(condition, { ...target, row }) === false) return false;
   // A rule that is inherited through a required reference always has a row to test.
   const alwaysHasRow = !relation.isInverse && getField(space, relation.by).is_nullable !== true;
   if (!alwaysHasRow || typeof condition !== 'string') return null;
-  return (
-    evaluate(condition, { space: target, row, scope: { ...scope, knowsClaims: false } }) === true || null
-  );
+  return evaluate(condition, { ...target, row, scope: { ...scope, knowsClaims: false } }) === true || null;
 }
 
 const isRowState = (key: string): boolean => key === 'before' || key === 'after';

@@ -41,6 +41,7 @@ export interface Field {
   permission?: string;
   read?: Value;
   write?: Value;
+  update?: Value;
   references?: string;
   on_remove?: 'restrict' | 'cascade' | 'set_null';
   inverse?: string;
@@ -91,6 +92,7 @@ export interface Space {
   search?: readonly string[];
   label?: readonly string[];
   removed?: readonly string[];
+  rules?: Readonly<Record<string, Value>>;
   read?: Value;
   write?: Value;
   add?: Value;

@@ -87,6 +87,14 @@ function drawClaim({ dice, space }: Position): Value {
   return { [name]: { claim: domain.claim ?? null } };
 }
 
+const listRuleNames = ({ rules = {} }: Space): readonly string[] => Object.keys(rules);
+
+/** A rule that the space has named so far, so that there is no cycle. */
+function drawOwnName({ dice, space, isInRelation }: Position): Value {
+  const [name = null] = isInRelation ? [] : dice.someOf(listRuleNames(space), 1, 1);
+  return name;
+}
+
 /** Only outside of relations, which keeps a chain of inherited rules within the limit of their depth. */
 function drawInheritance(position: Position): Value {
   const { dice, declaration, space, inheritable, isInRelation } = position;
@@ -94,7 +102,7 @@ function drawInheritance(position: Position): Value {
   if (isInRelation || relations.length === 0) return null;
 
   const { name, target } = dice.oneOf(relations);
-  const word = dice.pick(['readable', 'writable']);
+  const word = dice.oneOf(['readable', 'writable', ...listRuleNames(getSpace(declaration, target))]);
   if (dice.chance(0.7)) return { [name]: word };
   const other = drawComparison(dice, getSpace(declaration, target).fields);
   return { [name]: dice.pick<Value>([{ and: [word, other] }, { or: [word, other] }, { not: word }]) };
@@ -117,11 +125,12 @@ const sharedKinds = {
 
 const ruleKinds: Readonly<Record<string, Kind>> = {
   ...sharedKinds,
-  comparison: { weight: 6, draw: ({ dice, space }) => drawComparison(dice, space.fields) },
+  comparison: { weight: 8, draw: ({ dice, space }) => drawComparison(dice, space.fields) },
   claim: { weight: 6, draw: drawClaim },
   permission: { weight: 4, draw: ({ dice }) => ({ permission: dice.oneOf(rulePermissions) }) },
   inheritance: { weight: 7, draw: drawInheritance },
-  constant: { weight: 2, draw: ({ dice }) => dice.chance(0.5) },
+  ownName: { weight: 3, draw: drawOwnName },
+  constant: { weight: 3, draw: ({ dice }) => dice.chance(0.5) },
 };
 
 const filterKinds: Readonly<Record<string, Kind>> = {

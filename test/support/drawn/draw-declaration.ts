@@ -305,6 +305,9 @@ function drawRules(dice: Dice, declaration: Declaration): void {
   const inheritable: Space[] = [];
   for (const space of dice.shuffle(declaration.spaces)) {
     const scope = { dice, declaration, space, inheritable };
+    // The second name is also that of a field.
+    for (const name of ['trusted', 'owner'].filter(() => dice.chance(0.6)))
+      space.rules = { ...space.rules, [name]: drawSelective(scope, 0.3) };
     if (dice.chance(0.8)) space.read = drawSelective(scope, 0.4);
     if (dice.chance(0.65)) space.write = drawSelective(scope, 0.55);
     inheritable.push(space);
@@ -341,6 +344,8 @@ function drawFieldRules(scope: ConditionScope & { declaration: Declaration }, fi
   const isRequired = field.is_nullable !== true && field.default === undefined;
   if (field.on_update === undefined && dice.chance(isRequired ? 0.05 : 0.2))
     field.write = dice.chance(0.15) ? false : drawSelective(scope, 0.3);
+  if (field.on_update === undefined && dice.chance(0.15))
+    field.update = dice.chance(0.2) ? false : drawSelective(scope, 0.3);
 
   // `same` must not compare a hidden field, and a walk in a tree has a model only for a visible reference.
   if (field.name === 'tenant' || field.tree === true || isTimestamp(field)) return;

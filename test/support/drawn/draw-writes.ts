@@ -78,9 +78,10 @@ function drawUpdate(scope: WriteScope, stored: Row): Pick<Write, 'values' | 'inc
   const { dice } = project;
   const settable = listSettableFields(space);
   // Only a change of a field that a rule tests makes the two states of a row differ for that rule.
-  const rules = JSON.stringify([space.read, space.write, space.update]);
+  const rules = JSON.stringify([space.read, space.write, space.update, space.rules]);
   const tested = settable.filter(
-    ({ name, write }) => write !== undefined || rules.includes(`"${name.replace(/_id$/, '')}`),
+    ({ name, write, update }) =>
+      (write ?? update) !== undefined || rules.includes(`"${name.replace(/_id$/, '')}`),
   );
   const fields = dice.someOf(tested.length > 0 && dice.chance(0.6) ? tested : settable, 1, 2);
   const repeated = fields.filter(({ name }) => stored[name] != null);

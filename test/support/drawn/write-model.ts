@@ -188,6 +188,8 @@ class WriteModel {
 
     const ownRules = kind === 'upsert' ? [space.add, space.update] : [space[kind]];
     const rules = [space.write, ...ownRules, ...this.#listGivenFields().map(({ write }) => write)];
+    // An upsert can turn out to be an add.
+    if (kind === 'update') rules.push(...this.#listGivenFields().map(({ update }) => update));
     if (rules.some((rule) => sight.judge(space, rule, null) === false))
       this.#refuse('request', 'FORBIDDEN', 'a rule allows no row');
 
@@ -282,6 +284,10 @@ class WriteModel {
     this.#checkRules(row, 'new');
     const before = (rule: Value) => this.#sight.allows(space, rule, stored);
     const after = (rule: Value) => this.#sight.allows(space, rule, row);
+    for (const { update: rule = true } of this.#listGivenFields()) {
+      if (!before(rule) || !after(rule))
+        this.#refuse('rule', 'FORBIDDEN', `rule update of a field (allows: ${before(rule)},${after(rule)})`);
+    }
     const { update = true } = space;
     if (!allowsUpdate(update, { before, after })) {
       // Tells apart the ways to fail, so that the tests try each.

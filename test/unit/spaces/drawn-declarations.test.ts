@@ -3,7 +3,7 @@ import { accessKeys } from '../../../src/auth/declared-access.js';
 import { changeLogKeys, roleKeys } from '../../../src/config/role-keys.js';
 import { derivedKeys } from '../../../src/records/declaration/derived-keys.js';
 import { fieldKeys } from '../../../src/records/declaration/field-key-definitions.js';
-import type { InheritanceWord } from '../../../src/records/declaration/inherited-rules.js';
+import { isBuiltInName, type BuiltInName } from '../../../src/records/declaration/inherited-rules.js';
 import type { KeyDefinitions } from '../../../src/records/declaration/key-definition.js';
 import { spaceKeys } from '../../../src/records/declaration/space-keys.js';
 import type { Rule, UpdateCase } from '../../../src/records/model/rule.js';
@@ -95,9 +95,13 @@ const ruleWords = {
   relation: ['a reference', 'a list', 'ancestors', 'descendants'],
   readable: ['readable'],
   writable: ['writable'],
+  named: ['a name of a related space', 'a name of its own space'],
   before: ['before'],
   after: ['after'],
-} satisfies Record<Exclude<Rule, boolean>['kind'] | InheritanceWord | keyof UpdateCase, readonly string[]>;
+} satisfies Record<
+  Exclude<Rule, boolean>['kind'] | BuiltInName | 'named' | keyof UpdateCase,
+  readonly string[]
+>;
 
 /** Lists each key, each value of a key that has a fixed set of values, and each word of rules. */
 function listRequired(): readonly string[] {
@@ -122,16 +126,19 @@ function listUses(place: string, entry: Value | undefined, declaration: Declarat
   });
 }
 
-function listRuleWords(rule: Value, declaration: Declaration): readonly string[] {
-  if (isList(rule)) return rule.flatMap((part) => listRuleWords(part, declaration));
+function listRuleWords(rule: Value, declaration: Declaration, owner = 'its own space'): readonly string[] {
+  if (isList(rule)) return rule.flatMap((part) => listRuleWords(part, declaration, owner));
+  if (typeof rule === 'string' && !isBuiltInName(rule)) return [`a name of ${owner}`];
   if (typeof rule !== 'object') return [String(rule)];
   const relations = declaration.spaces.flatMap((space) => space.relations);
   return Object.entries(toMap(rule)).flatMap(([key, value]) => {
     // An operand such as true is no rule.
-    if (ruleWords.condition.includes(key)) return key;
+    if ([...ruleWords.condition, 'claim', 'permission'].includes(key)) return key;
     const relation = relations.find(({ name, isRecursive }) => name === key && isRecursive !== true);
     const word = relation === undefined ? key : relation.isInverse ? 'a list' : 'a reference';
-    return [word].concat(listRuleWords(value, declaration));
+    return [word].concat(
+      listRuleWords(value, declaration, relation === undefined ? owner : 'a related space'),
+    );
   });
 }
 
