@@ -48,7 +48,7 @@ roles_cfg:
           - { name: user_id, type: unsigned, references: users }
           - { name: password_hash, type: string }
       articles:
-        read: &visible { or: [{ status: { eq: PUBLISHED } }, { author_id: { claim: sub } }] }
+        read: { or: [{ status: { eq: PUBLISHED } }, { author_id: { claim: sub } }] }
         write: { author_id: { claim: sub } }
         search: [title, body]
         fields:
@@ -60,8 +60,8 @@ roles_cfg:
           - { name: created_at, type: datetime, default: now, write: false }
           - { name: updated_at, type: datetime, default: now, on_update: now }
       tags:
-        read: { article: *visible }
-        write: { article: { author_id: { claim: sub } } }
+        read: { article: readable }
+        write: { article: writable }
         key: [article_id, name]
         fields:
           - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
@@ -78,10 +78,10 @@ roles_cfg:
           - { name: bytes, type: unsigned, min: 1, max: 10000000 }
 
       comments:
-        read: { or: [{ author_id: { claim: sub } }, { article: *visible }] }
+        read: { or: [{ author_id: { claim: sub } }, { article: readable }] }
         add: { author_id: { claim: sub } }
         update: { author_id: { claim: sub } }
-        remove: { or: [{ author_id: { claim: sub } }, { article: { author_id: { claim: sub } } }] }
+        remove: { or: [{ author_id: { claim: sub } }, { article: writable }] }
         fields:
           - { name: id, type: unsigned }
           - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
@@ -89,7 +89,7 @@ roles_cfg:
           - { name: body, type: text, min: 1, max: 2000 }
           - { name: created_at, type: datetime, default: now, write: false }
       favorites:
-        read: { or: [{ user_id: { claim: sub } }, { article: *visible }] }
+        read: { or: [{ user_id: { claim: sub } }, { article: readable }] }
         write: { user_id: { claim: sub } }
         key: [article_id, user_id]
         fields:

@@ -28,8 +28,10 @@ roles_cfg:
         read: { organization: readable }
         add: false # see acceptInvitation
         # Admins change only the memberships of others, so an organization always keeps an admin.
-        update: &byAnotherAdmin { organization: writable, not: { user: { claim: sub } } }
-        remove: { or: [*byAnotherAdmin, { user: { claim: sub }, role: { ne: ADMIN } }] }
+        rules:
+          by_another_admin: { organization: writable, not: { user: { claim: sub } } }
+        update: by_another_admin
+        remove: { or: [by_another_admin, { user: { claim: sub }, role: { ne: ADMIN } }] }
         unique: [[organization_id, user]]
         fields:
           - { name: id, type: unsigned }

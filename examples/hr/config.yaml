@@ -28,8 +28,13 @@ roles_cfg:
         rows: [[1, Board, 1, null], [2, Sales, 2, 1], [3, Engineering, 1, 1]]
 
       employees:
+        rules:
+          by_hr: { permission: 'staff:manage' }
+          by_hr_or_self: { or: [by_hr, { login: { claim: sub } }] }
+          pay_visible:
+            { or: [by_hr_or_self, { ancestors: { login: { claim: sub }, status: { eq: ACTIVE } } }] }
         # A user who could change `login` or `manager_id` could gain access to salaries.
-        write: &hr { permission: 'staff:manage' }
+        write: by_hr
         remove: false # set the status LEFT, so that no other employee gets the login or the id
         search: [name, position]
         fields:
@@ -49,12 +54,8 @@ roles_cfg:
             scale: 2
             min: 0
             description: For one month.
-            write: *hr
-            read: &seesPay
-              or:
-                - *hr
-                - { login: { claim: sub } }
-                - { ancestors: { login: { claim: sub }, status: { eq: ACTIVE } } }
+            write: by_hr
+            read: pay_visible
           - { name: status, type: string, values: [ACTIVE, LEFT], default: ACTIVE }
           - { name: custom, type: map, is_nullable: true, description: Every user can read these values. }
         derived:
@@ -72,8 +73,8 @@ roles_cfg:
           - [5, max, Max Greco, Seller, 2, 4, '4000', ACTIVE]
 
       profiles:
-        read: &hrOrSelf { or: [*hr, { employee: { login: { claim: sub } } }] }
-        write: *hrOrSelf
+        read: { employee: by_hr_or_self }
+        write: { employee: by_hr_or_self }
         fields:
           - { name: id, type: unsigned }
           - name: employee_id
@@ -86,8 +87,8 @@ roles_cfg:
           - { name: born_on, type: date, is_nullable: true }
 
       allowances:
-        read: { employee: *seesPay }
-        write: *hr
+        read: { employee: pay_visible }
+        write: { employee: by_hr }
         fields:
           - { name: id, type: unsigned }
           - &employee { name: employee_id, type: unsigned, references: employees, immutable: true }
@@ -96,7 +97,7 @@ roles_cfg:
         rows: [[1, 5, Travel, '150.50']]
 
       payslips:
-        read: *hrOrSelf
+        read: { employee: by_hr_or_self }
         write: false # see payroll
         key: [employee_id, month]
         fields:
@@ -105,7 +106,7 @@ roles_cfg:
           - { name: gross, type: decimal, scale: 2 }
 
       audits:
-        read: *hr
+        read: { employee: by_hr }
         write: false # see auditEmployee
         fields:
           - { name: id, type: unsigned }
