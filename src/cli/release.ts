@@ -189,7 +189,7 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   });
   checkPlugins(plugins, settings);
   // The schema is built only to raise its errors. `undefined` selects the default resolver classes.
-  buildGatewaySchema(cluster.spaces, undefined, operations);
+  buildGatewaySchema(cluster.spaces, undefined, operations, { tasks });
 
   // This command can run without the settings of the gateways, so it warns even if its own settings are local.
   const mayBeClosed = cluster.access?.visitors != null && settings.anonymousPermissions === null;

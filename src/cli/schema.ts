@@ -10,9 +10,11 @@ export async function runSchemaCommand(args: CommandArguments): Promise<number> 
   printWarnings(configuration);
 
   const { cluster, settings } = configuration;
-  const { operations } = await loadProject(cluster, { warn: (text) => process.stderr.write(`${text}\n`) });
+  const { operations, tasks } = await loadProject(cluster, {
+    warn: (text) => process.stderr.write(`${text}\n`),
+  });
   // `undefined` selects the default resolver classes.
-  const schema = buildGatewaySchema(cluster.spaces, undefined, operations);
+  const schema = buildGatewaySchema(cluster.spaces, undefined, operations, { tasks });
   const schemaText = settings.federation ? printSubgraph(schema, cluster.spaces) : printGatewaySchema(schema);
   process.stdout.write(schemaText);
   return exitCodes.success;

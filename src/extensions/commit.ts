@@ -76,13 +76,16 @@ export async function commitCall<Value, Outcome>(
       needsWritePermissions: operation.hasDefaultPermissions === true,
       nowMs: context.clock.date().getTime(),
     });
+  // A client can choose a guessable idempotency key, so the ids do not follow from the key. A retry gets them with the stored result.
+  let idSeed: string | undefined;
+  const callerSource = { getCaller, getIdSeed: () => (idSeed ??= randomUUID()), clock: context.clock };
   async function run(log: ReadLog, verifyEarly?: EarlyVerifier): Promise<FinishedRun<Outcome>> {
     const toClaim = (seen: SeenRead) => work.toClaim(seen);
     const verifyReads = async () =>
       verifyEarly?.({ toClaim, commit: (turn) => probeReads(call, work, turn) });
     const work: UnitOfWork = new UnitOfWork(operation, args, {
       commit: { log, start: { idempotencyKey }, verifyReads },
-      getCaller,
+      callerSource,
       ...context,
     });
     const { result, write } = await runAttempt(call, work);

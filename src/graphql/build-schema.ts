@@ -23,6 +23,7 @@ import { TopologySnapshot } from '../leadership/leadership.type.js';
 import { DeclarationProblem, ShardBuckets } from '../leadership/topology.type.js';
 import type { CustomOperation } from '../extensions/declaration.js';
 import { addOperations } from '../extensions/schema.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { listOperationShapes } from '../extensions/type-defs.js';
 import { addSubgraphDirectives, defineSubgraphQueries } from '../records/api/entities.js';
 import { addFormerNames } from '../records/api/former-names.js';
@@ -30,6 +31,7 @@ import { SchemaDraft } from '../records/api/schema-draft.js';
 import { avoidTakenNames, getTopologiesQueryName, NameRegistry } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
 import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
+import { addTrackedTasks } from '../tasks/tracked/schema.js';
 import type { FieldAuthContext } from './authorization/field-authorization.js';
 import { resolvers as defaultResolvers } from './resolvers.js';
 
@@ -60,6 +62,8 @@ export interface SchemaOptions {
   readonly federation?: boolean;
   /** True if every client may read the schema. */
   readonly introspection?: boolean;
+  /** The tasks of the project. */
+  readonly tasks?: readonly TaskKind[] | undefined;
 }
 
 /**
@@ -70,7 +74,7 @@ export function buildGatewaySchema(
   spaces: readonly Space[],
   resolverClasses: readonly ClassType[] = defaultResolvers,
   operations: readonly CustomOperation[] = [],
-  { federation = false, introspection = false }: SchemaOptions = {},
+  { federation = false, introspection = false, tasks = [] }: SchemaOptions = {},
 ): GraphQLSchema {
   renameConflictingTypes(listProjectTypeNames(spaces, operations));
   renameTopologiesQuery(getTopologiesQueryName(spaces));
@@ -88,6 +92,7 @@ export function buildGatewaySchema(
   addOperations(draft, operations);
   draft.addFeatures(spaces, laterFeatures);
   addMonitoringTypes(draft);
+  addTrackedTasks(draft, tasks);
   const schema = addFormerNames(draft.build());
   if (!federation) return schema;
 

@@ -5,7 +5,6 @@ import type { Clock } from '../base/clock.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
-import type { CustomOperationContext } from '../extensions/call.js';
 import { Contention } from '../extensions/contention/contention.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
@@ -15,13 +14,16 @@ import { createStores } from '../records/store/store.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { createBucketRouter } from '../shards/bucket-router.js';
 import { getCommonFailedKeys, getFirstShard, type Shards } from '../shards/shards.js';
+import { TaskQueue } from '../tasks/queue.js';
+import type { TrackedTaskContext } from '../tasks/tracked/schema.js';
+import { TrackedTasks } from '../tasks/tracked/tracked-tasks.js';
 import { DeniedFields, type FieldAuthContext } from './authorization/field-authorization.js';
 import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
 
 /** The context of resolvers: one per operation. */
 export interface GatewayContext
-  extends CustomOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
+  extends TrackedTaskContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
   readonly shards: Shards;
   /** The identity as the authenticator has made it. `identity` also has the permissions that `createIdentityExtender` derives. */
@@ -105,6 +107,7 @@ export function createContextFactory(
   const leadership = createLeadershipFeed(shards, clock);
   const extendIdentity = createIdentityExtender(options);
   const contention = new Contention(getCommonFailedKeys(shards));
+  const trackedTasks = new TrackedTasks(new TaskQueue(shards, clock, router), clock);
 
   // This function runs for every operation, so it avoids object spreads, which V8 does not optimize.
   return (source) => {
@@ -138,6 +141,7 @@ export function createContextFactory(
       store: openStore(identity, { deadlineAt, signal, observer: tracker, groupBudget: new GroupBudget() }),
       readModes: new Map(),
       leadership,
+      trackedTasks,
       idempotencyKeys: new IdempotencyKeys(idempotencyKey),
       transaction: null,
     };

@@ -43,7 +43,8 @@ import { resolvers as defaultResolvers } from './resolvers.js';
 import { blameRelease, resumeAcrossReleases, type ResumeOperation, type Resumption } from './resuming.js';
 import { createSubscriptionOpener, type OpenSubscription } from './subscriptions.js';
 
-export interface PipelineOptions extends ContextOptions, PrepareOptions, Pick<SchemaOptions, 'federation'> {
+export interface PipelineOptions
+  extends ContextOptions, PrepareOptions, Pick<SchemaOptions, 'federation' | 'tasks'> {
   readonly logger: Logger;
   readonly authenticator: Authenticator;
   /** Resolver classes to serve in addition to the built-in resolvers. Default: the list in resolvers.ts. */

@@ -17,7 +17,7 @@ interface ApiOptions
 }
 
 /** What the files of a project declare, and from which an API is built. */
-export type ApiSource = Pick<ApiOptions, 'spaces' | 'access' | 'operations' | 'plugins' | 'routes'>;
+export type ApiSource = Pick<ApiOptions, 'spaces' | 'access' | 'operations' | 'tasks' | 'plugins' | 'routes'>;
 
 /** The schema that is built from one `ApiSource`, with everything that executes its operations. */
 interface Api {

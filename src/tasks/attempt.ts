@@ -65,6 +65,7 @@ export class Attempt {
 
     let write: TaskWork | undefined;
     try {
+      if (this.#task.obstacle === 'canceled') return await this.#skipRow();
       this.#context = withStoredCaller(this.#context);
       if (each !== undefined && each.row === undefined) {
         const counts = await this.#traverse();
@@ -72,6 +73,7 @@ export class Attempt {
         write = await this.#callOnDone(counts);
       } else {
         write = await this.#callFunction();
+        if (write === undefined) return await this.#skipRow();
       }
       await commitTask(this.#context, write, { bucket: this.#task.bucket, isForwarded: false });
       return { outcome: 'succeeded' };
@@ -81,6 +83,14 @@ export class Attempt {
       // If the outcome of the commit is unknown, the node decides: a task that is complete can no longer fail.
       return this.#fail(error);
     }
+  }
+
+  /** Completes the task of a row that is gone, or whose tracked task is canceled. */
+  async #skipRow(): Promise<AttemptResult> {
+    const { bucket, is_tracked: isSkipped = false } = this.#task;
+    const noWork = { spaces: [], steps: [], reads: [], enqueued: [] };
+    await commitTask(this.#context, noWork, { bucket, isForwarded: false, isSkipped });
+    return { outcome: 'succeeded' };
   }
 
   #traverse(): Promise<RowCounts | null> {
@@ -112,14 +122,14 @@ export class Attempt {
     return new RowSource(this.#context, kind.each, parseStoredArguments(task.each.args, kind));
   }
 
-  /** Resolves to the writes of the function. Rejects with its error, or with the reason why the attempt was aborted. */
-  async #callFunction(): Promise<TaskWork> {
+  /** Resolves to the writes of the function, or to undefined if its row is gone. Rejects with its error, or with the reason of an abort. */
+  async #callFunction(): Promise<TaskWork | undefined> {
     const { task, kind, spaces } = this.#context;
     const { id, attempt, change, each } = task;
     if (each?.row !== undefined) {
       const source = this.#openRowSource();
       const entry = await source.readRow(each.row.key);
-      if (entry === null) return { spaces: [], steps: [], reads: [], enqueued: [] };
+      if (entry === null) return undefined;
       return callForRow(this.#context, { source, row: entry.row, run: { id, attempt } });
     }
 

@@ -21,6 +21,10 @@ interface ShardCall {
   readonly timeoutMs?: number;
 }
 
+interface BucketCall extends Omit<ShardCall, 'shard'> {
+  readonly bucket: number;
+}
+
 /** The queues of tasks on all shards. All calls reject like `ReplicaSet.read`, or with NotAvailableError. */
 export class TaskQueue {
   readonly shards: Shards;
@@ -28,9 +32,9 @@ export class TaskQueue {
   readonly router: BucketRouter | null;
   readonly #clock: Clock;
 
-  constructor(shards: Shards, clock: Clock) {
+  constructor(shards: Shards, clock: Clock, router = createBucketRouter(shards, clock)) {
     this.shards = shards;
-    this.router = createBucketRouter(shards, clock);
+    this.router = router;
     this.#clock = clock;
   }
 
@@ -46,11 +50,11 @@ export class TaskQueue {
 
   /** Calls the shard that has a bucket now. */
   async callBucket<Name extends QueueOperation>(
-    { bucket, signal = null }: { readonly bucket: number; readonly signal?: CancelSignal | null },
+    { bucket, signal = null, timeoutMs = callTimeoutMs }: BucketCall,
     queue: Name,
     args: Arguments<Name>,
   ): Promise<QueueReply<Name>> {
-    const options = { deadlineAt: this.#clock.now() + callTimeoutMs, signal };
+    const options = { deadlineAt: this.#clock.now() + timeoutMs, signal };
     const send = (shard: Shard) =>
       sendQueueRequest(shard.replicaSet, { queue, arguments: args, bucket }, options);
     const reply = await (this.router?.callBucketOwner(bucket, options, send) ??

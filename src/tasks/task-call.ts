@@ -66,12 +66,13 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
   const input = await call.buildInput(store);
   signal.throwIfAborted();
   const getCaller = () => caller?.kept ?? null;
+  const callerSource = { getCaller, getIdSeed: () => call.run.id, clock: context.clock };
   const work = new UnitOfWork(kind, input, {
     spaces,
     store,
     plainRows: new PlainRows(store),
     commit,
-    getCaller,
+    callerSource,
   });
 
   const aborted = new AbortController();
@@ -107,12 +108,15 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
   return work.finish();
 }
 
-/** Commits writes together with the completion of the task, or with its progress. Rejects like `Store.write`. */
+/**
+ * Commits writes together with the completion of the task, or with its progress. Resolves to the number of `batchRows` that a rule has
+ * refused. Rejects like `Store.write`.
+ */
 export async function commitTask(
   context: AttemptContext,
   { filterChecks = [], ...work }: TaskWork,
   completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
-): Promise<void> {
+): Promise<number> {
   const { task, kind, requestTimeoutMs } = context;
   const { id, attempt, depth } = task;
   const { name } = kind;
@@ -126,13 +130,16 @@ export async function commitTask(
   const write = { mode: 'code' as const, ...work, origin, completes, keepsTimes: !kind.touch };
   const key = keyParts.join(' ');
   const readsAndChecks = [...work.reads, ...filterChecks].toSorted((a, b) => a.stepCount - b.stepCount);
+  const openStore = () => openTaskStore(context, requestTimeoutMs);
   try {
-    await openTaskStore(context, requestTimeoutMs).write({ ...write, reads: readsAndChecks }, key, name);
+    const { refusedRows = 0 } = await openStore().write({ ...write, reads: readsAndChecks }, key, name);
+    return refusedRows;
   } catch (error) {
     const obstacle = findCheckObstacle(error, filterChecks);
     if (obstacle === null) throw error;
     // The leader has stored its refusal under the first key.
-    await openTaskStore(context, requestTimeoutMs).write(write, `${key} unchecked`, name);
+    const { refusedRows = 0 } = await openStore().write(write, `${key} unchecked`, name);
     warnOfUncheckedFilter(kind, obstacle);
+    return refusedRows;
   }
 }

@@ -2,7 +2,7 @@ import { isObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
 import { createAbsentFieldGuard } from '../extensions/database/absent-fields.js';
 import { addFormerProperties } from '../extensions/database/plain-rows.js';
-import { restoreCaller, splitStoredArguments } from '../extensions/tasks/kept-caller.js';
+import { createExpiredError, restoreCaller, splitStoredArguments } from '../extensions/tasks/kept-caller.js';
 import { checkTaskFilters } from '../extensions/filter-arguments.js';
 import { parseTaskArguments } from '../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
@@ -61,6 +61,8 @@ export function parseStoredArguments(json: string, kind: TaskKind): Input {
  */
 export function withStoredCaller(context: AttemptContext): AttemptContext {
   const { task, kind, spaces, clock } = context;
+  // The caller has been told so by the clock of the nodes, which can be ahead of the gateway's.
+  if (task.obstacle === 'expired') throw createExpiredError();
   const { caller: kept } = splitStoredArguments(task.each?.args ?? task.args ?? '');
   if (kept !== null) {
     const restored = restoreCaller(kept, { kind, spaces, nowMs: clock.date().getTime() });

@@ -6,7 +6,8 @@ type Code = NamedCode & Partial<Pick<CustomOperation, 'args' | 'rows' | 'readOwn
 
 export interface ReleasedCode {
   readonly operations: readonly (Code & Pick<CustomOperation, 'root' | 'result'>)[];
-  readonly tasks: readonly (Code & Partial<Record<'each' | 'as' | 'onDone' | 'touch', unknown>>)[];
+  readonly tasks: readonly (Code &
+    Partial<Record<'each' | 'as' | 'onDone' | 'touch' | 'tracked', unknown>>)[];
   readonly routes: readonly Code[];
 }
 
@@ -33,7 +34,7 @@ export function listNewerCode(
   const withOwnSetting = [...tasks, ...routes].filter((code) => code.readOwnWrites !== readOwnWrites);
   const withListedRows = [...operations, ...tasks, ...routes].filter(({ rows }) => typeof rows === 'object');
   const withoutTouch = tasks.filter(({ touch }) => touch === false);
-  const listTasksWith = (option: 'each' | 'as' | 'onDone') =>
+  const listTasksWith = (option: 'each' | 'as' | 'onDone' | 'tracked') =>
     tasks.filter((task) => task[option] !== undefined);
   return [
     ...describeUses('0.7.0', 'one function', withOneFunction),
@@ -44,5 +45,6 @@ export function listNewerCode(
     ...describeUses('0.8.0', 'as', listTasksWith('as')),
     ...describeUses('0.8.0', 'onDone', listTasksWith('onDone')),
     ...describeUses('0.8.0', 'touch', withoutTouch),
+    ...describeUses('0.9.0', 'tracked', listTasksWith('tracked')),
   ];
 }

@@ -1,5 +1,5 @@
 import type { CustomPermissions, Database, Row, SpaceName, SpaceType, Transaction } from './database.js';
-import type { Type, Types, Values } from './types.js';
+import type { TaskId, Type, Types, Values } from './types.js';
 
 export type Permission =
   | Extract<SpaceType<SpaceName, 'permission'>, string>
@@ -110,6 +110,14 @@ type WrittenRows<Written extends SpaceName> = { readonly [Name in Written]: Row<
  */
 type IfAny<Written, Then> = string extends Written ? Then : unknown;
 
+/** Lets the compiler infer the name of the result's type, which only `t.id` declares. */
+interface NamedResult<TypeName> {
+  readonly returns: { readonly kind: string; readonly name?: TypeName };
+}
+
+/** With `returns: t.id`, a mutation can return what `enqueue` returns for a tracked task. */
+type IfId<TypeName> = TypeName extends 'ID' ? TaskId : never;
+
 /**
  * Declares a mutation. `run` reads and writes in one transaction, sees its own writes, and returns the result.
  *
@@ -120,9 +128,14 @@ export function mutation<
   const Returned extends Result,
   Written extends SpaceName,
   Args extends Types = {},
+  TypeName = unknown,
 >(
-  declaration: Declaration<Args, Result> & MutationOptions<Written>,
-  run: (args: Values<Args>, db: Transaction<Written>, caller: Caller) => Returned | Promise<Returned>,
+  declaration: Declaration<Args, Result> & MutationOptions<Written> & NamedResult<TypeName>,
+  run: (
+    args: Values<Args>,
+    db: Transaction<Written>,
+    caller: Caller,
+  ) => Returned | IfId<TypeName> | Promise<Returned | IfId<TypeName>>,
 ): Operation;
 /**
  * Declares a mutation whose `run` does not see its own writes. After the commit, `result` builds the result from the written rows of

@@ -9,7 +9,7 @@ import type {
   SpaceName,
 } from './database.js';
 import { createOperation, type Operation } from './operations.js';
-import type { Types, Values } from './types.js';
+import type { TaskId, Types, Values } from './types.js';
 
 declare global {
   // The library `dom` and Node's types fill this interface. A project that has neither, and no tasks, must still compile.
@@ -51,9 +51,11 @@ interface TaskOptions<
 }
 
 /** The options of the tasks that code enqueues. */
-interface CallerOption {
+interface CallerOption<Tracked extends boolean> {
   /** With `caller`, the task runs under the rules of whoever has enqueued it, for a day at most. With `task`, the default, no rules apply. */
   readonly as?: 'caller' | 'task';
+  /** With `as: 'caller'`: `enqueue` returns an id, by which the caller can follow and cancel the task. */
+  readonly tracked?: Tracked;
   /** With `as: 'caller'`: bypasses the rules of some spaces. The code that enqueues the task must declare a `permission`. */
   readonly rows?: {
     /** The spaces whose row and field rules do not apply. */
@@ -80,8 +82,8 @@ export interface ChangeTaskRun extends TaskRun {
 }
 
 /** A task that code can ask for. */
-export interface Task<Args> extends Operation {
-  /** Stores the task in the transaction of `db`. It runs after the commit, or at the time `at`. */
+export interface Task<Args, Id = void> extends Operation {
+  /** Stores the task in the transaction of `db`. It runs after the commit, or at the time `at`. Returns the id of a `tracked` task. */
   enqueue(
     db: Database,
     args: Args,
@@ -89,8 +91,10 @@ export interface Task<Args> extends Operation {
       /** The earliest time at which the task runs. */
       readonly at?: Date | string | undefined;
     },
-  ): void;
+  ): Id;
 }
+
+type EnqueueResult<Tracked extends boolean> = Tracked extends true ? TaskId : void;
 
 type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 
@@ -126,9 +130,10 @@ export function task<
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- `const` keeps the literal types of enum values.
   const Filter extends SpaceFilter<Name> = SpaceFilter<Name>,
   Derived extends DerivedName<Name> = never,
+  Tracked extends boolean = false,
 >(
   declaration: TaskOptions<Written, ReadsOwnWrites> &
-    CallerOption & {
+    CallerOption<Tracked> & {
       /** Runs once after the last row. Its writes are applied exactly once. */
       readonly onDone?: TaskFunction<
         {
@@ -166,7 +171,7 @@ export function task<
     Written,
     ReadsOwnWrites
   >,
-): Task<Values<Args>>;
+): Task<Values<Args>, EnqueueResult<Tracked>>;
 /** Declares a task that runs once for each change of a space, in the order of the changes for each row. */
 export function task<
   Name extends SpaceName,
@@ -190,21 +195,22 @@ export function task<
   Args extends Types = {},
   Written extends SpaceName = never,
   ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+  Tracked extends boolean = false,
 >(
   declaration: TaskOptions<Written, ReadsOwnWrites> &
-    CallerOption & {
+    CallerOption<Tracked> & {
       /** The types of the arguments by name, such as `{ id: t.id }`. */
       readonly args?: Args;
     },
   run: TaskFunction<Values<Args>, Written, ReadsOwnWrites>,
-): Task<Values<Args>>;
-export function task(declaration: object, run: unknown): Task<unknown> {
+): Task<Values<Args>, EnqueueResult<Tracked>>;
+export function task(declaration: object, run: unknown): Task<unknown, unknown> {
   const operation = createOperation('Task', { declaration, run });
-  const enqueue = (db: object, ...args: readonly unknown[]): void => {
+  const enqueue = (db: object, ...args: readonly unknown[]): unknown => {
     // database/database.ts adds this method to each `db`.
     const method: unknown = db && Reflect.get(db, Symbol.for('employee-gateway.enqueue'));
     if (typeof method !== 'function') throw new TypeError('The first argument of enqueue must be db');
-    method(operation, ...args);
+    return method(operation, ...args);
   };
   return Object.assign(operation, { enqueue });
 }

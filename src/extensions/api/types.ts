@@ -15,12 +15,23 @@ export type Values<Fields extends Types> = {
   readonly [Key in keyof Fields]: Fields[Key] extends Type<infer T> ? T : never;
 };
 
+/** The id of a tracked task: a UUID. */
+export type TaskId = `${string}-${string}-${string}-${string}-${string}`;
+
+/** `t.id`. A mutation that returns this type can also return the id of a task. */
+interface IdType extends Type<number> {
+  /** The name of the GraphQL type. */
+  readonly name: 'ID';
+}
+
+const idType: IdType = { kind: 'scalar', name: 'ID' };
+
 const createType = <T>(kind: string, properties: object): Type<T> => ({ kind, ...properties });
 
 /** The types of arguments and results. Only `t.nullable` and `t.optional` allow null. */
 export const t = {
   /** An id that the database generates. Use `t.string` for other ids. */
-  id: createType<number>('scalar', { name: 'ID' }),
+  id: idType,
   /** A GraphQL `String`. */
   string: createType<string>('scalar', { name: 'String' }),
   /** A GraphQL `Int`: a signed integer of 32 bits. */

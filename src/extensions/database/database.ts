@@ -23,9 +23,8 @@ import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
 import type { Claim } from '../contention/claims.js';
 import type { DatabaseUser } from '../declaration.js';
-import type { KeptCaller } from '../tasks/kept-caller.js';
 import { CallSite, CallSiteSampler } from './call-site.js';
-import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
+import { type CallerSource, EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments, type Method } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
 import { ReadBudget } from './read-budget.js';
@@ -39,8 +38,8 @@ export type QueuedWork = ReturnType<StoreTransaction['toWrite']> & { readonly en
 interface WorkContext extends DatabaseContext {
   /** Set if the work will be committed. */
   readonly commit?: Pick<TransactionOptions, 'log' | 'start' | 'keepsTimes' | 'verifyReads'>;
-  /** Returns what a task with `as: 'caller'` keeps. Absent if the code has no caller, or cannot enqueue. */
-  readonly getCaller?: () => KeptCaller | null;
+  /** Absent if the code cannot enqueue. */
+  readonly callerSource?: CallerSource;
 }
 
 const getReadPatterns = memoize((_operation: DatabaseUser) => new ReadPatterns());
@@ -71,7 +70,7 @@ export class UnitOfWork {
     this.#operation = operation;
     this.#readsOwnWrites = commit !== undefined && operation.readOwnWrites === true;
     this.#inputPaths = new InputPaths(operation.args, args);
-    this.#enqueuedTasks = new EnqueuedTasks(operation, context.getCaller ?? (() => null));
+    this.#enqueuedTasks = new EnqueuedTasks(operation, context.callerSource);
     this.#recordsCallSites = getCallSiteSampler(operation.run).takesNextRun();
 
     const isSerializable = operation.isolation === 'serializable';

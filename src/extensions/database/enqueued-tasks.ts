@@ -1,9 +1,11 @@
 import { GraphQLError } from 'graphql';
+import type { Clock } from '../../base/clock.js';
+import { deriveUuid } from '../../base/derived-uuid.js';
 import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { asObject } from '../../base/json.js';
 import { WorkLimitError } from '../../records/model/errors.js';
 import { describeMissingPermission } from '../../records/model/permissions.js';
-import type { NewTask } from '../../records/query/tasks.js';
+import type { NewTask, NewTracking } from '../../records/query/tasks.js';
 import type { DatabaseUser } from '../declaration.js';
 import { checkTaskFilters } from '../filter-arguments.js';
 import {
@@ -15,6 +17,7 @@ import {
 } from '../tasks/kept-caller.js';
 import { parseTaskArguments } from '../tasks/task-arguments.js';
 import { findTaskKind, type TaskKind } from '../tasks/task-kind.js';
+import { createTaskOwner } from '../tasks/task-owner.js';
 import { copyAsJson } from '../values.js';
 import { assertKnownKeys } from './inputs.js';
 
@@ -25,22 +28,34 @@ export const enqueueKey = Symbol.for('employee-gateway.enqueue');
 const maxTasks = 200;
 const maxArgumentBytes = 512 * 1024;
 
+/** What code that can commit needs for the tasks with `as: 'caller'`. */
+export interface CallerSource {
+  /** Returns null in a task that has no caller. */
+  readonly getCaller: () => KeptCaller | null;
+  /** Returns the secret from which the ids of tracked tasks follow. All runs of one call get the same secret. */
+  readonly getIdSeed: () => string;
+  readonly clock: Clock;
+}
+
 /** Collects the tasks that one call of a project's function enqueues. */
 export class EnqueuedTasks {
   readonly #user: DatabaseUser;
-  readonly #getCaller: () => KeptCaller | null;
+  readonly #source: CallerSource | undefined;
   readonly #tasks: NewTask[] = [];
   #argumentBytes = 0;
+  #trackedCount = 0;
   #isFinished = false;
 
-  /** `getCaller` returns null in a task that has no caller. */
-  constructor(user: DatabaseUser, getCaller: () => KeptCaller | null) {
+  constructor(user: DatabaseUser, source?: CallerSource) {
     this.#user = user;
-    this.#getCaller = getCaller;
+    this.#source = source;
   }
 
-  /** @throws TypeError for a mistake of the project's code, WorkLimitError at a limit, or FORBIDDEN */
-  add(task: { readonly origin: object }, args: unknown = {}, options: unknown = {}): void {
+  /**
+   * Returns the id of a tracked task.
+   * @throws TypeError for a mistake of the project's code, WorkLimitError at a limit, or FORBIDDEN
+   */
+  add(task: { readonly origin: object }, args: unknown = {}, options: unknown = {}): string | undefined {
     const { root, name } = this.#user;
     if (root === 'GetRoute')
       throw new TypeError(`${name} cannot enqueue a task in a GET or HEAD request: use POST`);
@@ -67,8 +82,9 @@ export class EnqueuedTasks {
     const { maxQueued, maxQueuedBytes } = kind;
     const dueAtMs = parseDueTime(asObject(options)['at']);
     const hasEach = kind.each !== undefined;
-    const storedJson =
-      kind.as === 'caller' ? joinWithCaller(this.#admitCaller(kind, dueAtMs), argsJson) : argsJson;
+    const caller = kind.as === 'caller' ? this.#admitCaller(kind, dueAtMs) : null;
+    const storedJson = caller === null ? argsJson : joinWithCaller(caller, argsJson);
+    const tracking = caller !== null && kind.tracked === true ? this.#createTracking(caller) : undefined;
     warnOfLostRules(this.#user, kind);
     // A user means the rows that exist now. With `at`, the user means those of that time.
     const isSelection = kind.as === 'caller' && dueAtMs === undefined;
@@ -79,13 +95,26 @@ export class EnqueuedTasks {
       hasEach,
       dueAtMs,
       start,
+      tracking,
       maxQueued,
       maxQueuedBytes,
     });
+    return tracking?.id;
+  }
+
+  #createTracking(caller: KeptCaller): NewTracking {
+    const source = this.#source;
+    if (source === undefined) throw new TypeError('A caller without a source');
+    this.#trackedCount += 1;
+    return {
+      id: deriveUuid(`tracked ${source.getIdSeed()} ${this.#trackedCount}`),
+      owner: createTaskOwner(caller),
+      lifetimeMs: caller.expiresAt - source.clock.date().getTime(),
+    };
   }
 
   #admitCaller(kind: TaskKind, dueAtMs = 0): KeptCaller {
-    const caller = this.#getCaller();
+    const caller = this.#source?.getCaller() ?? null;
     if (caller === null)
       throw new TypeError(
         `${this.#user.name} has no caller, so it cannot enqueue ${kind.name}, which has as: 'caller'`,

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { findClaim } from '../../base/claims.js';
+import { type Claims, findClaim } from '../../base/claims.js';
 import { listRulePermissions, toWritePermission } from '../../records/model/permissions.js';
 import type { Space } from '../../records/model/space.js';
 import { listRuleClaims } from '../../records/query/rule-filter.js';
@@ -17,6 +17,8 @@ export const callerLifetimeMs = 24 * 3_600_000;
 
 const keptCallerSchema = z.object({
   subject: z.string(),
+  /** Absent if the token has no issuer, or version 0.8.0 has stored the task. */
+  issuer: z.string().optional(),
   /** The claims that the declaration has named, with null for one that the token lacks. Null if no rules apply to the caller. */
   claims: z.record(z.string(), z.unknown()).nullable(),
   /** For each permission of the project, whether the caller has had it. */
@@ -42,11 +44,17 @@ function listUsedClaims(spaces: readonly Space[]): readonly string[] {
   return [...listRuleClaims(spaces), ...stored.filter((claim) => claim !== null)];
 }
 
+export function getIssuer(claims: Claims | null): string | undefined {
+  const issuer = claims?.['iss'];
+  return typeof issuer === 'string' ? issuer : undefined;
+}
+
 export function keepCaller({ subject, claims, permissions }: StoreCaller, options: KeepOptions): KeptCaller {
   const { spaces, projectPermissions, needsWritePermissions, nowMs } = options;
   const usedClaims = listUsedClaims(spaces).map((name) => [name, findClaim(claims ?? {}, name) ?? null]);
   return {
     subject,
+    issuer: getIssuer(claims),
     claims: claims === null ? null : Object.fromEntries(usedClaims),
     permissions: Object.fromEntries(projectPermissions.map((name) => [name, permissions.has(name)])),
     needsWritePermissions,
@@ -83,6 +91,11 @@ function findUnkept({ claims, permissions }: KeptCaller, spaces: readonly Space[
   return permission && `the permission ${permission}`;
 }
 
+const remedy = 'Cancel the task, and let the user start it again';
+
+export const createExpiredError = (): Error =>
+  new OperationError('CALLER_EXPIRED', `The caller's rights have expired. ${remedy}`);
+
 /** @throws OperationError, which fails the task for good */
 export function restoreCaller(
   caller: KeptCaller,
@@ -92,9 +105,7 @@ export function restoreCaller(
     nowMs,
   }: { readonly kind: TaskKind; readonly spaces: readonly Space[]; readonly nowMs: number },
 ): StoreCaller {
-  const remedy = 'Cancel the task, and let the user start it again';
-  if (nowMs >= caller.expiresAt)
-    throw new OperationError('CALLER_EXPIRED', `The caller's rights have expired. ${remedy}`);
+  if (nowMs >= caller.expiresAt) throw createExpiredError();
   const unkept = findUnkept(caller, spaces);
   if (unkept !== undefined)
     throw new OperationError(

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { getErrorMessage } from '../../base/errors.js';
 import { memoize } from '../../base/memoize.js';
+import { isNameOfSpace } from '../../records/model/former-names.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
 import type { QueueLimits } from '../../records/query/tasks.js';
 import { parseDerivedOption } from '../database/derived-values.js';
@@ -47,6 +48,8 @@ export interface TaskKind extends DatabaseUser, QueueLimits {
   readonly retryForMs: number;
   /** Whose rules apply. Undefined acts like `task`, but with a warning where a caller's rules are lost. */
   readonly as?: 'caller' | 'task' | undefined;
+  /** True if the caller can follow and cancel the task. */
+  readonly tracked?: boolean | undefined;
   /** False if updates leave the fields with `on_update` unchanged. */
   readonly touch: boolean;
   /** Runs when `each` has passed its last row. */
@@ -116,6 +119,16 @@ function buildEachSchema(spaces: readonly Space[]) {
   });
 }
 
+function bypassesOwnRows(options: {
+  readonly each?: { readonly space: Space } | undefined;
+  readonly rows?: { readonly all: readonly Space[] } | undefined;
+}): boolean {
+  const { each, rows } = options;
+  return (
+    each !== undefined && rows !== undefined && rows.all.some(({ name }) => isNameOfSpace(name, each.space))
+  );
+}
+
 function buildTaskSchema(spaces: readonly Space[]) {
   const kinds = z.array(buildChoiceSchema(changeKinds)).min(1, 'must not be empty');
   const on = z.strictObject({
@@ -132,12 +145,23 @@ function buildTaskSchema(spaces: readonly Space[]) {
     on: on.optional(),
     each: buildEachSchema(spaces).optional(),
     as: buildChoiceSchema(['caller', 'task']).optional(),
+    tracked: z.boolean('must be true or false').optional(),
     rows: buildListedRowsSchema(spaces).optional(),
     onDone: buildFunctionSchema('must be a function').optional(),
   })
     .refine((options) => options.rows === undefined || options.as === 'caller', {
       path: ['rows'],
       error: "needs as: 'caller': any other task bypasses all rules",
+    })
+    .refine((options) => options.tracked !== true || options.as === 'caller', {
+      path: ['tracked'],
+      error:
+        "needs as: 'caller': the counts of any other task would reveal rows that are hidden from its caller",
+    })
+    .refine((options) => options.tracked !== true || !bypassesOwnRows(options), {
+      path: ['tracked'],
+      error:
+        'cannot be combined with each.space in rows: the counts would reveal rows that are hidden from the caller',
     })
     .refine((options) => !hasBypassedFilter({ ...options, args: options.args ?? {} }), bypassedFilterProblem)
     .refine((options) => options.as !== 'caller' || options.on === undefined, {

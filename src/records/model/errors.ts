@@ -207,7 +207,9 @@ export class ReadNotRepeatableError extends StoreError {
     const message = followsWrites
       ? `This code reads after it has written, but its read of ${space} ${cause}: ${fix}, or read before you write, with isolation: 'none'`
       : `This ${isQuery ? 'query' : 'mutation'} is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
-    super('NOT_AVAILABLE', message, {});
+    const canBeBulkAction = reason === 'scan' && !isQuery && !followsWrites;
+    const bulkAdvice = '. To count and change many rows, enqueue a task with each and tracked: true';
+    super('NOT_AVAILABLE', canBeBulkAction ? message + bulkAdvice : message, {});
     this.reason = reason;
   }
 }

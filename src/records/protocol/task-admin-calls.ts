@@ -80,8 +80,15 @@ export type StoredTask = z.infer<typeof storedTaskSchema>;
 const taskListSchema = z.object({ tasks: z.array(storedTaskSchema), buckets });
 
 /** The records that canceled tasks leave on other shards: records/tasks/forwarding.lua. */
-const forwarded = z.array(
-  z.object({ id: z.string(), attempt: z.number(), batch: z.number().optional(), bucket: z.number() }),
+export const forwardedRecordsSchema = z.array(
+  z.object({
+    id: z.string(),
+    attempt: z.number(),
+    batch: z.number().optional(),
+    bucket: z.number(),
+    /** The bucket of the task, if the task is tracked. */
+    tracked_bucket: z.number().optional(),
+  }),
 );
 
 /** A kind that follows the changes of a space: records/tasks/followers.lua. */
@@ -107,14 +114,14 @@ export const adminReplySchemas = {
   find_unrecorded: z.object({ spaces: z.array(z.string()) }),
   change_one: z.object({
     outcome: z.enum(['changed', 'missing', 'running', 'blocked', 'no_input']),
-    forwarded,
+    forwarded: forwardedRecordsSchema,
   }),
   change_batch: z.object({
     changed: z.number(),
     /** The tasks that were left because their bucket is being sent. */
     moving: z.number(),
     without_input: z.number(),
-    forwarded,
+    forwarded: forwardedRecordsSchema,
     began_at: z.number(),
     after: taskPositionSchema.optional(),
     buckets,

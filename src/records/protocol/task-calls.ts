@@ -6,9 +6,14 @@ import { findLeaderStatus } from '../../shards/observed-shards.js';
 import { hasFeature } from '../../tarantool/node-features.js';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Id } from '../model/ids.js';
-import type { NewTask, QueueLimits, TaskCompletion, TaskProgress } from '../query/tasks.js';
+import type { NewTask, NewTracking, QueueLimits, TaskCompletion, TaskProgress } from '../query/tasks.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
-import { type AdminArguments, adminReplySchemas, rowCountsSchema } from './task-admin-calls.js';
+import {
+  type AdminArguments,
+  adminReplySchemas,
+  forwardedRecordsSchema,
+  rowCountsSchema,
+} from './task-admin-calls.js';
 
 /* The requests about the queue of tasks, which go through `records.write`: records/tasks/calls.lua. */
 
@@ -17,22 +22,34 @@ export const encodeQueueLimits = ({ maxQueued, maxQueuedBytes }: QueueLimits) =>
   ...(maxQueuedBytes !== undefined && { max_bytes: maxQueuedBytes }),
 });
 
+const encodeTracking = ({ id, owner, lifetimeMs }: NewTracking) => ({ id, owner, lifetime_ms: lifetimeMs });
+
 const encodeNewTask = (task: NewTask) => ({
   kind: task.kind,
   args: task.argsJson,
-  // Older nodes refuse this key, and `batch`.
+  // Older nodes refuse this key, `tracking` and `batch`.
   ...(task.hasEach && { has_each: true }),
+  ...(task.tracking && { tracking: encodeTracking(task.tracking) }),
   ...(task.dueAtMs !== undefined && { due_at: task.dueAtMs }),
   ...encodeQueueLimits(task),
 });
 
-const encodeCompletion = ({ id, attempt, depth, isForwarded, batch, progress }: TaskCompletion) => ({
+const encodeCompletion = ({
+  id,
+  attempt,
+  depth,
+  isForwarded,
+  batch,
+  progress,
+  isSkipped,
+}: TaskCompletion) => ({
   id,
   attempt,
   depth,
   is_forwarded: isForwarded,
   ...(batch !== undefined && { batch }),
   ...(progress && { progress }),
+  ...(isSkipped && { is_skipped: true }),
 });
 
 /** Builds the key `tasks` of a write. */
@@ -77,6 +94,9 @@ const claimedTaskSchema = z.object({
   depth: z.number(),
   bucket: z.number(),
   forwarded: forwardingSchema.nullish(),
+  is_tracked: z.boolean().optional(),
+  /** Why the function of a tracked task must not be called any more. */
+  obstacle: z.enum(['canceled', 'expired']).optional(),
   /** JSON. */
   args: z.string().optional(),
   /** `EachPayload` in records/tasks/progress.lua. */
@@ -109,6 +129,18 @@ const claimedTaskSchema = z.object({
     .optional(),
 });
 export type ClaimedTask = z.infer<typeof claimedTaskSchema>;
+
+/** What a node knows about a task with `tracked: true`: records/tasks/tracked_calls.lua. */
+const trackedTaskSchema = z.object({
+  id: z.string(),
+  bucket: z.number(),
+  owner: z.object({ digest: z.string(), claims: z.array(z.string()) }),
+  state: z.enum(['waiting', 'running', 'finished', 'canceled', 'failed', 'expired']),
+  total: z.number().optional(),
+  done: z.number(),
+  failed: z.number(),
+});
+export type TrackedTask = z.infer<typeof trackedTaskSchema>;
 
 /** The kinds of tasks that a gateway runs: `KindsRequest` in records/tasks/declared_kinds.lua. */
 export interface KindsRequest {
@@ -176,6 +208,9 @@ interface QueueArguments extends AdminArguments {
   find_log_end: DeclaredSpace;
   find_later_rows: LaterRowsRequest;
   release_later_rows: { readonly id: string };
+  find_tracked: { readonly ids: readonly string[] };
+  cancel_tracked: { readonly id: string };
+  confirm_canceled: { readonly id: string; readonly refused: number };
 }
 
 const replySchemas = {
@@ -185,7 +220,7 @@ const replySchemas = {
   fail: z.object({ has_lease: z.boolean(), has_given_up: z.boolean() }),
   schedule: z.object({ last_at: z.number(), now: z.number() }),
   note_forwarding: z.object({ has_lease: z.boolean() }),
-  resolve: z.object({ is_applied: z.boolean() }),
+  resolve: z.object({ is_applied: z.boolean(), refused: z.number().default(0) }),
   forget: z.object({}),
   advance: z.object({ has_lease: z.boolean(), is_full: z.boolean().default(false) }),
   finish: z.object({}),
@@ -195,8 +230,12 @@ const replySchemas = {
     is_behind: z.boolean(),
     is_recorded: z.boolean(),
     has_new_gap: z.boolean(),
+    has_marks: z.boolean(),
   }),
   release_later_rows: z.object({}),
+  find_tracked: z.object({ tasks: z.array(trackedTaskSchema), buckets: z.string().optional() }),
+  cancel_tracked: z.object({ forwarded: forwardedRecordsSchema }),
+  confirm_canceled: z.object({}),
   ...adminReplySchemas,
 } satisfies Record<keyof QueueArguments, z.ZodType>;
 

@@ -226,6 +226,7 @@ function encodeTaskExtras({ enqueued = [], completes }: CodeWrite): object {
   return {
     ...(starts.length > 0 && { task_starts: starts }),
     ...(completes?.traversalId !== undefined && { traversal_id: completes.traversalId }),
+    ...(completes?.batchRows !== undefined && { batch_rows: completes.batchRows }),
   };
 }
 
@@ -294,6 +295,7 @@ const writeReplySchema = z.compile(
     added: z.array(z.number()).optional(),
     response: z.string().optional(),
     result: z.string().optional(),
+    refused: z.number().optional(),
     /** The order of the values in the rows, by space name. */
     columns: z.record(z.string(), columnsSchema).optional(),
   }),
@@ -309,6 +311,7 @@ export function parseWriteReply(reply: Reply, write: Write, requestId: string): 
     bookmark: encodeBookmark({ requestId, appliedAt: fields.applied_at, shard: fields.shard }),
     response: fields.response,
     result: fields.result,
+    refusedRows: fields.refused,
   };
 }
 

@@ -13,6 +13,21 @@ export interface QueueLimits {
 /** The number and the time of the last entry in a change log, by the name of its shard. */
 export type LogPositions = Readonly<Record<string, readonly [number, number]>>;
 
+/** Identifies the caller of a tracked task: extensions/tasks/task-owner.ts. */
+export interface TaskOwner {
+  readonly digest: string;
+  /** The names of the claims in the digest. */
+  readonly claims: readonly string[];
+}
+
+export interface NewTracking {
+  /** The id of the task. */
+  readonly id: string;
+  readonly owner: TaskOwner;
+  /** How long the rights of the caller still last. */
+  readonly lifetimeMs: number;
+}
+
 export interface NewTask extends QueueLimits {
   /** The name under which the project exports the task. */
   readonly kind: string;
@@ -22,6 +37,8 @@ export interface NewTask extends QueueLimits {
   readonly dueAtMs: number | undefined;
   /** Set if the task visits only the rows that this space has at the commit. Only a sharded cluster needs `positions`. */
   readonly start?: { readonly space: Space; readonly positions?: LogPositions } | undefined;
+  /** Set for a task with `tracked: true`. */
+  readonly tracking?: NewTracking | undefined;
 }
 
 /** The rows of a task with `each`. `failed` and `retried` rows have become tasks of their own. */
@@ -41,6 +58,12 @@ export interface TaskProgress {
   readonly counts: RowCounts;
 }
 
+/** How many of the steps and of the enqueued tasks of a write belong to one row of a task with `each`. */
+export interface BatchRow {
+  readonly steps: number;
+  readonly tasks: number;
+}
+
 export interface TaskCompletion {
   readonly id: string;
   readonly attempt: number;
@@ -52,6 +75,10 @@ export interface TaskCompletion {
   /** Set if the write completes only some rows of a task with `each`. Counts the writes of the attempt. */
   readonly batch?: number;
   readonly progress?: TaskProgress;
+  /** If set, the leader leaves out each row that a rule refuses, and counts it as failed. An older leader refuses the whole write. */
+  readonly batchRows?: readonly BatchRow[] | undefined;
+  /** True if the task of one row of a tracked task has had nothing to do, so that the row does not count as done. */
+  readonly isSkipped?: boolean;
   /** The task with `each` that must not visit the rows which this write adds. */
   readonly traversalId?: string | undefined;
 }

@@ -272,6 +272,8 @@ export interface CommittedWrite {
   readonly result?: string | undefined;
   /** The `response` that the first attempt has stored, if any. */
   readonly response?: string | undefined;
+  /** How many of `completes.batchRows` a rule has refused. */
+  readonly refusedRows?: number | undefined;
 }
 
 /** A probe has found no outcome: its idempotency key is unused, or the outcome has expired. */

@@ -4,6 +4,7 @@ import type { Space } from '../model/space.js';
 import type { RowReadable } from '../query/read.js';
 import { ChangeFeed, type LogSource } from './changes/feed.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
+import type { ExternalReader } from './live/live-query.js';
 import { createLiveScope, type LiveScope } from './live/live-scope.js';
 import type { StoreOperation } from './operation.js';
 import { getHomeShardName, Reader, type StoreCluster } from './reader.js';
@@ -16,6 +17,8 @@ import { createDryRunSender, createWriter, type DryRunSender, type Writer } from
 /** The long-lived objects that all stores share, for one declaration. A `Store` itself serves only one caller for one operation. */
 export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly reader: Pick<Reader, 'read'>;
+  /** Set in a run of a live query. */
+  readonly readExternal?: ExternalReader;
   /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
   readonly cluster: StoreCluster;

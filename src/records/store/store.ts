@@ -35,7 +35,7 @@ import { feedTimeoutMs } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
 import { followWithSleep, type FeedSubscription } from './changes/sleeping-feed.js';
-import { LiveQuery, type LiveRequest } from './live/live-query.js';
+import { type ExternalRead, LiveQuery, type LiveRequest } from './live/live-query.js';
 import {
   FieldMask,
   listFinallyHidden,
@@ -501,6 +501,11 @@ export class Store {
     return readHistory(this.#services.cluster, read, { view, scope, operation });
   }
 
+  /** Reads a value that no declared space has. A live query runs again when that value changes. */
+  readExternal<T>(external: ExternalRead<T>): Promise<T> {
+    return this.#services.readExternal?.(external) ?? external.read();
+  }
+
   /**
    * Creates a live query, which calls `execute` with a new store whenever the rows that it has read may have
    * changed.
@@ -516,8 +521,8 @@ export class Store {
     return new LiveQuery(services.live, {
       ...request,
       observer: this.#operation.observer,
-      execute: (reader, deadlineAt) => {
-        const store = new Store({ ...services, reader }, caller, access, { deadlineAt });
+      execute: (reader, deadlineAt, readExternal) => {
+        const store = new Store({ ...services, reader, readExternal }, caller, access, { deadlineAt });
         return execute(store, deadlineAt);
       },
     });

@@ -31,11 +31,19 @@ export async function setPause(queue: TaskQueue, wanted: 'paused' | 'resumed'): 
 }
 
 /** Only after the removal of its task may a record go: without the record, the task would apply its writes again. */
-async function forgetForwardedWrites(
+export async function forgetForwardedWrites(
   queue: TaskQueue,
-  { forwarded }: QueueReply<'change_one' | 'change_batch'>,
-) {
-  for (const record of forwarded) await queue.callBucket({ bucket: record.bucket }, 'forget', record);
+  { forwarded }: QueueReply<'change_one' | 'change_batch' | 'cancel_tracked'>,
+): Promise<void> {
+  for (const { tracked_bucket: trackedBucket, ...record } of forwarded) {
+    const { id, bucket } = record;
+    if (trackedBucket !== undefined) {
+      // The caller of a tracked task is told of these writes, if they were applied.
+      const { is_applied: isApplied, refused } = await queue.callBucket({ bucket }, 'resolve', record);
+      if (isApplied) await queue.callBucket({ bucket: trackedBucket }, 'confirm_canceled', { id, refused });
+    }
+    await queue.callBucket({ bucket }, 'forget', record);
+  }
 }
 
 /** Makes a task due now, or removes it. Resolves to null, or to the reason why the task was left as it is. */

@@ -30,6 +30,7 @@ export class LaterRows {
   readonly #space: Space;
   /** True if an older version can have added rows for the task without marking them. */
   #lacksOwnRows = false;
+  #hasMarks = false;
 
   constructor(context: AttemptContext, space: Space) {
     this.#context = context;
@@ -62,6 +63,12 @@ export class LaterRows {
     const indexesByShard = await Promise.all(queue.shards.all.map((shard) => this.#askShard(shard, lookup)));
     const laterIndexes = new Set(indexesByShard.flat());
     return entries.filter((_, index) => !laterIndexes.has(index));
+  }
+
+  /** Resolves to true if any row up to the last key of the traversal can be later. Rejects like a read. */
+  async exist(lastKey: string): Promise<boolean> {
+    await this.exclude([], lastKey);
+    return this.#hasMarks;
   }
 
   /** Notes that an older gateway has worked on the task. */
@@ -111,6 +118,7 @@ export class LaterRows {
     while (true) {
       const reply = await queue.callShard({ shard }, 'find_later_rows', lookup);
       if (lookup.start !== undefined) this.#checkLog(reply);
+      this.#hasMarks ||= reply.has_marks;
       if (!reply.is_behind) return reply.later;
 
       signal.throwIfAborted();

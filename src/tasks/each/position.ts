@@ -17,6 +17,13 @@ export type SettledRows = Partial<Record<'done' | 'failed' | 'retried', readonly
 
 const listKeys = ({ done = [], failed = [], retried = [] }: SettledRows) => [...done, ...failed, ...retried];
 
+/** A batch counts all its rows as done. Returns its counts, corrected by the number of rows that a rule has refused. */
+export const countAsRefused = (counts: RowCounts, refused: number): RowCounts => ({
+  ...counts,
+  done: counts.done - refused,
+  failed: counts.failed + refused,
+});
+
 /** Which rows a traversal still has to do: those after `after` up to `last`, and the `open` rows. */
 export class Position {
   /** Null if the space was empty. */
@@ -40,7 +47,7 @@ export class Position {
 
   /** Rejects like a read. */
   static async findStart(source: RowSource): Promise<Position> {
-    const [last, total] = await Promise.all([source.findLastKey(), source.count()]);
+    const { last, total } = await source.measure();
     const counts = { done: 0, failed: 0, retried: 0, ...(total !== undefined && { total }) };
     return new Position(
       { space: source.space.name, last, after: null, open: [], marksOwnRows: true },
@@ -75,9 +82,10 @@ export class Position {
     return { position, counts: this.#countWith(settled) };
   }
 
-  settle(settled: SettledRows): void {
+  /** `refusedRows` of the rows in `done` have failed instead. */
+  settle(settled: SettledRows, refusedRows = 0): void {
     for (const key of listKeys(settled)) this.open.delete(key);
-    this.#counts = this.#countWith(settled);
+    this.#counts = countAsRefused(this.#countWith(settled), refusedRows);
   }
 
   #countWith({ done = [], failed = [], retried = [] }: SettledRows): RowCounts {

@@ -1,6 +1,7 @@
 import { OperationError } from '../../extensions/api.js';
 import { type AdvanceRequest, encodeQueueLimits } from '../../records/protocol/task-calls.js';
 import {
+  type BatchRow,
   LeaseLostError,
   TaskForwardedError,
   type TaskCompletion,
@@ -9,10 +10,11 @@ import {
 import { isInterruption } from '../failures.js';
 import { noteForwarding } from '../forwarded.js';
 import { type AttemptContext, commitTask, type TaskWork } from '../task-call.js';
+import { countAsRefused } from './position.js';
 
 type NextProgress = Omit<TaskProgress, 'version'>;
-/** Says why nothing was applied. */
-export type Refusal = { readonly error: unknown };
+/** A batch is applied except for the rows that a rule has refused, or the error says why nothing was applied. */
+export type BatchOutcome = { readonly refusedRows: number } | { readonly error: unknown };
 
 interface ForwardedBatch {
   readonly attempt: number;
@@ -42,7 +44,7 @@ export class ProgressWriter {
 
     const batch = { ...forwarded, batch: forwarded.batch, progress: forwarded.progress };
     if (batch.progress.version < this.#nextVersion) await this.#forget(batch);
-    else if (await this.#isApplied(batch)) await this.#confirm(batch);
+    else await this.#confirmIfApplied(batch);
     return this.#stored;
   }
 
@@ -66,17 +68,18 @@ export class ProgressWriter {
       );
   }
 
-  /** Resolves to null if the work and the progress are committed. */
-  async commit(work: TaskWork, next: NextProgress): Promise<Refusal | null> {
+  /** Commits the work and the progress together. With `batchRows`, a rule refuses only single rows. */
+  async commit(work: TaskWork, next: NextProgress, batchRows?: readonly BatchRow[]): Promise<BatchOutcome> {
     const { attempt, bucket } = this.#context.task;
     this.#batchCount += 1;
     const part = { batch: this.#batchCount, progress: { ...next, version: this.#nextVersion } };
 
-    const refusal = await this.#send(work, { ...part, bucket, isForwarded: false });
-    if (refusal?.error instanceof TaskForwardedError)
-      return this.#commitElsewhere(work, { ...part, attempt, bucket: refusal.error.bucket });
-    if (refusal === null) this.#stored = part.progress;
-    return refusal;
+    const outcome = await this.#send(work, { ...part, bucket, batchRows, isForwarded: false });
+    if ('refusedRows' in outcome)
+      this.#stored = { ...part.progress, counts: countAsRefused(next.counts, outcome.refusedRows) };
+    else if (outcome.error instanceof TaskForwardedError)
+      return this.#commitElsewhere(work, { ...part, attempt, bucket: outcome.error.bucket }, batchRows);
+    return outcome;
   }
 
   get #nextVersion(): number {
@@ -86,10 +89,9 @@ export class ProgressWriter {
   async #send(
     work: TaskWork,
     completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
-  ): Promise<Refusal | null> {
+  ): Promise<BatchOutcome> {
     try {
-      await commitTask(this.#context, work, completion);
-      return null;
+      return { refusedRows: await commitTask(this.#context, work, completion) };
     } catch (error) {
       if (isInterruption(error)) throw error;
       return { error };
@@ -97,25 +99,34 @@ export class ProgressWriter {
   }
 
   /** records/tasks/forwarding.lua explains the steps. */
-  async #commitElsewhere(work: TaskWork, forwarded: ForwardedBatch): Promise<Refusal | null> {
+  async #commitElsewhere(
+    work: TaskWork,
+    forwarded: ForwardedBatch,
+    batchRows: readonly BatchRow[] | undefined,
+  ): Promise<BatchOutcome> {
     const { queue, task } = this.#context;
     const { batch, bucket } = forwarded;
     // `is_applied` stays false, because a gateway of version 0.6.0 would take the whole task for complete.
     await noteForwarding(queue, task, { ...forwarded, is_applied: false });
-    const refusal = await this.#send(work, { batch, bucket, isForwarded: true });
-    if (refusal !== null && !(await this.#isApplied(forwarded))) return refusal;
-    await this.#confirm(forwarded);
-    return null;
+    const outcome = await this.#send(work, { batch, bucket, batchRows, isForwarded: true });
+    if ('error' in outcome) return (await this.#confirmIfApplied(forwarded)) ?? outcome;
+    await this.#confirm(forwarded, outcome.refusedRows);
+    return outcome;
   }
 
-  async #isApplied({ attempt, batch, bucket }: ForwardedBatch): Promise<boolean> {
+  /** Resolves to null if the batch is not applied. It then never will be. */
+  async #confirmIfApplied(forwarded: ForwardedBatch): Promise<BatchOutcome | null> {
     const { queue, task } = this.#context;
+    const { attempt, batch, bucket } = forwarded;
     const reply = await queue.callBucket({ bucket }, 'resolve', { id: task.id, attempt, batch, bucket });
-    return reply.is_applied;
+    if (!reply.is_applied) return null;
+    await this.#confirm(forwarded, reply.refused);
+    return { refusedRows: reply.refused };
   }
 
-  async #confirm(forwarded: ForwardedBatch): Promise<void> {
-    await this.advance(forwarded.progress);
+  async #confirm(forwarded: ForwardedBatch, refusedRows: number): Promise<void> {
+    const { position, counts } = forwarded.progress;
+    await this.advance({ position, counts: countAsRefused(counts, refusedRows) });
     await this.#forget(forwarded);
   }
 

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { deriveUuid } from '../../base/derived-uuid.js';
 import { createRowConverter } from '../../extensions/database/plain-rows.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
@@ -19,11 +19,8 @@ interface RowCall {
   readonly beforeRead?: ReadLog['before'];
 }
 
-/** Returns the id that the function gets for a row, and that the task of this row has. It is a UUID of version 8 (RFC 9562). */
-export function deriveRowTaskId(taskId: string, key: RowKey): string {
-  const hex = createHash('sha256').update(`${taskId} ${key}`).digest('hex');
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-8${hex.slice(13, 16)}-8${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
-}
+/** Returns the id that the function gets for a row, and that the task of this row has. */
+export const deriveRowTaskId = (taskId: string, key: RowKey): string => deriveUuid(`${taskId} ${key}`);
 
 /** Creates a filter that finds a row again. It includes the sharding key, so that one shard can answer it. */
 function createFilterOfRow({ key, shardingKey }: Space, row: Row): RowFilter {

@@ -121,14 +121,38 @@ export class RowSource {
       : completed;
   }
 
+  /** Resolves to the last key of the traversal, and to the number of its rows. Only a tracked task counts them at any price. */
+  async measure(): Promise<{ readonly last: RowKey | null; readonly total: number | undefined }> {
+    // In this order, no counted row follows the last key.
+    const count = await this.#count();
+    const last = await this.#findLastKey();
+    if (this.#context.task.is_tracked !== true) return { last, total: count };
+    if (last === null) return { last, total: 0 };
+
+    const isExact = count !== undefined && !(await this.laterRows.exist(last));
+    return { last, total: isExact ? count : await this.#countByPages(last) };
+  }
+
+  async #countByPages(last: RowKey): Promise<number> {
+    let total = 0;
+    let after: RowKey | null = null;
+    while (after !== last) {
+      this.#context.signal.throwIfAborted();
+      const page = await this.readPage({ after, last });
+      total += page.rows.length;
+      after = page.end;
+    }
+    return total;
+  }
+
   /** Resolves to the highest key of the space, or to null if it has no rows. */
-  async findLastKey(): Promise<RowKey | null> {
+  async #findLastKey(): Promise<RowKey | null> {
     const [row] = await this.#readKeys({ descending: true });
     return row === undefined ? null : this.#formatKey(row);
   }
 
   /** Resolves to undefined if counting the matching rows is too expensive. */
-  async count(): Promise<number | undefined> {
+  async #count(): Promise<number | undefined> {
     try {
       return await this.#openStore().read({
         kind: 'count',

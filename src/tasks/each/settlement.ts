@@ -2,12 +2,12 @@ import { RecordError } from '../../records/model/errors.js';
 import { formatId } from '../../records/model/ids.js';
 import { readRowId } from '../../records/model/row.js';
 import { ReadsChangedError, type Read } from '../../records/query/read.js';
-import { TaskQueueFullError } from '../../records/query/tasks.js';
+import { type BatchRow, TaskQueueFullError } from '../../records/query/tasks.js';
 import { AttemptAbortedError, decideRowRetryTime, describeFailure } from '../failures.js';
 import type { AttemptContext } from '../task-call.js';
 import { Batch, groupByShard, joinWork, maxBatchBytes, type RowWork } from './batch.js';
 import type { Position } from './position.js';
-import type { ProgressWriter, Refusal } from './progress-writer.js';
+import type { BatchOutcome, ProgressWriter } from './progress-writer.js';
 import { deriveRowTaskId } from './row-call.js';
 import type { KeyedRow, RowKey, RowSource } from './row-source.js';
 
@@ -34,6 +34,11 @@ interface FailedRow extends KeyedRow {
 const maxConflicts = 10;
 
 const isRefusedByRule = (error: unknown): boolean => /(^|_)FORBIDDEN$/.test(describeFailure(error).code);
+
+const toBatchRow = ({ work }: RowWork): BatchRow => ({
+  steps: work.steps.length,
+  tasks: work.enqueued.length,
+});
 
 /** Commits the writes of rows in batches, and sets failed rows aside. traversal.ts explains the states of a row. */
 export class Settlement {
@@ -112,31 +117,38 @@ export class Settlement {
 
   /**
    * Halves a refused batch until the refusal is that of one row, which needs no further call of the function. The size doubles again
-   * only after a success, so a run of refused rows costs one commit each.
+   * only after a success, so a run of refused rows costs one commit each. A rule refuses no batch: the leader leaves out its rows.
    */
   async #commit(rows: readonly RowWork[]): Promise<void> {
     let remaining = rows;
     let size = rows.length;
     while (remaining[0] !== undefined) {
       const part = remaining.slice(0, size);
-      const refusal = await this.#commitPart(part);
-      if (refusal !== null && part.length > 1) {
+      const outcome = await this.#commitPart(part);
+      if ('error' in outcome && part.length > 1) {
         size = Math.ceil(part.length / 2);
         continue;
       }
-      if (refusal === null) size *= 2;
-      else await this.#handleRefusal({ ...remaining[0], ...refusal });
+      if ('error' in outcome) await this.#handleRefusal({ ...remaining[0], ...outcome });
+      else size *= 2;
       remaining = remaining.slice(part.length);
     }
   }
 
-  async #commitPart(rows: readonly RowWork[]): Promise<Refusal | null> {
+  async #commitPart(rows: readonly RowWork[]): Promise<BatchOutcome> {
     const { context, source, position, writer } = this.#scope;
     const settled = { done: rows.map(({ key }) => key) };
     const work = joinWork(rows, { kind: context.kind, source, spaces: context.spaces });
-    const refusal = await writer.commit(work, position.encodeWith(settled));
-    if (refusal === null) position.settle(settled);
-    return refusal;
+    const isSeparable = context.caller !== undefined && rows.length > 1;
+    const batchRows = isSeparable ? rows.map(toBatchRow) : undefined;
+    const outcome = await writer.commit(work, position.encodeWith(settled), batchRows);
+    if ('refusedRows' in outcome) position.settle(settled, outcome.refusedRows);
+    return outcome;
+  }
+
+  /** No operator can help with a row that the caller may not write, and any user could fill the queue with the tasks of such rows. */
+  #isFinalRefusal(error: unknown): boolean {
+    return this.#scope.context.caller !== undefined && isRefusedByRule(error);
   }
 
   async #handleRefusal(row: FailedRow): Promise<void> {
@@ -154,6 +166,8 @@ export class Settlement {
     const calls = this.countFailedCalls(row.key) + 1;
     const limit = row.error instanceof ReadsChangedError ? maxConflicts : maxCalls;
     if (calls < limit) this.#failedCalls.set(row.key, calls);
+    // The next commit stores this count.
+    else if (this.#isFinalRefusal(row.error)) this.#scope.position.settle({ failed: [row.key] });
     else this.#failed.push(row);
   }
 
@@ -162,11 +176,6 @@ export class Settlement {
     const settled: Record<RowFailure['outcome'], RowKey[]> = { failed: [], retried: [] };
     const tasks = [];
     for (const { key, row, error } of rows) {
-      // No operator can help with a row that the caller may not write, and any user could fill the queue with such tasks.
-      if (context.caller !== undefined && isRefusedByRule(error)) {
-        settled.failed.push(key);
-        continue;
-      }
       const id = deriveRowTaskId(context.task.id, key);
       const retryForMs = decideRowRetryTime(error, context.kind);
       const outcome = retryForMs === 0 ? 'failed' : 'retried';

@@ -141,3 +141,8 @@ test('removed_spaces needs version 0.8.0, even if it is empty', () => {
   const declaration = { given: {}, givenAccess: undefined, removedSpaces: [] };
   expect(listNewerKeys({ declaration })).toEqual([{ version: '0.8.0', place: 'removed_spaces' }]);
 });
+
+test('a tracked task needs version 0.9.0', () => {
+  const keys = listNewerKeys({ ...declaring({}), tasks: [{ place: 'a', name: 'tag', tracked: true }] });
+  expect(keys).toContainEqual({ version: '0.9.0', place: 'a: tag has tracked' });
+});

@@ -32,6 +32,12 @@ test.each([
   ['Task', { each: { space: 'notes', where: {} } }, 'has no option where: use space, filter, derived'],
   ['Task', { each: { space: 'notes', derived: ['size'] } }, 'notes has no derived fields'],
   ['Task', { on: { space: 'notes', derived: ['size'] } }, 'cannot be computed for past versions'],
+  ['Task', { tracked: true }, "send.tracked: needs as: 'caller': the counts"],
+  [
+    'Task',
+    { tracked: true, as: 'caller', each: { space: 'notes' }, rows: { all: ['notes'] } },
+    'send.tracked: cannot be combined with each.space in rows',
+  ],
   ['Task', { timeoutMs: 0 }, 'send.timeoutMs: must be a whole number from 1 to 3600000'],
   ['Task', { retries: 3 }, 'has no option retries: use writes'],
   ['Schedule', {}, "send.cron: must be a cron expression, such as '0 3 * * *'"],
@@ -78,7 +84,7 @@ const valid = { id: 7, at: new Date(0), total: '1.50', data: { a: [1] }, to: [{ 
 
 test('a task gets its arguments as a mutation would', () => {
   const kind = declare({ args });
-  const tasks = new EnqueuedTasks(kind, () => null);
+  const tasks = new EnqueuedTasks(kind);
   tasks.add(kind, valid, { at: '2030-01-01T01:00:00+01:00' });
   const [task] = tasks.finish();
   expect(task?.dueAtMs).toBe(Date.parse('2030-01-01T00:00Z'));
@@ -102,5 +108,5 @@ test.each([
   [{ ...valid, note: 'x'.repeat(600_000) }, {}, 'bytes of arguments'],
 ])('enqueue refuses mistake %#', (given, options, message) => {
   const kind = declare({ args });
-  expect(() => new EnqueuedTasks(kind, () => null).add(kind, given, options)).toThrow(message);
+  expect(() => new EnqueuedTasks(kind).add(kind, given, options)).toThrow(message);
 });

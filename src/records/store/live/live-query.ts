@@ -33,6 +33,15 @@ import { WatchedRead } from './watched-read.js';
  *   published anyway.
  */
 
+/** The read of a value that no change log has, such as the progress of a task. */
+export interface ExternalRead<T> {
+  readonly read: () => Promise<T>;
+  /** Calls `onChange` when the value is outdated. Returns a function that ends the watch. */
+  readonly watch: (value: T, onChange: () => void) => () => void;
+}
+
+export type ExternalReader = <T>(external: ExternalRead<T>) => Promise<T>;
+
 export interface LiveRequest<T> extends Pick<StoreOperation, 'observer'> {
   /** The spaces that the query is known to read. Its runs can reveal more. */
   readonly spaces: readonly Space[];
@@ -45,7 +54,11 @@ export interface LiveRequest<T> extends Pick<StoreOperation, 'observer'> {
   /** Called before a run sends its first read. */
   readonly onRunStart: () => void;
   /** Executes the query once, with all reads going through `reader`. */
-  readonly execute: (reader: Pick<Reader, 'read'>, deadlineAt: number) => Promise<T>;
+  readonly execute: (
+    reader: Pick<Reader, 'read'>,
+    deadlineAt: number,
+    readExternal: ExternalReader,
+  ) => Promise<T>;
   /** Receives each result, also an unchanged one. */
   readonly onResult: (result: T, isSnapshot: boolean) => PublishedResult;
   /** Called when an error has ended the query. */
@@ -78,6 +91,8 @@ export class LiveQuery<T> implements SpaceListener {
 
   /** The reads of the last run. */
   #reads: WatchedReads = new Map();
+  /** Each ends the watch of an external read of the last run. */
+  readonly #externalStops: (() => void)[] = [];
   /** Null unless the query is running. */
   #check: SnapshotCheck | null = null;
   /** True if the next run must reuse no result. */
@@ -130,6 +145,22 @@ export class LiveQuery<T> implements SpaceListener {
     this.#state = 'closed';
     clearTimeout(this.#timer);
     this.#watches.close();
+    this.#stopExternalWatches();
+  }
+
+  async #readExternal<Value>(run: LiveRun, { read, watch }: ExternalRead<Value>): Promise<Value> {
+    try {
+      const value = await read();
+      if (this.#state !== 'closed') this.#externalStops.push(watch(value, () => this.#readAllSoon()));
+      return value;
+    } catch (error) {
+      run.errors.push(error);
+      throw error;
+    }
+  }
+
+  #stopExternalWatches(): void {
+    for (const stop of this.#externalStops.splice(0)) stop();
   }
 
   #readAllSoon(): void {
@@ -208,6 +239,7 @@ export class LiveQuery<T> implements SpaceListener {
     this.#state = 'running';
     this.#runStartedAt = startedAt;
     this.#isRefreshRequested = false;
+    this.#stopExternalWatches();
     this.#request.onRunStart();
 
     const deadlineAt = startedAt + timeoutMs;
@@ -220,7 +252,8 @@ export class LiveQuery<T> implements SpaceListener {
     this.#check = check;
     try {
       await this.#offerResults(run, check);
-      const result = await this.#request.execute(run, deadlineAt);
+      const readExternal: ExternalReader = (external) => this.#readExternal(run, external);
+      const result = await this.#request.execute(run, deadlineAt, readExternal);
       const outcome = await this.#completeRun(result, run, check);
       if (outcome !== null) observer?.reportLiveRun({ outcome, cause, durationMs: clock.now() - startedAt });
     } finally {

@@ -13,7 +13,7 @@ local admin = {}
 local BATCH = 300
 
 ---@class ChangeReply
----@field forwarded {id: string, attempt: integer, bucket: integer}[] The records that canceled tasks leave on other shards.
+---@field forwarded table[] The records that canceled tasks leave on other shards: queue.describe_forwarding().
 
 -- Returns why a task cannot be retried, or nil.
 ---@param task Task
@@ -36,8 +36,8 @@ local function apply(action, task, reply)
     end
     queue.remove(task)
     if task.forwarded ~= nil then
-        local forwarded = task.forwarded
-        table.insert(reply.forwarded, {id = task.id, attempt = forwarded.attempt, batch = forwarded.batch, bucket = forwarded.bucket})
+        local tracked_bucket = task.payload.is_tracked and task.bucket_id
+        table.insert(reply.forwarded, queue.describe_forwarding(task.id, task.forwarded, tracked_bucket))
     end
 end
 

@@ -17,6 +17,7 @@ local progress = require('records.tasks.progress')
 local readiness = require('replicaset.readiness')
 local schedules = require('records.tasks.schedules')
 local storage = require('records.tasks.storage')
+local tracked_calls = require('records.tasks.tracked_calls')
 local transient_errors = require('replicaset.transient_errors')
 local validation = require('records.values.validation')
 
@@ -45,6 +46,8 @@ local TRANSACTIONS = {
     change_batch = admin.change_batch,
     set_pause = admin.set_pause,
     skip_backlog = followers.skip,
+    cancel_tracked = tracked_calls.cancel,
+    confirm_canceled = tracked_calls.confirm,
 }
 
 -- Each changes nothing, and returns the fields of its reply.
@@ -56,6 +59,7 @@ local READS = {
     find_unrecorded = inspection.find_unrecorded,
     list_followers = followers.list,
     find_log_end = later_rows.find_log_end,
+    find_tracked = tracked_calls.find,
 }
 
 -- The transactions of operators, which must not create the spaces in a project without tasks.

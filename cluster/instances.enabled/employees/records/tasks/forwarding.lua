@@ -29,8 +29,8 @@ local function get_record_id(attempt)
     return ('%s/%d'):format(attempt.id, attempt.attempt)
 end
 
-local function store_record(attempt, state, bucket)
-    queue.store_record({id = get_record_id(attempt), state = state, attempt = attempt.attempt, bucket = bucket})
+local function store_record(attempt, state, bucket, payload)
+    queue.store_record({id = get_record_id(attempt), state = state, attempt = attempt.attempt, bucket = bucket, payload = payload})
 end
 
 -- True for a late duplicate of a request, which must not replace the note of a later batch.
@@ -50,6 +50,11 @@ function forwarding.record_applied(attempt, bucket)
     return true
 end
 
+-- For the transaction of the writes: notes how many rows of the batch a rule has refused.
+function forwarding.record_refused(attempt, refused)
+    storage.tasks():update(get_record_id(attempt), {{'=', 'payload', {refused = refused}}})
+end
+
 -- Serves `forward` and `confirm`.
 ---@param request {id: string, attempt: integer, forwarded: Forwarding}
 function forwarding.note(request)
@@ -65,8 +70,9 @@ function forwarding.resolve(request)
     local record = storage.tasks():get(get_record_id(request))
     local is_applied = record ~= nil and record.state == 'applied'
     -- Also an applied record is stored again, so that the reply waits until a majority has it.
-    store_record(request, is_applied and 'applied' or 'fenced', request.bucket)
-    return {is_applied = is_applied}
+    local payload = is_applied and record.payload or {}
+    store_record(request, is_applied and 'applied' or 'fenced', request.bucket, payload)
+    return {is_applied = is_applied, refused = payload.refused}
 end
 
 -- Leaves a fence, which expires.

@@ -157,13 +157,16 @@ local function read_log(request, traversal, space)
     return after < log.last(space.name)[NUMBER]
 end
 
+local function has_marks(id)
+    local last = storage.later_rows().index[0]:max({id})
+    return last ~= nil and last.key ~= HEADER
+end
+
 -- Returns the indexes of the marked rows of a request, from 0.
 ---@param request LaterRowsRequest
 local function list_marked(request, space)
     local marked = {}
-    local last = storage.later_rows().index[0]:max({request.id})
-    local has_marks = last ~= nil and last.key ~= HEADER
-    if not has_marks then
+    if not has_marks(request.id) then
         return marked
     end
 
@@ -200,7 +203,7 @@ function later_rows.find(request)
     end
     return {
         later = list_marked(request, space), is_behind = is_behind, is_recorded = is_recorded,
-        has_new_gap = traversal.has_gap ~= earlier.has_gap,
+        has_new_gap = traversal.has_gap ~= earlier.has_gap, has_marks = has_marks(request.id),
     }
 end
 

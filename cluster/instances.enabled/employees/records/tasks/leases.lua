@@ -8,6 +8,7 @@ local spaces = require('records.catalog.spaces')
 local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
 local tenure = require('records.tasks.tenure')
+local tracking = require('records.tasks.tracking')
 local wire = require('records.values.wire')
 
 local leases = {}
@@ -111,6 +112,7 @@ local function encode_task(task, catalog)
     return {
         id = task.id, kind = task.kind, attempt = task.attempt, depth = task.depth, bucket = task.bucket_id, forwarded = task.forwarded,
         args = payload.args, at = payload.at, change = payload.change and encode_change(payload.change, catalog), each = payload.each,
+        is_tracked = payload.is_tracked, obstacle = tracking.find_obstacle(task),
     }
 end
 

@@ -2,6 +2,7 @@
 -- they see failures. All functions run in the open transaction.
 local queue = require('records.tasks.queue')
 local storage = require('records.tasks.storage')
+local tracking = require('records.tasks.tracking')
 
 local losses = {}
 
@@ -64,6 +65,7 @@ function losses.limit_failed(kind)
             return
         end
         storage.tasks():delete(task.id)
+        tracking.note_removal(task, 'canceled')
     end
 end
 

@@ -34,15 +34,26 @@ local function collect_from_references(keys, space, change)
     end
 end
 
+-- The rows without a kind do not count: they name no ids, and those of tracked tasks stay for a day.
+local function has_too_many_tasks()
+    local rows = 0
+    local bytes = 0
+    for _, kind in box.space[storage.KINDS]:pairs() do
+        rows = rows + kind.rows
+        bytes = bytes + kind.bytes
+    end
+    return rows > MAX_TASKS or bytes > MAX_BYTES
+end
+
 -- Returns the set of the ids of a space that stored tasks have in their arguments, or in the references of their rows. Its keys are
 -- those of values.key_of(). Returns nil if that is unknown, because there are too many tasks, or other shards.
 ---@return table<string, true>?
 function named_ids.collect(space)
-    if buckets.is_on() or storage.tasks():len() > MAX_TASKS or storage.tasks():bsize() > MAX_BYTES then
+    if buckets.is_on() or has_too_many_tasks() then
         return nil
     end
     local keys = {}
-    for _, task in storage.tasks():pairs() do
+    for _, task in storage.tasks().index.queue:pairs({''}, {iterator = 'GT'}) do
         local payload = task.payload
         if payload.args ~= nil then
             collect_from_arguments(keys, space, payload.args)

@@ -4,6 +4,7 @@ local losses = require('records.tasks.losses')
 local queue = require('records.tasks.queue')
 local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
+local tracking = require('records.tasks.tracking')
 
 local progress = {}
 
@@ -16,10 +17,12 @@ local progress = {}
 ---@field start EachStart? Set if the task visits only the rows that existed when it was enqueued: tasks/later_rows.lua.
 ---@field has_due_time boolean? True if the task was enqueued with `at`, and so needs no start.
 
+---@alias RowCounts {done: integer, failed: integer, retried: integer, total: integer?}
+
 ---@class Progress
 ---@field version integer Counts from 1.
 ---@field position string JSON that only gateways read.
----@field counts {done: integer, failed: integer, retried: integer, total: integer?}
+---@field counts RowCounts
 
 ---@class SetAsideRow
 ---@field id string The id of its task.
@@ -56,6 +59,13 @@ function progress.store(task, given)
     })
 end
 
+-- The gateway counts all rows of a batch as done. Returns its counts, corrected by the number of rows that a rule has refused.
+---@param counts RowCounts
+---@return RowCounts
+function progress.count_as_refused(counts, refused)
+    return {done = counts.done - refused, failed = counts.failed + refused, retried = counts.retried, total = counts.total}
+end
+
 -- Adds the task of a row, as if its first attempt had just failed.
 ---@param task Task
 ---@param given SetAsideRow
@@ -63,9 +73,11 @@ local function set_aside(task, given)
     local each = task.payload.each
     local payload = {
         each = {args = each.args, row = given.row, traversal_id = task.id, start = each.start, has_due_time = each.has_due_time},
+        is_tracked = task.payload.is_tracked,
     }
     queue.add({id = given.id, kind = task.kind, payload = payload, depth = task.depth, bucket = task.bucket_id})
     local added = storage.tasks():update(given.id, {{'=', 'attempt', 1}, {'=', 'first_run_at', task_clock.now()}})
+    tracking.note_pending(added)
     queue.fail(added, given.failure, given.retry_for_ms)
 end
 

@@ -18,7 +18,7 @@
 --   failed    waiting   an operator retries the task                                    restart()
 --   failed    (gone)    `due_at` has passed, or the kind has too many failed tasks      cleanup.lua, losses.lua
 --   blocked   (gone)    the lane keeps its kind full, and has newer tasks               change_tasks.lua
---   any       (gone)    an operator cancels the task                                    admin.lua
+--   any       (gone)    an operator cancels the task, or the caller of a tracked task   admin.lua, tracked_calls.lua
 --
 -- A lane keeps the tasks of one kind about one row in order. The head of a lane is its only waiting or running task. If a lane has a
 -- head, a new or retried task becomes blocked instead of waiting. That task gets the bucket of the head, so both move together.
@@ -28,6 +28,7 @@ local later_rows = require('records.tasks.later_rows')
 local msgpack = require('msgpack')
 local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
+local tracking = require('records.tasks.tracking')
 local uuid = require('uuid')
 
 local queue = {}
@@ -119,10 +120,11 @@ end
 
 ---@param enqueued EnqueuedTask
 function queue.build_payload(enqueued)
+    local is_tracked = enqueued.tracking ~= nil or nil
     if enqueued.has_each then
-        return {each = {args = enqueued.args, has_due_time = enqueued.due_at ~= nil or nil}}
+        return {each = {args = enqueued.args, has_due_time = enqueued.due_at ~= nil or nil}, is_tracked = is_tracked}
     end
-    return {args = enqueued.args}
+    return {args = enqueued.args, is_tracked = is_tracked}
 end
 
 -- Adds a task, whatever the limits of its kind.
@@ -156,8 +158,10 @@ end
 
 -- Removes a task that is complete, canceled or expired.
 ---@param task Task
-function queue.remove(task)
+---@param cause RemovalCause? The default is 'canceled'.
+function queue.remove(task, cause)
     storage.tasks():delete(task.id)
+    tracking.note_removal(task, cause or 'canceled')
     later_rows.release({id = task.id})
     advance_lane(task)
 end
@@ -165,7 +169,7 @@ end
 -- Removes a task that has succeeded. A task of `tasks run` leaves a record, by which the command tells success from cancellation.
 ---@param task Task
 function queue.complete(task)
-    queue.remove(task)
+    queue.remove(task, 'done')
     local payload = task.payload
     if payload.is_watched then
         local progress = payload.each and payload.each.progress
@@ -176,12 +180,17 @@ end
 -- Stores a row without a kind. In the state 'fenced', it expires.
 ---@param record {id: string, state: 'applied'|'fenced', bucket: integer, attempt: integer?, payload: table?}
 function queue.store_record(record)
-    local now = task_clock.now()
-    storage.tasks():replace(storage.tasks():frommap({
-        id = record.id, kind = '', state = record.state, due_at = now + KEEP_FENCE_MS, attempt = record.attempt or 0, created_at = now,
-        first_run_at = 0, depth = 0, lane = '', sequence = 0, size = 0, payload = record.payload or {}, claim_id = '', failure = box.NULL,
-        forwarded = box.NULL, bucket_id = record.bucket,
-    }))
+    storage.store_record({
+        id = record.id, state = record.state, due_at = task_clock.now() + KEEP_FENCE_MS, attempt = record.attempt,
+        payload = record.payload, bucket = record.bucket,
+    })
+end
+
+-- Tells a gateway which record a canceled task leaves on another shard. `tracked_bucket` is that of the task, if it is tracked.
+---@param forwarded Forwarding
+---@param tracked_bucket integer?
+function queue.describe_forwarding(id, forwarded, tracked_bucket)
+    return {id = id, attempt = forwarded.attempt, batch = forwarded.batch, bucket = forwarded.bucket, tracked_bucket = tracked_bucket}
 end
 
 -- Returns the task if this attempt still has its lease, and nil otherwise.
@@ -219,6 +228,7 @@ end
 function queue.give_up(task, failure)
     local kept_until = task_clock.latest() + KEEP_FAILED_MS
     storage.tasks():update(task.id, {{'=', 'state', 'failed'}, {'=', 'due_at', kept_until}, {'=', 'failure', failure}})
+    tracking.note_failure(task, failure)
     advance_lane(task)
 end
 
@@ -240,6 +250,9 @@ end
 -- Makes a failed or waiting task due now, with a new time for its retries, and as the beginning of a new chain.
 ---@param task Task
 function queue.restart(task)
+    if task.state == 'failed' then
+        tracking.note_pending(task)
+    end
     local head = task.state == 'failed' and find_head(task.lane, task.kind, task.bucket_id)
     storage.tasks():update(task.id, {
         {'=', 'state', 'waiting'},

@@ -2,6 +2,7 @@
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local internal_spaces = require('records.storage.internal_spaces')
+local task_clock = require('records.tasks.clock')
 local vshard = require('records.catalog.vshard')
 
 local storage = {
@@ -13,7 +14,7 @@ local storage = {
 }
 
 -- Rows with the kind '' are not tasks, but record the fate of one attempt that writes on this shard: tasks/forwarding.lua.
--- Such a row can also record a success: queue.complete().
+-- Such a row can also record a success (queue.complete()), or what has become of a tracked task (tasks/tracking.lua).
 
 ---@class Task A row of TASKS. Times are milliseconds since 1970, by tasks/clock.lua.
 ---@field id string
@@ -27,7 +28,8 @@ local storage = {
 ---@field lane string For the task of a change, identifies the row; for a report (tasks/losses.lua), its topic. Otherwise ''.
 ---@field sequence integer The order among the blocked tasks of a lane.
 ---@field size integer The bytes that count for the limit of its kind.
----@field payload table {args}, {at} of a schedule, {change}, {each}, or nothing for the report of a gap. `tasks run` adds `is_watched`.
+---@field payload table {args}, {at} of a schedule, {change}, {each}, or nothing for the report of a gap. `tasks run` adds `is_watched`,
+--- and `tracked: true` adds `is_tracked`.
 ---@field claim_id string The request that has begun the last attempt.
 ---@field failure TaskFailure? Why the last attempt has failed.
 ---@field forwarded Forwarding? Set if an attempt has sent its writes to another shard.
@@ -91,6 +93,26 @@ function storage.update_kind(name, operations)
         kinds:insert({name, 0, 0, 0, setmetatable({}, {__serialize = 'map'}), box.NULL})
         kinds:update(name, operations)
     end
+end
+
+---@class NewRecord
+---@field id string
+---@field state string
+---@field due_at number
+---@field bucket integer
+---@field attempt integer?
+---@field lane string?
+---@field sequence integer?
+---@field payload table?
+
+-- Stores a row without a kind, in the open transaction.
+---@param record NewRecord
+function storage.store_record(record)
+    storage.tasks():replace(storage.tasks():frommap({
+        id = record.id, kind = '', state = record.state, due_at = record.due_at, attempt = record.attempt or 0,
+        created_at = task_clock.now(), first_run_at = 0, depth = 0, lane = record.lane or '', sequence = record.sequence or 0, size = 0,
+        payload = record.payload or {}, claim_id = '', failure = box.NULL, forwarded = box.NULL, bucket_id = record.bucket,
+    }))
 end
 
 ---@param kind KindRow

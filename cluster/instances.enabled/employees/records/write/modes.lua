@@ -65,7 +65,12 @@ local function apply_code_write(write)
 
     local reply
     if write.step.transaction then
-        reply = transactions.apply(write.step.transaction, verify_reads)
+        local rows = write.extras.batch_rows
+        local is_refused = {}
+        reply = transactions.apply(write.step.transaction, verify_reads, rows and {rows = rows, is_refused = is_refused})
+        if reply.status == 'ok' and next(is_refused) ~= nil then
+            reply.refused = tasks_in_write.take_back_refused(write.request.tasks.completed, new_tasks or {}, rows, is_refused)
+        end
     else
         reply = steps.apply(write.step, {})
     end

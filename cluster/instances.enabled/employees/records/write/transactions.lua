@@ -70,7 +70,7 @@ end
 local function are_too_large(targets, tuples)
     local bytes = 0
     for _, tuple in ipairs(tuples) do
-        bytes = bytes + tuple_fields.measure(tuple)
+        bytes = bytes + (tuple and tuple_fields.measure(tuple) or 0)
     end
     if bytes <= outcomes.MAX_BYTES then
         return false
@@ -78,51 +78,111 @@ local function are_too_large(targets, tuples)
 
     local rows = {}
     for i, tuple in ipairs(tuples) do
-        rows[i] = wire.rows(targets[i].space, {tuple})[1]
+        rows[i] = tuple and wire.rows(targets[i].space, {tuple})[1]
     end
     return #msgpack.encode(rows) > outcomes.MAX_BYTES
 end
 
-local function apply_all(transaction, verify_reads)
-    local tuples = {}
-    local ids = {}
-    local progress = {omits_rows = true}
-    for position = 1, #transaction.targets do
+---@class AppliedSteps By the position of a step. A step that was left out has false.
+---@field tuples table
+---@field ids table
+---@field progress table write/steps.lua.
+
+-- Applies the steps from one position up to and including another. Returns a rejection or nil.
+---@param applied AppliedSteps
+local function apply_range(transaction, first, last, applied, verify_reads)
+    for position = first, last do
         yield_points.pass()
-        local reply = apply_step(transaction, position, progress)
+        local reply = apply_step(transaction, position, applied.progress)
         if reply.status ~= 'ok' then
             reply.place = position - 1
             return reply
         end
-        tuples[position] = reply.rows[1]
-        ids[position] = wire.id(transaction.targets[position].space.key, tuples[position])
-        progress[position] = ids[position]
+        applied.tuples[position] = reply.rows[1]
+        applied.ids[position] = wire.id(transaction.targets[position].space.key, reply.rows[1])
+        applied.progress[position] = applied.ids[position]
 
         local rejection = verify_reads and verify_reads(position)
         if rejection ~= nil then
             return rejection
         end
     end
-    if are_too_large(transaction.targets, tuples) then
+    return nil
+end
+
+-- Prepares the next step after some steps were rolled back. Returns a rejection or nil.
+---@param applied AppliedSteps
+local function leave_out(transaction, first, last, applied, verify_reads)
+    local are_rules_outdated = false
+    for position = first, last do
+        applied.tuples[position] = false
+        applied.ids[position] = false
+        applied.progress[position] = false
+        -- apply_step() looks at the last step by itself.
+        are_rules_outdated = are_rules_outdated or position < last and outdates_rules(transaction, position)
+    end
+    local has_next = last < #transaction.targets
+    local rejection = are_rules_outdated and has_next and authorize_from(transaction, last + 1)
+    return rejection or verify_reads(last)
+end
+
+---@class SeparableRows The rows of a task with `each` whose steps are in a write.
+---@field rows BatchRow[]
+---@field is_refused table<integer, true> Gets the position of each row that a rule refuses.
+
+-- Applies the steps, except those of the rows that a rule refuses. Such a row would otherwise need a commit of its own.
+---@param separable SeparableRows
+local function apply_permitted_rows(transaction, separable, applied, verify_reads)
+    local last = 0
+    for position, row in ipairs(separable.rows) do
+        local first = last + 1
+        last = last + row.steps
+        local before = box.savepoint()
+        local rejection = apply_range(transaction, first, last, applied, verify_reads)
+        if rejection ~= nil and rejection.code:endswith('_FORBIDDEN') then
+            box.rollback_to_savepoint(before)
+            separable.is_refused[position] = true
+            rejection = leave_out(transaction, first, last, applied, verify_reads)
+        end
+        if rejection ~= nil then
+            return rejection
+        end
+    end
+    return nil
+end
+
+local function apply_all(transaction, verify_reads, separable)
+    local applied = {tuples = {}, ids = {}, progress = {omits_rows = true}}
+    local rejection
+    if separable ~= nil then
+        rejection = apply_permitted_rows(transaction, separable, applied, verify_reads)
+    else
+        rejection = apply_range(transaction, 1, #transaction.targets, applied, verify_reads)
+    end
+    if rejection ~= nil then
+        return rejection
+    elseif are_too_large(transaction.targets, applied.tuples) then
         return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES}
     end
-    return {status = 'ok', ids = ids}
+    return {status = 'ok', ids = applied.ids}
 end
 
 --- Applies the steps in the open transaction. Replies with the id of each step's row, or with the first rejection.
 ---@param transaction CodeTransaction
 ---@param verify_reads ReadVerifier?
-function transactions.apply_steps(transaction, verify_reads)
-    return transaction.batch.rejection or stamps.with_time(transaction.given.now, apply_all, transaction, verify_reads)
+---@param separable SeparableRows?
+function transactions.apply_steps(transaction, verify_reads, separable)
+    return transaction.batch.rejection or stamps.with_time(transaction.given.now, apply_all, transaction, verify_reads, separable)
 end
 
 --- Applies the steps in the open transaction, and returns the outcome to store.
 ---@param transaction CodeTransaction
 ---@param verify_reads ReadVerifier
-function transactions.apply(transaction, verify_reads)
+---@param separable SeparableRows?
+function transactions.apply(transaction, verify_reads, separable)
     local given = transaction.given
     local before = box.savepoint()
-    local reply = transactions.apply_steps(transaction, verify_reads)
+    local reply = transactions.apply_steps(transaction, verify_reads, separable)
     if reply.status ~= 'ok' then
         return reply
     end

@@ -101,7 +101,7 @@ end
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
 -- `author` is {subject, operation, depth of a task}: an argument, because older nodes ignore those, and refuse unknown keys. So is
 -- `extras`: {presets, used_fields, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references, open_run,
--- closes_run, turn, task_starts, traversal_id}, which src/records/query/write.ts describes.
+-- closes_run, turn, task_starts, traversal_id, batch_rows}, which src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
     extras = extras or {}
     local expires_at = options ~= nil and options.expires_at
