@@ -8,6 +8,7 @@ import type { FanOutPlan } from './changes/fan-out.js';
 import { type PagesPlan, pagesUsage, parsePagesArguments } from './pages/arguments.js';
 import { type ScansPlan, parseScansArguments, scansUsage } from './scans/arguments.js';
 import { type SizePlan, parseSizeArguments, sizeUsage } from './size/arguments.js';
+import type { SpacesPlan } from './spaces/measure-spaces.js';
 import type { TasksPlan } from './tasks/measure-tasks.js';
 
 export type BenchArguments =
@@ -25,6 +26,7 @@ export type BenchArguments =
   | ({ readonly kind: 'scans' } & ScansPlan)
   | ({ readonly kind: 'shards' } & ComparePlan)
   | ({ readonly kind: 'size' } & SizePlan)
+  | ({ readonly kind: 'spaces' } & SpacesPlan)
   | ({ readonly kind: 'tasks' } & TasksPlan)
   | ({ readonly kind: 'writes' } & ComparePlan)
   | { readonly kind: 'soak'; readonly minutes: number }
@@ -50,6 +52,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --scans [--parts A,B] [--rows N] [--rounds N]
        npm run bench -- --shards [--rounds N] [--seconds S]
        npm run bench -- --size [--rows N] [--kill-in-release]
+       npm run bench -- --spaces [--count N] [--rounds N]
        npm run bench -- --tasks [--rounds N] [--seconds S] [--rows N]
        npm run bench -- --writes [--rounds N] [--seconds S]
        npm run bench -- --soak [--minutes N]
@@ -74,6 +77,8 @@ Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
   --memory        measures the bytes of rows, indexes, the change log and stored results, instead; needs Tarantool 3
   --orders        compares custom code for order entry with PostgreSQL instead, in ${orders.rounds} rounds of ${orders.seconds} s; then kills leaders
   --shards        compares requests by key without sharding, on one shard and on two, instead
+  --spaces        compares starts, requests, releases and failovers of a project with many spaces to one with 16, instead
+  --count N       those spaces, from 16 to 600 (default 400); together they have up to 5,000 fields
   --writes        compares increments, upserts, transactions, cascades and custom mutations with an update, instead
   --soak          runs a long load instead; fails if the heap of the gateway grows
   --minutes N     its duration, up to 600 (default 10); under 3, the warm-up counts as growth
@@ -103,6 +108,7 @@ const optionsByMode = {
   memory: [],
   orders: ['rounds', 'seconds'],
   shards: ['rounds', 'seconds'],
+  spaces: ['count', 'rounds'],
   writes: ['rounds', 'seconds'],
   soak: ['minutes'],
 };
@@ -128,6 +134,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
         'memory',
         'orders',
         'shards',
+        'spaces',
         'tasks',
         'writes',
       ] as const
@@ -138,7 +145,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const given = readOptions(rest, { withValue: optionsByMode[mode] }, problems);
   const defaults = mode === 'orders' ? orders : full;
   const { rounds: usualRounds, seconds: usualSeconds, warmUpFactor } = isQuick ? quick : defaults;
-  const usual = mode === 'fan-out' ? 5 : usualRounds;
+  const usual = mode === 'fan-out' || mode === 'spaces' ? 5 : usualRounds;
   const rounds = readInteger(given, 'rounds', { usual, from: 1, to: 100 }, problems);
   const seconds = readPositiveNumber(given, 'seconds', { usual: usualSeconds, upTo: 60 }, problems);
   // Each needs a local port, of which there are about 28,000.
@@ -146,10 +153,12 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const subscribers = readInteger(given, 'subscribers', limits, problems);
   const minutes = readPositiveNumber(given, 'minutes', { usual: 10, upTo: 600 }, problems);
   const rows = readInteger(given, 'rows', { usual: 1_000_000, from: 1, to: 1_000_000 }, problems);
+  const spaceCount = readInteger(given, 'count', { usual: 400, from: 16, to: 600 }, problems);
   if (problems.length > 0) throw new ConfigError('Invalid arguments (see --help)', problems);
   if (mode === 'memory') return { kind: mode };
   if (mode === 'soak') return { kind: mode, minutes };
   if (mode === 'files') return { kind: mode, rows };
+  if (mode === 'spaces') return { kind: mode, spaceCount, rounds };
   if (mode === 'filters') return { kind: mode, rounds };
   if (mode === 'fan-out') return { kind: mode, subscribers, rounds };
   const measureMs = seconds * 1_000;

@@ -38,6 +38,7 @@ import { measureScans } from './scans/measure-scans.js';
 import { measureShards } from './shards.js';
 import { measureSize } from './size/measure-size.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
+import { measureSpaces } from './spaces/measure-spaces.js';
 import { measureTasks } from './tasks/measure-tasks.js';
 import { workloads } from './harness/workloads.js';
 import { measureEach } from './writes/each.js';
@@ -104,6 +105,7 @@ function measure(
   if (plan.kind === 'scans') return measureScans(plan, options, output);
   if (plan.kind === 'archive') return measureArchive(plan, options, output);
   if (plan.kind === 'size') return measureSize(plan, options, output);
+  if (plan.kind === 'spaces') return measureSpaces(plan, options, output);
   if (plan.kind === 'tasks') return measureTasks(plan, options, output);
   if (plan.kind === 'memory') return measureMemory(options, output);
   return measureOnCluster(plan, options, output);
@@ -113,7 +115,10 @@ function measure(
 async function measureOnCluster(
   plan: Exclude<
     BenchArguments,
-    { kind: 'help' | 'chat' | 'orders' | 'pages' | 'scans' | 'archive' | 'memory' | 'size' | 'tasks' }
+    {
+      kind:
+        'help' | 'chat' | 'orders' | 'pages' | 'scans' | 'archive' | 'memory' | 'size' | 'spaces' | 'tasks';
+    }
   >,
   { tarantool, directory, releases }: ClusterOptions,
   output: Output,

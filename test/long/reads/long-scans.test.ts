@@ -205,7 +205,7 @@ test('a scan goes on after a release has removed the declaration with which it b
   const hash = await lua(`return require('records.releases.own_file').hash`);
   await release({ notes: { fields: fieldsOf('id:unsigned body:string') } });
   const isRemoved = `
-    require('records.catalog.spaces').follow_stored()
+    require('records.catalog.spaces').follow_stored(function() end)
     return not require('records.releases.stored').has(...)`;
   await waitFor('the declaration is removed', async () => (await lua(isRemoved, hash)) === true);
 

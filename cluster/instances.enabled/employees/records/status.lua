@@ -9,6 +9,7 @@ local gateways = require('records.releases.gateways')
 local own_file = require('records.releases.own_file')
 local preparation = require('records.schema.preparation')
 local shard = require('records.sharding.shard')
+local slices = require('records.storage.slices')
 local stored = require('records.releases.stored')
 local task_inspection = require('records.tasks.inspection')
 local tunnel = require('records.tunnel')
@@ -26,6 +27,9 @@ local version = require('records.releases.version')
 -- Changes with every start of the process, which tells a restart from a late reply.
 local boot_id = uuid.str()
 local MAX_PROBLEMS = 20
+-- Polls spend about a fiftieth of the time on comparing spaces.
+local REUSE_FACTOR = 50
+local MAX_REUSE_SECONDS = 2
 
 -- Tarantool 3 repeats the system's message in its own, Tarantool 2.6 does not.
 local function message_of(source)
@@ -89,13 +93,33 @@ local function membership()
     return {members = registered, quorum = box.info.synchro and box.info.synchro.quorum}
 end
 
+-- Wraps a function whose result is computed anew after each change of the schema. With hundreds of spaces, that takes tens of
+-- milliseconds, and a release can make thousands of changes. So a result that has taken long is reused for a while.
+local function limit_cost(compute)
+    local result
+    local reuse_until = 0
+    return function()
+        if clock.monotonic() >= reuse_until then
+            local started_at = clock.thread()
+            result = compute()
+            local seconds = clock.thread() - started_at
+            reuse_until = seconds > slices.SECONDS and clock.monotonic() + math.min(REUSE_FACTOR * seconds, MAX_REUSE_SECONDS) or 0
+        end
+        return result
+    end
+end
+
 -- At most 20, which are enough to begin with; nil if there are none. `records.diagnosis` has all.
 local function declaration_problems()
     local first = {unpack(schema.problems(), 1, MAX_PROBLEMS)}
     return #first > 0 and setmetatable(first, {__serialize = 'seq'}) or nil
 end
 
-local function declaration(caller)
+local compare_spaces = limit_cost(function()
+    return {problems = declaration_problems(), former_fields = former_fields.list()}
+end)
+
+local function declaration(caller, comparison)
     local needs_outline = gateways.note_poll(caller)
     return {
         hash = own_file.hash,
@@ -108,7 +132,7 @@ local function declaration(caller)
         has_gateways = gateways.any_agrees(),
         older_gateways = gateways.older_hosts(),
         gateway_versions = gateways.other_versions(),
-        former_fields = former_fields.list(),
+        former_fields = comparison.former_fields,
         release = stored.announced(),
     }
 end
@@ -136,6 +160,7 @@ local function status(caller, tunnel_request)
         return tunnel(tunnel_request)
     end
     local leader = leadership.info()
+    local comparison = compare_spaces()
     return {
         status = 'ok',
         name = members.self(),
@@ -156,8 +181,8 @@ local function status(caller, tunnel_request)
         package_version = version,
         can_relay = true,
         read_batches = true,
-        declaration = declaration(caller),
-        declaration_problems = declaration_problems(),
+        declaration = declaration(caller, comparison),
+        declaration_problems = comparison.problems,
         buckets = shard.status(),
         health = resignation.report(),
         disturbed_joins = admission.disturbed_joins(),

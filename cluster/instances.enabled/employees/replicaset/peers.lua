@@ -41,6 +41,8 @@ function Peer:hold_connection()
         user = self.login,
         password = self.password,
         connect_timeout = CONNECT_TIMEOUT,
+        -- Otherwise the first call after each change of the schema would load the definitions of all spaces.
+        fetch_schema = false,
     })
     if connection.state ~= 'active' then
         self.problem = tostring(connection.error)

@@ -8,7 +8,6 @@ local clock_survey = require('replicaset.clock_survey')
 local checkpoint = require('records.rebuild.checkpoint')
 local comparison = require('records.comparison.comparison')
 local copier = require('records.rebuild.copier')
-local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
 local entries = require('records.declaration.entries')
@@ -17,7 +16,7 @@ local failed_keys = require('records.write.failed_keys')
 local fiber = require('fiber')
 local globals = require('records.schema.globals')
 local grants = require('replicaset.grants')
-local layout = require('records.catalog.layout')
+local hash = require('records.declaration.hash')
 local leadership = require('replicaset.leadership')
 local log = require('log')
 local log_order = require('replicaset.log_order')
@@ -36,6 +35,7 @@ local samples = require('records.catalog.samples')
 local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
 local single_reads = require('records.read.single_reads')
+local slices = require('records.storage.slices')
 local snapshots = require('records.read.snapshots')
 local spaces = require('records.catalog.spaces')
 local status = require('records.status')
@@ -51,6 +51,7 @@ local validation = require('records.values.validation')
 local version_0_1 = require('records.compat.version_0_1')
 local version_0_2 = require('records.compat.version_0_2')
 local vinyl_writes = require('records.write.vinyl_writes')
+local withheld_spaces = require('records.releases.withheld_spaces')
 local word_backlog = require('records.storage.word_backlog')
 local write = require('records.write.write')
 
@@ -141,7 +142,7 @@ local SWEEPERS = {
     rebuild_checkpoint = checkpoint,
     declarations = {idle_pause = 0.1, sweep = function()
         agreement.publish()
-        spaces.follow_stored()
+        spaces.follow_stored(slices.new_pause())
         recorded_spaces.update()
     end},
 }
@@ -162,7 +163,7 @@ local last_parsed
 
 local function parse(given)
     if last_parsed == nil or last_parsed.given ~= given then
-        local declared, mistakes = declaration.parse(given, layout.has_text_times())
+        local declared, mistakes = spaces.parse(given, slices.new_pause())
         last_parsed = {given = given, declared = declared, mistakes = mistakes}
     end
     return last_parsed.declared, last_parsed.mistakes
@@ -226,6 +227,19 @@ function role.validate(config)
     end
 end
 
+local function extend_slice()
+    if fiber.extend_slice ~= nil then
+        fiber.extend_slice(APPLY_SLICE_SECONDS)
+    end
+end
+
+-- Does the work for each new or changed space in advance, and yields meanwhile. configure() must not yield, and then finds that work done.
+local function prepare(config)
+    local pause = slices.new_pause()
+    spaces.prepare((parse(config.spaces)), pause)
+    hash.compute(config.spaces, config.access, config.removed_spaces, pause)
+end
+
 local function configure(config)
     local declared, mistakes = parse(config.spaces)
     last_parsed = nil
@@ -263,13 +277,14 @@ function role.apply_as(name, config)
     if running.name ~= nil and running.name ~= name then
         error('roles.employees is the former name of roles.records: remove it from `roles`', 0)
     end
-    if fiber.extend_slice ~= nil then
-        fiber.extend_slice(APPLY_SLICE_SECONDS)
-    end
+    extend_slice()
     jit.opt.start(unpack(JIT_LIMITS))
     log_order.guard_snapshots()
     synchronous_schema.start()
     comparison.start()
+    withheld_spaces.install()
+    prepare(config or {})
+    extend_slice()
     configure(config or {})
     if running.stops ~= nil then
         running.ensure_again()

@@ -84,6 +84,7 @@ end
 function extras.initialize(config)
     -- Notes the working directory before process.work_dir changes it.
     require('replicaset.process')
+    require('records.releases.withheld_spaces').install()
     -- Tarantool stores the users, and vshard its schema, before the roles are loaded.
     require('replicaset.health.synchronous_schema').start()
     require('replicaset.joins.unfinished_join').accept_snapshot(config._instance_name)

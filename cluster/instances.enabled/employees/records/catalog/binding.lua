@@ -107,7 +107,7 @@ local function reload_renamed_spaces()
     renamed_spaces = {}
     cached_schema_version = binding.schema_version()
     for _, row in box.space._space:pairs() do
-        for _, later_name in ipairs(get_later_space_names(row.format) or {}) do
+        for _, later_name in ipairs(get_later_space_names(formats.read_shared(row[SPACE_NAME])) or {}) do
             renamed_spaces[later_name] = row.name
         end
     end

@@ -3,7 +3,10 @@
 --
 -- A bound space is a declared space with its stored names and positions (catalog/binding.lua). A served space is a bound space that
 -- matches the database, so that requests can use it (catalog/served_space.lua). A hidden field is stored, but not declared.
+--
+-- Each change of the schema needs new catalogs. They share the comparisons of all spaces that the change has not touched.
 local binding = require('records.catalog.binding')
+local bound_spaces = require('records.catalog.bound_spaces')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local expiry_needs = require('records.catalog.expiry_needs')
@@ -35,6 +38,7 @@ Catalog.__index = Catalog
 ---@field declared table<string, table> The parsed spaces, by declared name.
 ---@field mistakes table[] The problems that the parser has found.
 ---@field changed_meanings table<string, string> A message for each space in which a name would lead to other data than before.
+---@field share string Says which buckets this shard has.
 ---@field own Catalog? The catalog of this node's config.yaml, if `declared` is another declaration.
 ---@field is_older boolean? True if `declared` is older than the declaration of this node.
 ---@field outline NamedSpace[]? The names and the field order of a gateway whose full declaration is unknown (releases/gateways.lua).
@@ -53,7 +57,7 @@ local function mark_changed_meaning(space, message)
 end
 
 -- Binds all spaces of a declaration. Returns {stored name -> bound space}, and a problem for each space that is left out because
--- it has the same stored name as another space. `changed_meanings` is optional: see CatalogSource.
+-- it has the same stored name as another space. `changed_meanings` is optional: see CatalogSource. The spaces must not be changed.
 function catalog.bind(declared, changed_meanings)
     changed_meanings = changed_meanings or {}
     local bound = {}
@@ -65,8 +69,11 @@ function catalog.bind(declared, changed_meanings)
     end
 
     for _, declared_space in pairs(declared) do
-        local space = binding.bind(declared_space, declared)
-        mark_changed_meaning(space, changed_meanings[declared_space.name])
+        local space = bound_spaces.get(declared_space, declared)
+        if changed_meanings[declared_space.name] ~= nil then
+            space = binding.bind(declared_space, declared)
+            mark_changed_meaning(space, changed_meanings[declared_space.name])
+        end
 
         -- A renamed space wins over a space that reuses its former name.
         local rival = bound[space.name]
@@ -230,9 +237,7 @@ local function compare_space_of_this_project(space, stored_space, source)
     if not served then
         return nil, {}
     end
-    if not source.is_in_stored_order then
-        served.columns = map_columns(served)
-    end
+    served.columns = map_columns(served)
     return served, {}
 end
 
@@ -257,14 +262,59 @@ local function compare_safely(space, source)
     return served_or_error, space_problems
 end
 
----@param self Catalog
-local function add_space(self, space, source)
+-- True if the comparison of a space can change only with its definition or with the buckets of this shard, and not with its rows.
+local function is_comparison_lasting(space)
+    if box.space[space.name] == nil then
+        return true
+    elseif ownership.is_existing(space) then
+        return box.space._bucket == nil
+    end
+    local lacks_fields = space.fields[#space.fields].entry == nil
+    local wants_buckets = buckets.is_on() and space.sharding_key ~= nil
+    return not lacks_fields and wants_buckets == (space.bucket_rule ~= nil)
+end
+
+--- The comparisons without problems, by bound space. `served` is only a pattern, which each catalog copies.
+---@type table<BoundSpace, {served: table?, share: string}>
+local lasting_comparisons = setmetatable({}, {__mode = 'k'})
+
+-- Like compare_safely(), but reuses an earlier result. The served space must not be changed.
+local function compare_once(space, source)
+    local known = lasting_comparisons[space]
+    if known ~= nil and known.share == source.share then
+        return known.served, {}
+    end
+
     local served, space_problems = compare_safely(space, source)
-    if served ~= nil then
+    -- The comparison for another declaration ignores some problems.
+    if #space_problems == 0 and source.own == nil and is_comparison_lasting(space) then
+        lasting_comparisons[space] = {served = served, share = source.share}
+    end
+    return served, space_problems
+end
+
+--- Compares the spaces of a declaration in advance, so that catalog.new() is quick. Calls `pause`, which can yield, after each space.
+---@param share string As in CatalogSource.
+function catalog.prepare(declared, share, pause)
+    for _, declared_space in pairs(declared) do
+        compare_once(bound_spaces.get(declared_space, declared), {share = share})
+        pause()
+    end
+end
+
+-- Returns the problems of the space.
+---@param self Catalog
+local function add_space(self, space, source, removal_obstacles)
+    local pattern, space_problems = compare_once(space, source)
+    if pattern ~= nil then
+        local served = served_space.copy(pattern)
         served.catalog = self
+        if source.is_in_stored_order then
+            served.columns = nil
+        end
         self.served[space.name] = served
         self.is_translated = self.is_translated or needs_translation(served)
-        served.expiry_obstacle = space.expires and expiry_needs.find_obstacle(space, self.declared)
+        served.expiry_obstacle = space.expires and expiry_needs.find_obstacle(space, removal_obstacles)
         if served.expiry_obstacle ~= nil then
             table.insert(space_problems, problems.new(space, nil, served.expiry_obstacle))
         end
@@ -272,11 +322,39 @@ local function add_space(self, space, source)
         self.differences[space.name] = space_problems
     end
 
-    self.problems = problems.sorted(self.problems, space_problems)
     self.have_rules = self.have_rules or space.has_rules
     self.stored_names[space.declared_name] = space.name
     if space.renamed_from then
         self.stored_names[space.renamed_from] = space.name
+    end
+    return space_problems
+end
+
+-- Returns a bound space like `space` that may be changed.
+local function bind_again(space, source)
+    local copy = binding.bind(space.origin, source.declared)
+    mark_changed_meaning(copy, source.changed_meanings[space.origin.name])
+    return copy
+end
+
+-- Replaces the shared spaces in `bound` with copies where the gateway and this node declare different things.
+---@param source CatalogSource
+local function adapt_to_gateway(bound, source)
+    for _, outline in ipairs(source.outline or {}) do
+        local name = binding.stored_name(outline)
+        if bound[name] ~= nil then
+            bound[name] = bind_again(bound[name], source)
+            apply_outline(bound[name], outline)
+            mark_changed_meaning(bound[name], source.outline_meanings[outline.name])
+        end
+    end
+
+    for name, space in pairs(bound) do
+        local node_space = source.own and source.own.declared[name]
+        if node_space ~= nil and node_space ~= space then
+            bound[name] = bind_again(space, source)
+            merge_node_declaration(bound[name], node_space, source.is_older)
+        end
     end
 end
 
@@ -286,26 +364,17 @@ function catalog.new(source)
     local bound, name_problems = catalog.bind(source.declared, source.changed_meanings)
     local self = setmetatable({declared = bound, served = {}, stored_names = {}, differences = {}}, Catalog)
     self.mistakes = problems.sorted(source.mistakes, name_problems)
-    self.problems = self.mistakes
+    adapt_to_gateway(bound, source)
 
-    for _, outline in ipairs(source.outline or {}) do
-        local space = bound[binding.stored_name(outline)]
-        if space ~= nil then
-            apply_outline(space, outline)
-            mark_changed_meaning(space, source.outline_meanings[outline.name])
+    local found = {}
+    local removal_obstacles = referrers.find_removal_obstacles(bound)
+    for _, space in pairs(bound) do
+        for _, problem in ipairs(add_space(self, space, source, removal_obstacles)) do
+            table.insert(found, problem)
         end
     end
-
-    for name, space in pairs(bound) do
-        local node_space = source.own and source.own.declared[name]
-        if node_space ~= nil then
-            merge_node_declaration(space, node_space, source.is_older)
-        end
-        add_space(self, space, source)
-    end
-
     local reference_problems = referrers.add(self.served, bound)
-    self.problems = problems.sorted(self.problems, reference_problems)
+    self.problems = problems.sorted(problems.sorted(self.mistakes, found), reference_problems)
     return self
 end
 

@@ -8,8 +8,17 @@ local declared_space = require('records.declaration.declared_space')
 
 local collated_fields = {}
 
--- The declared fields that this node has seen stored as declared.
-local was_applied = setmetatable({}, {__mode = 'k'})
+-- The declared fields that this node has seen stored as declared: 'applied', or 'replaced' if they have another collation by now.
+local states = setmetatable({}, {__mode = 'k'})
+
+-- For a reload of config.yaml, which asks for its collations again.
+function collated_fields.forget_replacements()
+    for field, state in pairs(states) do
+        if state == 'replaced' then
+            states[field] = nil
+        end
+    end
+end
 
 -- Gives a single field a collation, which can be nil, and the type that sorts by it.
 function collated_fields.set_collation(field, name)
@@ -37,7 +46,11 @@ function collated_fields.as_stored(declared)
         if stored == nil then
             return field.collation
         end
-        was_applied[field.origin] = was_applied[field.origin] or stored.compared_by == field.collation
+        if stored.compared_by == field.collation then
+            states[field.origin] = 'applied'
+        elseif states[field.origin] ~= nil then
+            states[field.origin] = 'replaced'
+        end
         return stored.compared_by
     end)
 end
@@ -58,7 +71,7 @@ end
 -- a release, the order would change with each election.
 function collated_fields.as_wanted(declared)
     local stored = collated_fields.as_stored(declared)
-    return copy_of(declared, function(field) return (was_applied[field.origin] and stored.fields[field.number] or field).collation end)
+    return copy_of(declared, function(field) return (states[field.origin] and stored.fields[field.number] or field).collation end)
 end
 
 return collated_fields

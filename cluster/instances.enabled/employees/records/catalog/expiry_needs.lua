@@ -1,19 +1,18 @@
 -- What `expires` needs from the database. A `space` is a bound space (catalog/binding.lua) that has `expires`.
 local indexes = require('records.catalog.indexes')
-local referrers = require('records.catalog.referrers')
 
 local expiry_needs = {}
 
 --- Returns why one transaction of the leader cannot remove an expired row and record that removal; nil if it can.
 ---@param space BoundSpace
----@param declared table<string, BoundSpace> All spaces of the same declaration.
+---@param removal_obstacles table<BoundSpace, string> From catalog/referrers.lua, for the same declaration.
 ---@return string?
-function expiry_needs.find_obstacle(space, declared)
+function expiry_needs.find_obstacle(space, removal_obstacles)
     local stored_space = box.space[space.name]
     if stored_space ~= nil and stored_space.engine == 'vinyl' then
         return 'expires is not for a space in vinyl, whose removals the change log cannot record; remove the rows with a schedule'
     end
-    local obstacle = referrers.find_removal_obstacle(space, declared)
+    local obstacle = removal_obstacles[space]
     if obstacle ~= nil then
         return ('expires needs one transaction for a row and its referrers, but %s; remove the rows with a schedule'):format(obstacle)
     end

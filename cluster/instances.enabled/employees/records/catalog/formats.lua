@@ -3,6 +3,7 @@
 -- When a field is added, Tarantool checks all rows, unless the field is nullable and of type `any`. So schema/format_changes.lua adds
 -- a field to a large space as `any`. The real type is then in the key `checked_as`, and a constraint that is named after the type
 -- enforces it (values/type_constraint.lua). This module hides that encoding from all other code.
+local revisions = require('records.catalog.revisions')
 local type_constraint = require('records.values.type_constraint')
 
 local formats = {
@@ -80,6 +81,17 @@ function formats.read(name)
         return {}
     end
     return formats.decode(stored_space:format())
+end
+
+local shared_formats = setmetatable({}, {__mode = 'k'})
+
+--- Like read(), for loops over all spaces. The result is shared, and must not be changed.
+---@param name string
+---@return table[]
+function formats.read_shared(name)
+    local revision = revisions.of(name)
+    shared_formats[revision] = shared_formats[revision] or formats.read(name)
+    return shared_formats[revision]
 end
 
 return formats

@@ -32,7 +32,7 @@ local function list_undeclared_names(space)
 
     local stored_name = space.existing and space.name or binding.stored_name(space)
     local names = {}
-    for _, entry in ipairs(formats.read(stored_name)) do
+    for _, entry in ipairs(formats.read_shared(stored_name)) do
         for _, name in ipairs(list_names(entry)) do
             if not is_declared[name] then
                 table.insert(names, name)

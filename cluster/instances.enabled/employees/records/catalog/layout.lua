@@ -1,5 +1,6 @@
 -- The format and the indexes that this project gives its own spaces, and how such a space conflicts with its declaration.
 -- An index is {name, numbers, is_primary, is_unique}. The names are those that older versions look for.
+local formats = require('records.catalog.formats')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
 
@@ -17,7 +18,7 @@ end
 -- True if Tarantool 2.6 has created a field of times here. All later ones are texts too, so that they can refer to each other.
 function layout.has_text_times()
     for _, space in box.space._space:pairs() do
-        for _, field in ipairs(space.format) do
+        for _, field in ipairs(formats.read_shared(space.name)) do
             if field.holds == 'datetime' and field.first_type == nil then
                 return true
             end

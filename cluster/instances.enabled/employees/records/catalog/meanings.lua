@@ -90,13 +90,29 @@ local function find_lists(space, declaration)
     return lists
 end
 
----@param declaration table<string, NamedSpace>
----@return table<string, PlacedSpace> The spaces that this replica set has, by their stored names.
-local function place_spaces(declaration)
+-- True if all declarations share a space, and none has renamed a space that it refers to. Its names then keep their meanings.
+local function is_shared_by_all(declared, declarations)
+    for _, declaration in ipairs(declarations) do
+        if declaration[declared.name] ~= declared then
+            return false
+        end
+        for _, field in ipairs(declared.fields) do
+            local target = field.references and declaration[field.references]
+            if target and target.renamed_from ~= nil then
+                return false
+            end
+        end
+    end
+    return true
+end
+
+---@param declaration table<string, NamedSpace> One of `declarations`.
+---@return table<string, PlacedSpace> The spaces that this replica set has and that can differ, by their stored names.
+local function place_spaces(declaration, declarations)
     local placed = {}
     for _, declared in pairs(declaration) do
         local stored_name = find_stored_name(declared)
-        if box.space[stored_name] ~= nil then
+        if box.space[stored_name] ~= nil and not is_shared_by_all(declared, declarations) then
             local space = {declared = declared, stored_name = stored_name, format = box.space[stored_name]:format()}
             space.is_existing = ownership.is_existing({name = stored_name, existing = declared.existing, singular = declared.singular})
             space.lists = find_lists(space, declaration)
@@ -228,7 +244,7 @@ function meanings.find_changes(declarations)
     for _, declaration in ipairs(declarations) do
         -- Only the changes of the last declaration are returned.
         changes = {}
-        for stored_name, space in pairs(place_spaces(declaration)) do
+        for stored_name, space in pairs(place_spaces(declaration, declarations)) do
             local earlier = last_served[stored_name]
             local message = earlier and find_change(space, earlier)
             changes[space.declared.name] = message

@@ -1,10 +1,12 @@
 -- Gives each served space (catalog/served_space.lua) its `referrers`: the fields of any space that refer to its rows, like foreign
 -- keys. The removal of a row uses them to find the dependent rows, and to apply the declared `on_remove` action, such as a cascade.
 local buckets = require('records.catalog.buckets')
+local formats = require('records.catalog.formats')
 local indexes = require('records.catalog.indexes')
 local ownership = require('records.catalog.ownership')
 local pending_constraints = require('records.catalog.pending_constraints')
 local problems = require('records.declaration.problems')
+local revisions = require('records.catalog.revisions')
 
 local referrers = {}
 
@@ -37,7 +39,7 @@ local function collect_obstacles(declared)
     local by_target = {}
     for _, space in pairs(declared) do
         for _, field in ipairs(space.fields) do
-            local target = declared[field.references]
+            local target = field.references and declared[field.references]
             if target ~= nil then
                 by_field[field] = find_transaction_obstacle(space, field, target)
                 by_target[target] = by_target[target] or by_field[field]
@@ -47,9 +49,9 @@ local function collect_obstacles(declared)
     return {by_field = by_field, by_target = by_target}
 end
 
--- Returns why one transaction cannot read a row of `target` together with all rows that refer to it; nil if it can.
-function referrers.find_removal_obstacle(target, declared)
-    return collect_obstacles(declared).by_target[target]
+-- Returns {space -> why one transaction cannot read one of its rows together with all rows that refer to it}.
+function referrers.find_removal_obstacles(declared)
+    return collect_obstacles(declared).by_target
 end
 
 -- Returns why the `on_remove` of a field cannot be applied, or nil.
@@ -82,12 +84,26 @@ local function choose_actions(declared)
     return actions, action_problems
 end
 
+--- {revision of a space -> {position and type of a field -> the index that begins with it, or false}}
+local known_indexes = setmetatable({}, {__mode = 'k'})
+
+local function find_index(stored_space, field)
+    local revision = revisions.of(stored_space.name)
+    local known = known_indexes[revision] or {}
+    known_indexes[revision] = known
+    local key = field.number .. indexes.stored_type(field)
+    if known[key] == nil then
+        known[key] = indexes.beginning_with(stored_space, {field}) or false
+    end
+    return known[key] or nil
+end
+
 -- Returns the referrer for the field at a position of a Tarantool space. `entry` has the name and the nullability of the field.
 ---@return Referrer
 local function new_referrer(stored_space, number, entry, target)
     local key = target.key[1]
     local field = {name = entry.name, number = number, type = key.type, type_name = key.type_name, is_nullable = entry.is_nullable}
-    return {space = stored_space, field = field, handle = indexes.beginning_with(stored_space, {field})}
+    return {space = stored_space, field = field, handle = find_index(stored_space, field)}
 end
 
 -- Completes a referrer, and adds it to the `referrers` of its target.
@@ -112,7 +128,7 @@ local function register_references(stored_space, format, served, actions)
     local entries = belongs_to_other_program and space.fields or format
 
     for number, entry in ipairs(entries) do
-        local target = served[entry.references]
+        local target = entry.references and served[entry.references]
         if target ~= nil then
             register(new_referrer(stored_space, number, entry, target), target, served, actions)
         end
@@ -156,7 +172,7 @@ function referrers.add(served, declared)
     for _, row in box.space._space:pairs() do
         local stored_space = box.space[row.id]
         if stored_space ~= nil then
-            register_references(stored_space, row.format, served, actions)
+            register_references(stored_space, formats.read_shared(stored_space.name), served, actions)
         end
     end
     for _, space in pairs(declared) do

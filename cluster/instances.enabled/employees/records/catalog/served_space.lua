@@ -158,4 +158,12 @@ function served_space.of_this_project(declared, existing)
     return with_indexes(space, existing)
 end
 
+-- Returns a copy for one catalog, without what depends on other spaces, and without what requests have cached.
+function served_space.copy(space)
+    local copy = table.copy(space)
+    copy.referrers, copy.pending_referrers = {}, {}
+    copy.orders, copy.join_indexes = {}, {}
+    return copy
+end
+
 return served_space

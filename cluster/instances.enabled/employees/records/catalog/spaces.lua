@@ -4,6 +4,7 @@ local binary = require('records.values.binary')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
+local collated_fields = require('records.catalog.collated_fields')
 local declaration = require('records.declaration.declaration')
 local formats = require('records.catalog.formats')
 local gateways = require('records.releases.gateways')
@@ -40,6 +41,17 @@ local stored_hashes
 local stored_outlines = {}
 local removed_outlines = {}
 
+-- The result of the last parse(). A release plans, validates and applies the same declaration in a row.
+local last_parsed = {}
+
+--- Like declaration.parse(). The spaces that this node declares alike are shared, so all that is known about them stays.
+---@param pause fun()? Called after each space. Can yield.
+function spaces.parse(given, pause)
+    local parsed, found = declaration.parse(given, layout.has_text_times(), {earlier = {spaces.parsed, last_parsed}, pause = pause})
+    last_parsed = parsed
+    return parsed, found
+end
+
 local function remember_parsed(hash, parsed)
     for other in pairs(parsed_by_hash) do
         parsed_by_hash[other] = stored.has(other) and parsed_by_hash[other] or nil
@@ -54,6 +66,7 @@ function spaces.configure(parsed, found)
         configured_variants[parsed] = own_file.variant
     end
     spaces.parsed, mistakes, schema_version = parsed, found, nil
+    collated_fields.forget_replacements()
     formats.announce()
     formats.allow_editing()
 end
@@ -63,9 +76,22 @@ function spaces.invalidate()
     schema_version = nil
 end
 
+-- Says which buckets this shard has.
+function spaces.describe_share()
+    if not buckets.is_on() then
+        return 'unsharded'
+    end
+    return buckets.has_all() and 'all' or buckets.is_home() and 'home' or 'others'
+end
+
+--- Does most of the work for the first catalog of a parsed declaration. Calls `pause`, which can yield, after each space.
+function spaces.prepare(parsed, pause)
+    catalog.prepare(parsed, spaces.describe_share(), pause)
+end
+
 local function current()
     local version = binding.schema_version()
-    local part = buckets.is_on() and (buckets.has_all() and 'all' or buckets.is_home() and 'home' or 'others')
+    local part = spaces.describe_share()
     if version ~= schema_version or part ~= share then
         catalogs, schema_version, share = {by_hash = {}, by_outline = {}}, version, part
     end
@@ -74,7 +100,7 @@ end
 
 local function parse_stored(hash)
     if parsed_by_hash[hash] == nil then
-        remember_parsed(hash, (declaration.parse(stored.read(hash), layout.has_text_times())))
+        remember_parsed(hash, (spaces.parse(stored.read(hash))))
     end
     return parsed_by_hash[hash]
 end
@@ -115,8 +141,20 @@ local function update_outlines(hashes)
     end
 end
 
--- Discards the catalogs if the stored declarations have changed, which the schema version does not show.
-function spaces.follow_stored()
+-- Parses the declarations that another node has stored, and prepares their catalogs, so that no request has to.
+local function prepare_stored(pause)
+    for _, entry in ipairs(stored.list()) do
+        local is_unknown = entry.hash ~= own_file.hash and parsed_by_hash[entry.hash] == nil
+        -- The leader can remove a declaration during a pause.
+        if is_unknown and stored.has(entry.hash) then
+            spaces.prepare((spaces.parse(stored.read(entry.hash), pause)), pause)
+        end
+    end
+end
+
+-- Discards the catalogs if the stored declarations have changed, which the schema version does not show. `pause` can yield.
+function spaces.follow_stored(pause)
+    prepare_stored(pause)
     local hashes = {}
     local variants = {}
     for i, entry in ipairs(stored.list()) do
@@ -143,7 +181,7 @@ end
 
 -- Makes a catalog of the declaration with this hash. `source` is for catalog.new().
 local function new_catalog(declared, hash, source)
-    source.declared, source.mistakes = declared, mistakes
+    source.declared, source.mistakes, source.share = declared, mistakes, share
     source.changed_meanings = spaces.find_changed_meanings(declared, hash)
     return catalog.new(source)
 end
@@ -202,6 +240,19 @@ function spaces.other_declarations()
         end
     end
     return found
+end
+
+-- Returns the set of the spaces of config.yaml, as they are parsed, that another stored declaration lacks or declares differently.
+function spaces.find_changing()
+    local changing = {}
+    for _, other in ipairs(spaces.other_declarations()) do
+        for name, declared in pairs(spaces.parsed) do
+            if other[name] ~= declared then
+                changing[declared] = true
+            end
+        end
+    end
+    return changing
 end
 
 -- These three are those of the catalog of config.yaml.

@@ -76,6 +76,9 @@ local function resume()
 end
 
 local function set_event(event, handler)
+    if events[event] == handler then
+        return
+    end
     resume()
     events[event] = handler
     if handler == nil then

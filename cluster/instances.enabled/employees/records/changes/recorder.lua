@@ -212,6 +212,8 @@ local space_trigger
 
 -- Sets the triggers, on every node: any can lead next. `declared` is {name -> space}.
 function recorder.configure(declared)
+    -- A reload can have turned the elections off.
+    triggers.resume()
     local before = wanted
     wanted = {}
     for name, space in pairs(declared) do

@@ -24,9 +24,12 @@ local MIN_BATCH, MAX_BATCH = sweeper.BATCH, 10000
 
 -- Seconds between two sweeps while the log has room. Its growth wakes the sweeper far more often.
 local CALM_INTERVAL = 0.1
+-- Each sweep looks at all spaces, and so the next one waits this many seconds for each: while the log has room, and while it is full.
+-- A backlog is removed without a wait.
+local CALM_INTERVAL_PER_SPACE, FULL_INTERVAL_PER_SPACE = 0.01, 0.001
 
 local settings = {}
-local next_calm_sweep_at = 0
+local next_calm_sweep_at, next_full_sweep_at = 0, 0
 
 function retention.configure(given)
     given = type(given) == 'table' and given or {}
@@ -53,13 +56,19 @@ local function advance(queue)
     return queue
 end
 
--- The keys of the oldest entries of all spaces that are beyond a limit.
-local function expired()
-    local space, queues, found = box.space[log.NAME], {}, {}
+-- Returns the oldest entry of each space, as advance() describes it.
+local function open_queues()
+    local queues = {}
     local index = {handle = log.index(), is_borrowing = indexes.CAN_BORROW}
     for name in log.names() do
         table.insert(queues, advance(advance({name = name, next_entry = indexes.open(index, {name})})))
     end
+    return queues
+end
+
+-- The keys of the oldest entries of all spaces that are beyond a limit.
+local function expired(queues)
+    local space, found = box.space[log.NAME], {}
     -- Above the limits.
     local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
     local expired_at = 1e6 * (trusted_clock.earliest() - settings.ttl)
@@ -87,14 +96,18 @@ end
 function retention.sweep()
     if not leadership.may_write() or log.index() == nil then
         return false
-    elseif fiber.clock() < next_calm_sweep_at and has_room() then
+    elseif fiber.clock() < (has_room() and next_calm_sweep_at or next_full_sweep_at) then
         return false
     end
-    local keys = expired()
+    local queues = open_queues()
+    local keys = expired(queues)
     if #keys == 0 then
-        next_calm_sweep_at = fiber.clock() + CALM_INTERVAL
+        next_calm_sweep_at = fiber.clock() + math.max(CALM_INTERVAL, #queues * CALM_INTERVAL_PER_SPACE)
     end
     sweeper.remove(box.space[log.NAME], keys)
+    if #keys < MIN_BATCH or has_room() then
+        next_full_sweep_at = fiber.clock() + #queues * FULL_INTERVAL_PER_SPACE
+    end
     -- Resumes the recording after a lack of memory.
     recorder.mark_spaces()
     return #keys >= MIN_BATCH

@@ -12,15 +12,21 @@ local declaration = {}
 -- Each field costs the gateway memory for its schema.
 local MAX_FIELDS_IN_ALL = 5000
 
-local function parse_spaces(given, report, has_text_times)
-    local spaces = {}
-    if not entries.is_map(given) then
-        report('spaces', 'must be a map with at least one space')
-        return spaces
+-- Parsing is rare. Compiling its many short loops would take longer than interpreting them. `fn` must not yield.
+local function run_without_jit(fn, ...)
+    if not jit.status() then
+        return fn(...)
     end
-    for _, name in ipairs(entries.sorted_keys(given)) do
-        table.insert(spaces, (declared_space.parse(name, given, report, has_text_times)))
+    jit.off()
+    local is_done, result = pcall(fn, ...)
+    jit.on()
+    if not is_done then
+        error(result, 0)
     end
+    return result
+end
+
+local function check_together(spaces, given, report)
     local count = 0
     for _, space in ipairs(spaces) do
         count = count + #space.fields
@@ -31,32 +37,42 @@ local function parse_spaces(given, report, has_text_times)
     names.check(spaces, given, report)
     first_rows.check(spaces, report)
     former_names.check(spaces, given, report)
-    return spaces
 end
 
--- Parsing is rare and never yields. Compiling its many short loops would take longer than interpreting them.
-local function parse_without_jit(...)
-    if not jit.status() then
-        return parse_spaces(...)
+---@class ParseOptions
+---@field earlier table[]? Results of parse(). A space that one of them declares alike is taken from it, and keeps its identity.
+---@field pause fun()? Called after each space. Can yield.
+
+---@param options ParseOptions
+local function parse_spaces(given, report, has_text_times, options)
+    local spaces = {}
+    if not entries.is_map(given) then
+        report('spaces', 'must be a map with at least one space')
+        return spaces
     end
-    jit.off()
-    local is_done, result = pcall(parse_spaces, ...)
-    jit.on()
-    if not is_done then
-        error(result, 0)
+
+    local context = declared_space.new_context(given, has_text_times)
+    for _, name in ipairs(entries.sorted_keys(given)) do
+        local space = declared_space.find_unchanged(name, context, options.earlier or {})
+        spaces[#spaces + 1] = space or run_without_jit(declared_space.parse, name, context, report)
+        if options.pause ~= nil then
+            options.pause()
+        end
     end
-    return result
+    run_without_jit(check_together, spaces, given, report)
+    return spaces
 end
 
 -- Returns {name -> space} of the spaces without a mistake, and all mistakes as problems (declaration/problems.lua).
 -- `has_text_times` is from catalog/layout.lua.
-function declaration.parse(given, has_text_times)
+---@param options ParseOptions?
+function declaration.parse(given, has_text_times, options)
     local mistakes, valid = {}, {}
     -- Ignores nil and false.
     local function report(path, message)
         mistakes[#mistakes + 1] = message and problems.at(path, message) or nil
     end
-    for _, space in ipairs(parse_without_jit(given, report, has_text_times)) do
+    for _, space in ipairs(parse_spaces(given, report, has_text_times, options or {})) do
         valid[space.name] = space
     end
     for _, mistake in ipairs(mistakes) do

@@ -2,9 +2,11 @@
 -- sorted_by, unique, rows, has_rules, renamed_from, removed}. `key` is a list of fields. `sorted_by` has such a list for each secondary
 -- index, `unique` for each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
 -- `entry` is the space as config.yaml has it, from which constraints/compilation.lua builds the constraints if it `has_constraints`.
+-- `source` is all that the parser has read for the space: {given, outlines of other spaces, has_text_times}.
 -- `search` is a list of fields, or nil. `expires` is a field, or nil.
 -- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
 -- one; and `bucket_field` if it is an existing one.
+local are_same = require('records.values.same_values')
 local declared_expiry = require('records.declaration.declared_expiry')
 local declared_field = require('records.declaration.declared_field')
 local declared_sharding = require('records.declaration.declared_sharding')
@@ -224,12 +226,12 @@ local function add_search(space, given, report)
     report(('spaces.%s.search'):format(space.name), not (numbers and are_texts) and problem)
 end
 
-local function add_sharding(space, given, all, report)
+local function add_sharding(space, given, place, report)
     local numbers = numbers_of(given.sharding_key, given)
     report(('spaces.%s.sharding_key'):format(space.name), not numbers and problem_with_list(given.sharding_key, given))
     if numbers ~= nil then
         local key = fields_at(numbers, space.fields)
-        local owner = key[1].references and outline_of(entries.table_of(all[key[1].references])) or key[1]
+        local owner = key[1].references and place.outline_of(key[1].references) or key[1]
         space.is_sharded_by_id = not space.existing and #key == 1 and owner.is_serial
         declared_sharding.add(space, key, report)
     end
@@ -259,8 +261,43 @@ local function has_constraints(given)
     return given.checks ~= nil
 end
 
--- `all` has the entries of all spaces. Returns nil if the space has no valid names or no valid field.
-function declared_space.parse(name, all, report, has_text_times)
+-- Returns what the spaces of one declaration need to know of each other. `all` has the entries of all spaces.
+function declared_space.new_context(all, has_text_times)
+    local outlines = {}
+    local function get_outline(name)
+        outlines[name] = outlines[name] or outline_of(entries.table_of(all[name]))
+        return outlines[name]
+    end
+    return {all = all, has_text_times = has_text_times, outline_of = get_outline}
+end
+
+local function has_same_source(space, context)
+    local source = space.source
+    if source.has_text_times ~= context.has_text_times or not are_same(source.given, context.all[space.name]) then
+        return false
+    end
+    for name, outline in pairs(source.outlines) do
+        if not are_same(outline, context.outline_of(name)) then
+            return false
+        end
+    end
+    return true
+end
+
+-- Returns a space of `declarations`, each {name -> valid space}, that parse() would only make again; or nil.
+function declared_space.find_unchanged(name, context, declarations)
+    for _, declaration in ipairs(declarations) do
+        local space = declaration[name]
+        if space ~= nil and space.source ~= nil and has_same_source(space, context) then
+            return space
+        end
+    end
+    return nil
+end
+
+-- Returns nil if the space has no valid names or no valid field.
+function declared_space.parse(name, context, report)
+    local all, has_text_times = context.all, context.has_text_times
     local path = 'spaces.' .. name
     local name_problem = problem_with_space_name(name, entries.table_of(all[name]))
     report(path, name_problem)
@@ -275,7 +312,11 @@ function declared_space.parse(name, all, report, has_text_times)
     report(path .. '.is_sync', not space.is_sync and not space.existing and 'can be false only with existing: true')
     report(path .. '.rows', #(given.rows or {}) > 0 and space.existing and 'is not for an existing space')
     local place = {space = outline_of(given), has_text_times = has_text_times}
-    place.outline_of = function(other) return outline_of(entries.table_of(all[other])) end
+    space.source = {given = all[name], outlines = {}, has_text_times = has_text_times}
+    place.outline_of = function(other)
+        space.source.outlines[other] = context.outline_of(other)
+        return space.source.outlines[other]
+    end
     space.fields = parse_fields(given, place, path .. '.fields', report)
     if #space.fields == 0 then
         return nil
@@ -291,7 +332,7 @@ function declared_space.parse(name, all, report, has_text_times)
     report(path .. '.label', given.label ~= nil and not numbers_of(given.label, given) and problem_with_list(given.label, given))
     local is_complete = #space.fields == #given.fields
     if is_complete and given.sharding_key ~= nil then
-        add_sharding(space, given, all, report)
+        add_sharding(space, given, place, report)
     end
     if is_complete and given.expires ~= nil then
         local problem = problem_with_derived({given.expires}, given)

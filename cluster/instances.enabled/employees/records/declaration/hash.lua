@@ -1,14 +1,22 @@
 -- Computes the hash of a declaration, by which nodes and gateways tell whether their declarations are equal. The result must be the same
 -- as that of src/records/declaration/hash.ts.
+local are_same = require('records.values.same_values')
 local digest = require('digest')
 local entries = require('records.declaration.entries')
-local msgpack = require('msgpack')
 local pickle = require('pickle')
 
 local hash = {}
 
 -- The number of hexadecimal digits in a hash.
 local LENGTH = 12
+
+-- {text -> its SHA-1} during one computation. Most texts, such as `type`, occur in every field.
+local digests = {}
+
+local function sha1(text)
+    digests[text] = digests[text] or digest.sha1_hex(text)
+    return digests[text]
+end
 
 local function encode_scalar(value)
     if type(value) == 'boolean' then
@@ -17,7 +25,7 @@ local function encode_scalar(value)
     -- Cdata can be a 64-bit integer, or a !!binary value of YAML on Tarantool 3. A binary value counts as a string.
     local number = type(value) ~= 'string' and tonumber(value)
     if not number then
-        return 's' .. digest.sha1_hex(tostring(value))
+        return 's' .. sha1(tostring(value))
     end
 
     -- NaN and zero (0 and -0) have several bit patterns, which must get the same hash.
@@ -42,7 +50,7 @@ local function is_hashed(key, item, collection)
 end
 
 -- Returns a string for a YAML value that does not depend on the order of keys. A list is encoded as a map from its positions.
--- `encode_item` replaces this function for the items of the value.
+-- `encode_item(item, key)` replaces this function for the items of the value.
 local function encode(value, encode_item)
     if type(value) ~= 'table' then
         return encode_scalar(value)
@@ -50,7 +58,7 @@ local function encode(value, encode_item)
     local pair_hashes = {}
     for key, item in pairs(value) do
         if is_hashed(key, item, value) then
-            table.insert(pair_hashes, digest.sha1_hex(encode(tostring(key)) .. (encode_item or encode)(item)))
+            table.insert(pair_hashes, sha1(encode(tostring(key)) .. (encode_item and encode_item(item, key) or encode(item))))
         end
     end
     table.sort(pair_hashes)
@@ -58,15 +66,19 @@ local function encode(value, encode_item)
 end
 jit.off(encode)
 
--- {MessagePack of a space -> its encoding} for the last declaration. A release mostly changes one of many spaces.
+-- {name -> {space, encoding}} for the last declaration. A release mostly changes one of many spaces.
 local last_encodings = {}
 
-local function encode_spaces(essence)
+local function encode_spaces(essence, pause)
     local encodings = {}
-    local encoded = encode(essence, function(space)
-        local packed = msgpack.encode(space)
-        encodings[packed] = last_encodings[packed] or encode(space)
-        return encodings[packed]
+    local encoded = encode(essence, function(space, name)
+        local last = last_encodings[name]
+        local is_unchanged = last ~= nil and are_same(last.space, space)
+        encodings[name] = is_unchanged and last or {space = space, encoding = encode(space)}
+        if pause ~= nil then
+            pause()
+        end
+        return encodings[name].encoding
     end)
     last_encodings = encodings
     return encoded
@@ -89,15 +101,17 @@ end
 ---@param declaration table
 ---@param access any
 ---@param removed_spaces any
+---@param pause fun()? Called after each space. Can yield.
 ---@return string
-function hash.compute(declaration, access, removed_spaces)
-    local encoded = encode_spaces(hash.extract_essence(declaration))
+function hash.compute(declaration, access, removed_spaces, pause)
+    local encoded = encode_spaces(hash.extract_essence(declaration), pause)
     if type(access) == 'table' then
         encoded = encoded .. encode(access)
     end
     if #entries.table_of(removed_spaces) > 0 then
         encoded = encoded .. 'removed' .. encode(removed_spaces)
     end
+    digests = {}
     return digest.sha1_hex(encoded):sub(1, LENGTH)
 end
 

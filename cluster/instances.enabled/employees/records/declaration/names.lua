@@ -145,15 +145,18 @@ end
 -- English singulars are newer than declared spaces, so they give way: beside `movie_orders`, one of `movies` is a `movy`.
 function names.free_singulars(spaces, declared)
     local former = {}
-    for _, space in ipairs(spaces) do
+    for position, space in ipairs(spaces) do
         local name, given, singular = space.name, declared[space.name], names.old_singular(space.name)
         local is_derived = given.singular == nil and given.plural == nil and given.existing == nil
         if is_derived and name == names.snake(name) and singular ~= name and singular ~= space.singular and is_taken(space, spaces) then
-            former[space] = singular
+            former[position] = singular
         end
     end
-    for space, singular in pairs(former) do
-        space.singular, space.plural = singular, space.name
+    for position, singular in pairs(former) do
+        -- Another declaration can share the space. The copy depends on all names, so no later declaration may reuse it.
+        local space = table.copy(spaces[position])
+        space.singular, space.plural, space.source = singular, space.name, nil
+        spaces[position] = space
     end
 end
 

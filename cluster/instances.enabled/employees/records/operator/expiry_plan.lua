@@ -20,8 +20,8 @@ local function is_created(space)
     return stored_space ~= nil and stored_space.index[0] ~= nil
 end
 
-local function find_obstacle(space, new_spaces)
-    local obstacle = expiry_needs.find_obstacle(space, new_spaces)
+local function find_obstacle(space, removal_obstacles)
+    local obstacle = expiry_needs.find_obstacle(space, removal_obstacles)
     if obstacle == nil and is_created(space) and ownership.is_existing(space) and expiry_needs.find_index(space) == nil then
         return 'expires ' .. needs.index(space, {space.expires})
     end
@@ -58,8 +58,8 @@ end
 
 --- Adds a step if the space begins or ceases to expire, or an obstacle if it cannot expire.
 ---@param space BoundSpace The newly declared space.
----@param new_spaces table<string, BoundSpace> All spaces of the new declaration.
-function expiry_plan.add(plan, space, new_spaces)
+---@param removal_obstacles table<BoundSpace, string> From catalog/referrers.lua, for the new declaration.
+function expiry_plan.add(plan, space, removal_obstacles)
     if space.sharding_key == nil and not buckets.is_home() then
         return
     elseif space.expires == nil then
@@ -69,7 +69,7 @@ function expiry_plan.add(plan, space, new_spaces)
         return
     end
 
-    local obstacle = find_obstacle(space, new_spaces)
+    local obstacle = find_obstacle(space, removal_obstacles)
     if obstacle ~= nil then
         table.insert(plan.obstacles, problems.text(problems.new(space, nil, obstacle)))
     elseif not is_running(space) then

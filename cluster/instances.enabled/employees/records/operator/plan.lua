@@ -7,7 +7,6 @@ local buckets = require('records.catalog.buckets')
 local build_plan = require('records.operator.build_plan')
 local catalog = require('records.catalog.catalog')
 local constraint_plan = require('records.operator.constraint_plan')
-local declaration = require('records.declaration.declaration')
 local expiry_plan = require('records.operator.expiry_plan')
 local hash = require('records.declaration.hash')
 local layout = require('records.catalog.layout')
@@ -16,7 +15,9 @@ local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local plan_warnings = require('records.operator.plan_warnings')
 local problems = require('records.declaration.problems')
+local referrers = require('records.catalog.referrers')
 local removed_spaces = require('records.catalog.removed_spaces')
+local slices = require('records.storage.slices')
 local space_plan = require('records.operator.space_plan')
 local spaces = require('records.catalog.spaces')
 
@@ -111,8 +112,10 @@ end
 ---@param options {is_backup: boolean?, access: table?, removed_spaces: string[]?, settings: BuildSettings?}?
 local function make_plan(given, options)
     options = options or {}
-    local parsed, mistakes = declaration.parse(given, layout.has_text_times())
-    local changed_meanings = spaces.find_changed_meanings(parsed, hash.compute(given, options.access, options.removed_spaces))
+    local pause = slices.new_pause()
+    local parsed, mistakes = spaces.parse(given, pause)
+    spaces.prepare(parsed, pause)
+    local changed_meanings = spaces.find_changed_meanings(parsed, hash.compute(given, options.access, options.removed_spaces, pause))
     local new_spaces, binding_problems = catalog.bind(parsed, changed_meanings)
     local declaration_problems = problems.sorted(mistakes, binding_problems)
 
@@ -129,6 +132,7 @@ local function make_plan(given, options)
 
     -- During a release, gateways can use other declarations than that of this node.
     local catalogs_in_use = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
+    local removal_obstacles = referrers.find_removal_obstacles(new_spaces)
     for _, space in pairs(new_spaces) do
         local first_step = #plan.steps + 1
         add_space(plan, space, catalogs_in_use)
@@ -136,7 +140,8 @@ local function make_plan(given, options)
             build_plan.complete(plan, space, {first_step = first_step, settings = options.settings or {}})
         end
         constraint_plan.add(plan, space, new_spaces, options and options.tests_all)
-        expiry_plan.add(plan, space, new_spaces)
+        expiry_plan.add(plan, space, removal_obstacles)
+        pause()
     end
     add_removals(plan, removed_spaces.match(options.removed_spaces, given))
 

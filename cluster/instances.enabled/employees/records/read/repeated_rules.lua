@@ -2,27 +2,10 @@
 -- "a channel of which the caller is a member". Such a relation is compiled once, and evaluated once for each value.
 --
 -- Each occurrence is a clause of its own, because the test of a block depends on whether its clause is negated (read/block_filters.lua).
+local are_same = require('records.values.same_values')
 local relations = require('records.read.relations')
 
 local repeated_rules = {}
-
--- True if two parts of a request are the same. Integers of 64 bits never are.
-local function are_equal(a, b)
-    if type(a) ~= 'table' or type(b) ~= 'table' then
-        return rawequal(a, b)
-    end
-    for key, value in pairs(a) do
-        if not are_equal(value, b[key]) then
-            return false
-        end
-    end
-    for key in pairs(b) do
-        if rawequal(a[key], nil) then
-            return false
-        end
-    end
-    return true
-end
 
 --- Like relations.parse(), for a relation in a rule. If the request has had the same relation, the result is a copy of that `original`,
 --- with its compiled filter.
@@ -33,7 +16,7 @@ function repeated_rules.parse_relation(space, given)
         return relations.parse(space, given)
     end
     for _, earlier in ipairs(space.rule_relations) do
-        if are_equal(earlier.given, given) then
+        if are_same(earlier.given, given) then
             local copy = table.copy(earlier.relation)
             copy.original = earlier.relation
             return copy

@@ -63,7 +63,7 @@ local function ask_peers()
     local function read_limit(connection)
         return {limit = connection:watch_once(memory_limit.KEY)}
     end
-    local own_shard = survey.ask(read_limit, nil, members.peers())['']
+    local own_shard = survey.ask(read_limit, {peers = members.peers(), fetch_schema = false})['']
     return own_shard and own_shard.results or {}
 end
 

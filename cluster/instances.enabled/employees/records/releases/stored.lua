@@ -28,10 +28,19 @@ local function read_value(key)
     return row and row[2]
 end
 
---- Returns an entry for each stored declaration, oldest first. `names` are the names of its spaces.
+-- The row with the list, and its value. Each status poll needs the list, which has the names of all spaces.
+local list_row
+local decoded_list = {}
+
+--- Returns an entry for each stored declaration, oldest first. `names` are the names of its spaces. The result must not be changed.
 ---@return {hash: string, variant: string?, names: string[]}[]
 function stored.list()
-    return read_value(LIST_KEY) or {}
+    local row = box.space._schema:get(LIST_KEY)
+    if row ~= list_row then
+        list_row = row
+        decoded_list = row and row[2] or {}
+    end
+    return decoded_list
 end
 
 local function find_entry(declaration_hash)
@@ -94,7 +103,7 @@ end
 
 -- Replaces another variant that is stored under the hash of this node. Both have the same names of spaces, and the same `access`.
 local function update_variant()
-    local list = stored.list()
+    local list = table.deepcopy(stored.list())
     box.begin({is_sync = true})
     for name, space in pairs(hash.extract_essence(own_file.given)) do
         box.space._schema:replace({build_space_key(own_file.hash, name), space})
@@ -119,7 +128,7 @@ function stored.add_own()
         end
         return
     end
-    local list = stored.list()
+    local list = table.copy(stored.list())
     local entry = {hash = own_file.hash, variant = own_file.variant, names = {}}
 
     box.begin({is_sync = true})

@@ -3,6 +3,7 @@
 local attempts = require('records.schema.attempts')
 local contradictions = require('records.schema.contradictions')
 local leadership = require('replicaset.leadership')
+local slices = require('records.storage.slices')
 local spaces = require('records.catalog.spaces')
 local verified_fields = require('records.schema.verified_fields')
 
@@ -30,8 +31,9 @@ end
 
 -- Adds a problem to `found` for each field in which rows have a value that is not declared.
 function enums.check_rows(declared, found)
-    local term = leadership.info().term
+    local term, pause = leadership.info().term, slices.new_pause()
     for _, space in pairs(declared) do
+        pause()
         for number, field in ipairs(space.fields) do
             if field.values ~= nil and valid_in[field.origin] ~= term and is_stored(space) then
                 valid_in[field.origin] = attempts.run(found, space, number, 'values', function()
@@ -42,9 +44,13 @@ function enums.check_rows(declared, found)
     end
 end
 
--- For when the last gateway with other values has gone.
-function enums.check_again()
-    valid_in = setmetatable({}, {__mode = 'k'})
+-- For when the last gateway with other values has gone. Takes a set of parsed spaces.
+function enums.check_again(changed_spaces)
+    for declared in pairs(changed_spaces) do
+        for _, field in ipairs(declared.fields) do
+            valid_in[field] = nil
+        end
+    end
 end
 
 return enums

@@ -4,6 +4,7 @@ local agreement = require('records.schema.agreement')
 local alter = require('records.schema.alteration_runs')
 local attempts = require('records.schema.attempts')
 local binding = require('records.catalog.binding')
+local bound_spaces = require('records.catalog.bound_spaces')
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
 local earlier_outcomes = require('records.sharding.earlier_outcomes')
@@ -54,6 +55,8 @@ local failures, logged, cached = {}, {}, {}
 local ensured, remaining = nil, {}
 -- The last term in which requests have had their head start.
 local head_start_term
+-- {bound space -> era in which a pass has found nothing to do for it}. A changed space is another bound space.
+local settled_in = setmetatable({}, {__mode = 'k'})
 
 local function create_function(name)
     box.schema.func.create(name, {setuid = true, if_not_exists = true})
@@ -171,14 +174,20 @@ local function wait_for_first_joins()
 end
 
 local function bind(declared)
-    return binding.bind(declared, spaces.parsed)
+    return bound_spaces.get(declared, spaces.parsed)
 end
 
--- The declared spaces of this project that no other one is in the way of.
+-- In another term, or with other buckets, an unchanged space can need other work.
+local function describe_era()
+    return ('%d %s'):format(leadership.term(), spaces.describe_share())
+end
+
+-- The declared spaces of this project that can need work, and that no other one is in the way of.
 local function own_spaces()
-    local list = {}
+    local list, era = {}, describe_era()
     for _, space in pairs(spaces.declared()) do
-        if not ownership.is_existing(space) and not space.changes_meaning then
+        local is_settled = settled_in[space] == era
+        if not is_settled and not ownership.is_existing(space) and not space.changes_meaning then
             list[#list + 1] = space.origin
         end
     end
@@ -229,7 +238,8 @@ local function add_to(declared, found)
 end
 
 -- Runs the steps that restrict or remove, as far as they may run now. Returns those that remain, that stage, and true if any has run.
-local function restrict(own, found)
+-- Adds the names of the spaces with remaining steps to the set `unfinished`.
+local function restrict(own, found, unfinished)
     local left, stage, version = {}, agreement.stage(), binding.schema_version()
     for declared in each_with_pause(own) do
         local space = bind(declared)
@@ -246,6 +256,7 @@ local function restrict(own, found)
         for _, step in ipairs(remaining_steps) do
             local text = ('%s: %s'):format(declared.name, step.text)
             table.insert(left, {stage = step.stage, text = text, has_failed = step.has_failed})
+            unfinished[declared.name] = true
             if step.checks_format and step.stage > stage and not step.is_deferred then
                 orders.expect_more(space.name)
             end
@@ -263,30 +274,54 @@ local function drop_spaces(removals, found, is_agreed)
     return space_drops.list_remaining({has_failed = has_failed})
 end
 
+-- Lets later passes of this era skip the bound spaces in `checked`, unless they have work left or are part of a release.
+local function settle(checked, unfinished, era)
+    local changing = spaces.find_changing()
+    for _, space in ipairs(checked) do
+        local has_work = unfinished[space.declared_name] or orders.list()[space.name] ~= nil
+        if not has_work and not changing[space.origin] then
+            settled_in[space] = era
+        end
+    end
+end
+
 -- Returns true if all spaces have what they can get now; and true if a step has restricted or removed something.
 local function ensure_spaces(on_served, found, ensure_again)
     local parsed, term = spaces.parsed, leadership.term()
-    local own, is_complete = own_spaces(), true
+    local own, era, is_complete = own_spaces(), describe_era(), true
+    -- {parsed space -> bound space after its additions}, and the set of the names of the spaces with work that remains.
+    local extended, unfinished = {}, {}
     vinyl_writes.ensure(spaces.declared())
     orders.begin_pass()
     for declared in each_with_pause(own) do
-        is_complete = add_to(declared, found) and is_complete
+        if add_to(declared, found) then
+            extended[declared] = bind(declared)
+        else
+            is_complete = false
+        end
     end
     if parsed ~= spaces.parsed then
         return false, false
     end
     -- After the initial rows: otherwise a waiting client could write first, and take their ids.
     on_served()
-    local left, stage, has_changed = restrict(own, found)
+    local left, stage, has_changed = restrict(own, found, unfinished)
+    local checked = {}
     for declared in each_with_pause(own) do
         local space = bind(declared)
         if #catalog.conflicts(space) == 0 then
             space_schema.check_rows(space, found)
+            -- A step that has changed the space since its additions can have made room for others.
+            checked[#checked + 1] = space == extended[declared] and bind(declared) or nil
         end
     end
     if parsed ~= spaces.parsed then
         return false, false
     end
+    for _, problem in ipairs(found) do
+        unfinished[problem.space] = true
+    end
+    settle(checked, unfinished, era)
     for _, name in ipairs(rebuild.settle({is_complete = is_complete, ensure_again = ensure_again})) do
         table.insert(left, {stage = agreement.AT_ONCE, text = name .. ': rebuild the space'})
         is_complete = false
@@ -295,8 +330,9 @@ local function ensure_spaces(on_served, found, ensure_again)
     local removals = space_drops.find_pending()
     -- An earlier declaration can be the only record that a removed space belongs to another program.
     if is_released and #stored.list() > 1 and not changes_meanings() and #removals.obstacles == 0 then
+        local changed_spaces = spaces.find_changing()
         stored.remove_others()
-        enums.check_again()
+        enums.check_again(changed_spaces)
     end
     word_schema.ensure(found)
     local function is_agreed()

@@ -49,7 +49,7 @@ function earlier_outcomes.copy(name)
             copy_from(remote['records.requests'] or remote.requests)
             is_done = true
         end
-    end, COPY_TIMEOUT)
+    end, {timeout = COPY_TIMEOUT})
     return is_done
 end
 

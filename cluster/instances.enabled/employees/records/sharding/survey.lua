@@ -20,14 +20,18 @@ local function other_nodes(peers)
     return by_shard
 end
 
--- Calls `read(connection)` for each node of the other shards, and for any `peers`, in parallel. Returns {shard -> {results, size,
--- has_majority, error}}, without the nodes that fail or take longer than `timeout` seconds. `error` says why a connection has failed.
-function survey.ask(read, timeout, peers)
+-- Calls `read(connection)` for each node of the other shards, and for any `options.peers`, in parallel. Returns {shard -> {results,
+-- size, has_majority, error}}, without the nodes that fail or take longer than `options.timeout` seconds. `error` says why a connection
+-- has failed. With `options.fetch_schema = false`, a connection does not load all spaces first, and so cannot tell which exist.
+function survey.ask(read, options)
+    options = options or {}
     local by_shard, connections, pending, ended = {}, {}, 0, fiber.cond()
-    for name, nodes in pairs(other_nodes(peers)) do
+    for name, nodes in pairs(other_nodes(options.peers)) do
         local found = {results = {}, size = 0, has_majority = false}
         for _, node in pairs(nodes) do
-            local connection = net_box.connect(node.uri, {wait_connected = false, user = node.login, password = node.password})
+            local connection = net_box.connect(node.uri, {
+                wait_connected = false, user = node.login, password = node.password, fetch_schema = options.fetch_schema,
+            })
             table.insert(connections, connection)
             by_shard[name], found.size, pending = found, found.size + 1, pending + 1
             fibers.start('survey', function()
@@ -39,7 +43,7 @@ function survey.ask(read, timeout, peers)
             end)
         end
     end
-    local deadline = fiber.clock() + (timeout or TIMEOUT)
+    local deadline = fiber.clock() + (options.timeout or TIMEOUT)
     while pending > 0 and fiber.clock() < deadline do
         ended:wait(deadline - fiber.clock())
     end
@@ -51,7 +55,7 @@ end
 
 -- True if `test(connection)` is true for every other node of every shard. A node that fails or does not reply counts as false.
 function survey.holds_everywhere(test)
-    for _, shard in pairs(survey.ask(test, nil, members.peers())) do
+    for _, shard in pairs(survey.ask(test, {peers = members.peers(), fetch_schema = false})) do
         if #shard.results < shard.size then
             return false
         end

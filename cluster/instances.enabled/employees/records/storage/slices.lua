@@ -1,6 +1,7 @@
 -- A slice is the CPU time that a loop may take before it yields or stops. A limit on rows is not enough: one row can take a
 -- thousand times as long as another, because of long strings or many MVCC versions (storage/row_versions.lua).
 local clock = require('clock')
+local fiber = require('fiber')
 local yield_points = require('records.values.yield_points')
 
 local slices = {
@@ -39,6 +40,18 @@ function Slice:is_over()
     local seconds_left = self.ends_at - yield_points.cpu_time()
     self.check_at = now + seconds_left
     return seconds_left <= 0
+end
+
+--- Returns a function for a long loop outside of a transaction to call in each iteration. It yields whenever a slice has ended.
+---@return fun()
+function slices.new_pause()
+    local slice = slices.start()
+    return function()
+        if slice:is_over() then
+            fiber.sleep(0)
+            slice = slices.start()
+        end
+    end
 end
 
 return slices
