@@ -79,7 +79,7 @@ end
 -- Says which buckets this shard has.
 function spaces.describe_share()
     if not buckets.is_on() then
-        return 'unsharded'
+        return box.space._bucket == nil and 'unsharded' or 'sharded by another program'
     end
     return buckets.has_all() and 'all' or buckets.is_home() and 'home' or 'others'
 end
