@@ -5,6 +5,7 @@ local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
 local collated_fields = require('records.catalog.collated_fields')
+local comparisons = require('records.catalog.comparisons')
 local declaration = require('records.declaration.declaration')
 local formats = require('records.catalog.formats')
 local gateways = require('records.releases.gateways')
@@ -86,7 +87,7 @@ end
 
 --- Does most of the work for the first catalog of a parsed declaration. Calls `pause`, which can yield, after each space.
 function spaces.prepare(parsed, pause)
-    catalog.prepare(parsed, spaces.describe_share(), pause)
+    comparisons.prepare(parsed, spaces.describe_share(), pause)
 end
 
 local function current()

@@ -6,7 +6,7 @@
 -- The functions append to the lists of `plan`: `steps`, `warnings`, and the `obstacles` that prevent the release.
 local agreement = require('records.schema.agreement')
 local alterations = require('records.schema.alterations')
-local catalog = require('records.catalog.catalog')
+local comparisons = require('records.catalog.comparisons')
 local contradictions = require('records.schema.contradictions')
 local format_changes = require('records.schema.format_changes')
 local fun = require('fun')
@@ -23,7 +23,7 @@ local FIELD_NOT_DECLARED = 'spaces.%s: %s is no longer declared, and keeps its v
 local DUPLICATES_STAY = '%s. `check` fails until you correct them. Only then the leader builds the index %s%s'
 local NULLS_REPLACED = '%s gets its default in place of null in %s; to keep the nulls, declare is_nullable: true'
 
--- The last argument of catalog.conflicts(). A plan ignores the conflicts that the release itself resolves, such as a changed type.
+-- The last argument of comparisons.conflicts(). A plan ignores the conflicts that the release itself resolves, such as a changed type.
 local IGNORE_RESOLVABLE = true
 
 ---@class Change
@@ -268,7 +268,7 @@ function space_plan.add(plan, space, catalogs_in_use)
     local changes = alterations.list_steps(space, function() return catalogs_in_use end)
     local is_recreated = changes[1] ~= nil and changes[1].is_drop
     if not is_recreated then
-        for _, conflict in ipairs(catalog.conflicts(space, IGNORE_RESOLVABLE)) do
+        for _, conflict in ipairs(comparisons.conflicts(space, IGNORE_RESOLVABLE)) do
             table.insert(plan.obstacles, problems.text(conflict))
         end
     end
@@ -278,7 +278,7 @@ function space_plan.add(plan, space, catalogs_in_use)
 
     if is_recreated or not is_created(space) then
         add_step(plan, space, {text = 'create the space'})
-    elseif #catalog.conflicts(space, IGNORE_RESOLVABLE) == 0 then
+    elseif #comparisons.conflicts(space, IGNORE_RESOLVABLE) == 0 then
         plan_new_fields(plan, space)
         plan_new_indexes(plan, space)
         plan_word_index(plan, space)

@@ -1,5 +1,6 @@
 -- Keeps the declared spaces out of the processing of config.yaml by Tarantool 3. Since version 3.6, that walks through all settings of
--- the roles 16 times for three nodes, to look for {{ variables }}. With 400 spaces it takes seconds without a yield, and so causes elections.
+-- the roles several times for each node, to look for {{ variables }}. With 400 spaces it takes seconds without a yield, and so causes
+-- elections.
 --
 -- The spaces are put back into the configuration of this node afterwards. config:get() for another instance lacks them.
 local msgpack = require('msgpack')

@@ -16,8 +16,23 @@ local write_pause = require('records.storage.write_pause')
 local home_format = {}
 
 -- Positions in a row of the system space `_space`.
+local SPACE_ID = 1
 local SPACE_NAME = 3
 local SPACE_FORMAT = 7
+
+-- Returns the row of `_space` for a declared space on another node, or nil. Reads all rows only if the space can have been renamed.
+local function find_space_row(connection, space)
+    local by_name = space.renamed_from == nil and connection.space._space.index.name:get(space.declared_name)
+    if by_name then
+        return by_name
+    end
+    for _, row in ipairs(connection.space._space:select()) do
+        if binding.is_space(row, space.declared_name) or binding.is_space(row, space.renamed_from) then
+            return row
+        end
+    end
+    return nil
+end
 
 -- Returns {name, format} of a space on another node. Returns nil unless that node belongs to the home shard, and the space already
 -- has its bucket field and its bucket index there.
@@ -25,22 +40,17 @@ local function read_from_home_node(connection, space)
     if not connection.space._bucket:get(buckets.HOME) then
         return nil
     end
-    for _, row in ipairs(connection.space._space:select()) do
-        if binding.is_space(row, space.declared_name) or binding.is_space(row, space.renamed_from) then
-            local definition = {name = row[SPACE_NAME], format = row[SPACE_FORMAT]}
-            local bucket_index = connection.space[definition.name].index[vshard.index_name()]
-            if bucket_index and bucket_field.find_in(definition.format) then
-                return definition
-            end
-            return nil
-        end
+    local row = find_space_row(connection, space)
+    if row == nil or not bucket_field.find_in(row[SPACE_FORMAT]) then
+        return nil
     end
-    return nil
+    local bucket_index = connection.space._index.index.name:get({row[SPACE_ID], vshard.index_name()})
+    return bucket_index and {name = row[SPACE_NAME], format = row[SPACE_FORMAT]}
 end
 
 -- Returns {name, format} of a space, with the fields that a majority of the home shard has. Returns nil without such a majority.
 local function read_from_home_shard(space)
-    local by_shard = survey.ask(function(connection) return read_from_home_node(connection, space) end)
+    local by_shard = survey.ask(function(connection) return read_from_home_node(connection, space) end, {fetch_schema = false})
     for _, shard in pairs(by_shard) do
         if shard.has_majority then
             -- Fields are only ever appended to a format. So if the formats are sorted with the longest first, the first n nodes all

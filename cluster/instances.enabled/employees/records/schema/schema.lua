@@ -6,7 +6,7 @@ local attempts = require('records.schema.attempts')
 local binding = require('records.catalog.binding')
 local bound_spaces = require('records.catalog.bound_spaces')
 local buckets = require('records.catalog.buckets')
-local catalog = require('records.catalog.catalog')
+local comparisons = require('records.catalog.comparisons')
 local earlier_outcomes = require('records.sharding.earlier_outcomes')
 local enums = require('records.schema.enums')
 local fiber = require('fiber')
@@ -230,7 +230,7 @@ local function add_to(declared, found)
         end
     end
     -- A file with which the space cannot be served leaves it alone.
-    if #catalog.conflicts(space) == 0 then
+    if #comparisons.conflicts(space) == 0 then
         alter(declared, agreement.AT_ONCE, {})
         space_schema.ensure(bind(declared), found)
     end
@@ -243,9 +243,9 @@ local function restrict(own, found, unfinished)
     local left, stage, version = {}, agreement.stage(), binding.schema_version()
     for declared in each_with_pause(own) do
         local space = bind(declared)
-        local is_served = #catalog.conflicts(space) == 0
+        local is_served = #comparisons.conflicts(space) == 0
         -- A step can resolve a conflict of a type or of the key. If it cannot, that conflict is reported already.
-        local is_fit = is_served or #catalog.conflicts(space, true) == 0 or catalog.has_other_key(space)
+        local is_fit = is_served or #comparisons.conflicts(space, true) == 0 or comparisons.has_other_key(space)
         -- A former index must serve until a rebuild has made its successor.
         local last_stage = orders.list()[space.name] and math.min(stage, agreement.NODES_AGREE) or stage
         local remaining_steps = {}
@@ -309,7 +309,7 @@ local function ensure_spaces(on_served, found, ensure_again)
     local checked = {}
     for declared in each_with_pause(own) do
         local space = bind(declared)
-        if #catalog.conflicts(space) == 0 then
+        if #comparisons.conflicts(space) == 0 then
             space_schema.check_rows(space, found)
             -- A step that has changed the space since its additions can have made room for others.
             checked[#checked + 1] = space == extended[declared] and bind(declared) or nil
