@@ -24,7 +24,7 @@ const format = (count: number) => count.toLocaleString('en');
 function describe({ state, total, done, failed }: Task): string {
   if (total === null) return headings[state];
   const parts = [`${headings[state]}: ${format(done)} of ${format(total)} removed`];
-  if (failed > 0) parts.push(`${format(failed)} could not be removed`);
+  if (failed > 0) parts.push(`${format(failed)} kept, because you may not remove them or an error occurred`);
   if (state === 'FINISHED' && done + failed < total)
     parts.push('the others were gone, or no longer accessible');
   return parts.join('; ');

@@ -20,7 +20,7 @@ import { findStaleTypesWarnings } from '../extensions/space-types.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
-import { listDeclaredSpaces } from '../records/model/space.js';
+import { summarizeRuleMistakes } from '../records/model/rule-mistakes.js';
 import { listAllNodes } from '../shards/observed-shards.js';
 import { warnOfReturningKinds } from '../tasks/admin/followers.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
@@ -208,7 +208,7 @@ function addLocalFindings(
 ): ReleasePlan {
   const allNodes = listAllNodes(nodes.shards);
   const unreachableNodes = allNodes.filter(({ name }) => !nodes.isReachable(name));
-  const ruleMistakes = listDeclaredSpaces(cluster.spaces).flatMap((space) => space.ruleMistakes);
+  const ruleMistakes = summarizeRuleMistakes(cluster.spaces).map(({ text }) => text);
   const tarantoolVersions = allNodes.flatMap(({ status }) => status?.version ?? []);
   const optionFindings = checkOptions(cluster, tarantoolVersions);
   const projectWarnings = [...project.warnings, ...warnOfRenames(plan, project)];

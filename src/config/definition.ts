@@ -12,6 +12,7 @@ import { parseDeclaration } from '../records/declaration/declaration.js';
 import { parseRemovedSpaces } from '../records/declaration/former-names.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
 import { computeVariant, type DeclarationId } from '../records/declaration/variant.js';
+import { summarizeRuleMistakes } from '../records/model/rule-mistakes.js';
 import { listDeclaredSpaces, type Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
 import {
@@ -272,8 +273,8 @@ function reportDifferentSetting(instances: readonly Instance[], key: string, rep
 
 /** A mistake in the access rules of a space does not stop the gateway, but closes that space to clients. */
 function warnOfClosedSpaces(spaces: readonly Space[]): readonly string[] {
-  return listDeclaredSpaces(spaces).flatMap(({ name, ruleMistakes }) =>
-    ruleMistakes.map((mistake) => `${mistake}; clients cannot access ${name} until this is fixed`),
+  return summarizeRuleMistakes(spaces).map(
+    ({ text, spaceNames }) => `${text}; clients cannot access ${spaceNames.join(', ')} until this is fixed`,
   );
 }
 

@@ -18,11 +18,13 @@ import {
 
 /** A third of the time for which a node gives a task to a gateway: records/tasks/leases.lua. */
 const renewalIntervalMs = 3_000;
+/** For this long after a claim or a renewal, a node gives the task to no other gateway. */
+const safeLeaseMs = 3 * renewalIntervalMs;
 
 export type AttemptResult =
   | { readonly outcome: 'succeeded' }
   /** The attempt has lost its task, or cannot reach the nodes. If the task still exists, it runs again when the lease has ended. */
-  | { readonly outcome: 'abandoned'; readonly error: unknown }
+  | { readonly outcome: 'abandoned'; readonly error: unknown; readonly isCanceled?: boolean }
   /** With `retried`, the task runs again later. With `failed`, it waits for an operator. */
   | { readonly outcome: 'retried' | 'failed'; readonly error: unknown; readonly failure: TaskFailure };
 
@@ -34,9 +36,11 @@ export class Attempt {
   #context: AttemptContext;
   readonly #aborted = new AbortController();
   #hasRead = false;
+  #renewedAt: number;
 
   constructor(task: ClaimedTask, kind: TaskKind, scope: AttemptScope) {
     this.#task = task;
+    this.#renewedAt = scope.clock.now();
     this.#context = { ...scope, task, kind, signal: this.#aborted.signal };
   }
 
@@ -46,7 +50,7 @@ export class Attempt {
     try {
       return await this.#runOrFail();
     } catch (error) {
-      return { outcome: 'abandoned', error };
+      return this.#abandon(error);
     } finally {
       clearInterval(renewals);
     }
@@ -162,7 +166,7 @@ export class Attempt {
   }
 
   async #fail(error: unknown): Promise<AttemptResult> {
-    if (error instanceof LeaseLostError) return { outcome: 'abandoned', error };
+    if (error instanceof LeaseLostError) return this.#abandon(error);
 
     const { id, attempt, bucket } = this.#task;
     const failure = describeFailure(error);
@@ -177,12 +181,20 @@ export class Attempt {
     return { outcome: reply.has_given_up ? 'failed' : 'retried', error, failure };
   }
 
+  /** Nodes do not tell why an attempt has lost its task. Before the lease can have expired, the reason is a cancellation. */
+  #abandon(error: unknown): AttemptResult {
+    const isLeaseFresh = this.#context.clock.now() - this.#renewedAt < safeLeaseMs;
+    return { outcome: 'abandoned', error, isCanceled: error instanceof LeaseLostError && isLeaseFresh };
+  }
+
   async #renewLease(): Promise<void> {
     const { id, attempt, bucket } = this.#task;
+    const sentAt = this.#context.clock.now();
     // After a failed call the lease can still be valid, and the next renewal tells.
     const reply = await this.#context.queue
       .callBucket({ bucket }, 'renew', { id, attempt })
       .catch(() => null);
+    if (reply?.has_lease === true) this.#renewedAt = Math.max(this.#renewedAt, sentAt);
     if (reply?.has_lease === false) this.abort(new LeaseLostError());
   }
 }

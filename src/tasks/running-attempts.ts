@@ -94,6 +94,9 @@ export class RunningAttempts {
   #logProblem({ name, id, attempt, result }: AttemptReport): void {
     if (result.outcome === 'succeeded') return;
     const { log } = this.#options;
+    if (result.outcome === 'abandoned' && result.isCanceled === true)
+      return log.info({ task: name, taskId: id, attempt }, `Task ${name} was canceled while it ran`);
+
     const details = { task: name, taskId: id, attempt, ...describeForLog(result.error) };
     const { message } = details.err;
     if (result.outcome === 'abandoned')

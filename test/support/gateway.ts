@@ -1,5 +1,5 @@
 import { createClient } from 'graphql-ws';
-import { pino } from 'pino';
+import { pino, type DestinationStream } from 'pino';
 import { WebSocket } from 'ws';
 import { chooseLogin, readClusterConfig } from '../../src/config/cluster-config.js';
 import { createGateway } from '../../src/gateway.js';
@@ -46,6 +46,7 @@ export class GraphQLFailure extends Error {
 export async function startGateway(
   cluster: TestCluster,
   environment: Readonly<Record<string, string>> = {},
+  { logOutput }: { readonly logOutput?: DestinationStream } = {},
 ): Promise<TestGateway> {
   const settings = parseSettings(
     { PORT: '0', LOG_LEVEL: 'silent', CLUSTER_CONFIG: cluster.definition.path, ...environment },
@@ -54,7 +55,7 @@ export async function startGateway(
   const path = environment['CLUSTER_CONFIG'];
   const definition = path === undefined ? cluster.definition : await readClusterConfig(path);
   const login = chooseLogin(definition, { user: settings.tarantoolUser, password: null });
-  const logger = pino({ level: settings.logLevel });
+  const logger = pino({ level: settings.logLevel }, logOutput);
   const gateway = await createGateway(
     { settings, cluster: definition, login, trustedManifest: null, warnings: [] },
     logger,

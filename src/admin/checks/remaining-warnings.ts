@@ -1,5 +1,6 @@
 import type { Configuration } from '../../config/configuration.js';
 import { warnOfOption } from '../../config/options/doubtful-options.js';
+import { summarizeRuleMistakes } from '../../records/model/rule-mistakes.js';
 
 /**
  * Returns the startup warnings without those about mistakes in access rules and about unknown Tarantool options.
@@ -9,7 +10,7 @@ export function omitRuleAndOptionWarnings(
   warnings: readonly string[],
   cluster: Configuration['cluster'],
 ): readonly string[] {
-  const ruleMistakes = cluster.spaces.flatMap((space) => space.ruleMistakes);
+  const ruleMistakes = summarizeRuleMistakes(cluster.spaces).map(({ text }) => text);
   const optionWarnings = cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []);
   const reportedMessages = [...ruleMistakes, ...optionWarnings];
 

@@ -3,6 +3,7 @@ import { allowsLocalVisitors, decideAccessMode, servesVisitors } from '../../con
 import type { Configuration } from '../../config/configuration.js';
 import { findOwnConstraint } from '../../records/model/constraints.js';
 import { flattenRule, type Rule } from '../../records/model/rule.js';
+import { summarizeRuleMistakes } from '../../records/model/rule-mistakes.js';
 import {
   listDeclaredSpaces,
   findField,
@@ -24,9 +25,9 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
   run: (configuration) => {
     const { cluster } = configuration;
     const { spaces } = cluster;
-    const mistakes = spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
+    const mistakes = summarizeRuleMistakes(spaces);
     if (mistakes.length > 0)
-      return mistakes.map((text) =>
+      return mistakes.map(({ text }) =>
         error(text, 'correct the rule: until then, clients cannot access its space'),
       );
 

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Row } from '../../records/model/row.js';
 import type { NonEmptyFields, SpaceField } from '../../records/model/space.js';
 import { listRelationFilters } from '../../records/query/filter.js';
+import { listGuardedFields } from '../../records/query/guarded-fields.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
 import { TrialPassedError, type TrialWrite } from '../../records/query/write.js';
 import type { Store } from '../../records/store/store.js';
@@ -114,10 +115,18 @@ function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext):
   return true;
 }
 
+function explainForbiddenRow(plan: ImportPlan, { row, step }: RowRefusal): FileProblem {
+  const reason = 'is not allowed: the rules do not let your token write it';
+  const guardedFields = listGuardedFields(step, step.kind === 'upsert' ? 'update' : step.kind);
+  const columns = guardedFields.map(({ field }) => plan.getColumnName(field));
+  if (columns.length === 0) return plan.createProblem(row, [], reason);
+  const note = `These columns have rules of their own, even for an unchanged value: ${columns.join(', ')}`;
+  return plan.createProblem(row, [], `${reason}. ${note}`);
+}
+
 function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
   const { row } = refusal;
-  if (refusal.code === 'FORBIDDEN')
-    return plan.createProblem(row, [], 'is not allowed: the rules do not let your token write it');
+  if (refusal.code === 'FORBIDDEN') return explainForbiddenRow(plan, refusal);
 
   const [field] = refusal.fields;
   if (refusal.code === 'NOT_FOUND' && field?.references != null)

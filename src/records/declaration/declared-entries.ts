@@ -33,33 +33,45 @@ export const isPermission = (name: unknown): name is string =>
 /** Returns the value if it is a list, and otherwise an empty list. */
 export const asDeclaredList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
+interface KeyHints {
+  /** Returns a hint for an unknown key that replaces the usual hint, or ''. */
+  readonly findHint?: (key: string) => string;
+}
+
 /** Reports unknown keys and values of a wrong type, and returns the map without those keys. */
 export function checkDeclaredKeys<Schema extends KeyDefinitions>(
   map: DeclaredMap,
   schema: Schema,
   path: string,
   report: ReportProblem,
+  options?: KeyHints,
 ): CheckedMap<Schema>;
 export function checkDeclaredKeys(
   map: DeclaredMap,
   schema: KeyDefinitions,
   path: string,
   report: ReportProblem,
+  hints: KeyHints = {},
 ): DeclaredMap {
   const checked: Record<string, unknown> = {};
   for (const key of Object.keys(map).toSorted()) {
-    const problem = findKeyProblem(key, map[key], schema);
+    const problem = findKeyProblem(key, map[key], { ...hints, schema });
     if (problem === null) checked[key] = map[key];
     else report(`${path}.${key}`, problem);
   }
   return checked;
 }
 
-function findKeyProblem(key: string, value: unknown, schema: KeyDefinitions): string | null {
+function findKeyProblem(
+  key: string,
+  value: unknown,
+  { schema, findHint }: KeyHints & { readonly schema: KeyDefinitions },
+): string | null {
   const expectedType = Object.hasOwn(schema, key) ? schema[key]?.type : undefined;
   if (expectedType === undefined) {
     const knownKeys = Object.keys(schema);
-    return `is unknown${hintAtKey(key, knownKeys)}; use ${knownKeys.join(', ')}`;
+    const hint = findHint?.(key) || hintAtKey(key, knownKeys);
+    return `is unknown${hint}; use ${knownKeys.join(', ')}`;
   }
   if (hasType(value, expectedType)) return null;
   return expectedType === 'boolean' ? 'must be true or false, in lower case' : `must be a ${expectedType}`;

@@ -25,6 +25,7 @@ import {
   findRuleNameProblem,
   InheritableRules,
   isBuiltInName,
+  labelRule,
   listInheritedKeys,
   maxNamedRules,
   toRuleKey,
@@ -115,9 +116,11 @@ function addRulesToSpace(
   scope: RuleScope & { readonly inheritable: InheritableRules },
 ): Space {
   const rules = new Map<string, Rule>();
+  const ruleLabels = new Map<string, string>();
   const mistakes: string[] = [];
   const addRule = (path: string, parsed: ParsedRule): void => {
     rules.set(path, parsed.rule);
+    if (parsed.label != null) ruleLabels.set(path, parsed.label);
     mistakes.push(...parsed.mistakes);
   };
   const parseAndAddRule = (path: string, value: unknown): void =>
@@ -158,7 +161,7 @@ function addRulesToSpace(
   }
 
   const hasRules = declaresRule(entry) || fieldEntries.some(declaresRule);
-  return { ...space, rules, updateCases, hasRules, ruleMistakes: [...new Set(mistakes)] };
+  return { ...space, rules, ruleLabels, updateCases, hasRules, ruleMistakes: [...new Set(mistakes)] };
 }
 
 /** Checks the keys of `rules`, which can have no value. */
@@ -192,7 +195,11 @@ function parseWholeRule(
   const rule = parseRule(value, context);
 
   const problem = inherited.length > 0 ? findExpansionProblem(rule) : null;
-  return { rule: problem === null ? rule : recordMistake(context, problem), mistakes };
+  return {
+    rule: problem === null ? rule : recordMistake(context, problem),
+    mistakes,
+    label: labelRule(value),
+  };
 }
 
 /** Named rules do not count, because they restrict nothing by themselves. */
@@ -249,7 +256,7 @@ function parseRuleName(name: string, context: RuleContext): Rule {
 
   // The row itself must match `read` anyway. Without it here, `read` can use the names of its own space.
   const keys = relationDepth > 0 ? listInheritedKeys(name) : [toRuleKey(name)];
-  const { rule, mistakes } = inheritable.inherit(space, keys, context);
+  const { rule, mistakes } = inheritable.inherit(space, keys, { ...context, name });
   context.mistakes.push(...mistakes);
   context.inherited.push(rule);
   return rule;

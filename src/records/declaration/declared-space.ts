@@ -12,6 +12,7 @@ import {
   type DeclaredMap,
   type ReportProblem,
 } from './declared-entries.js';
+import { hintAtNamedRule } from './misplaced-rules.js';
 import { parseExpiry } from './declared-expiry.js';
 import { parseField, findDeclaredValueProblem, findIndexProblem } from './declared-field.js';
 import { parseSharding } from './declared-sharding.js';
@@ -79,7 +80,8 @@ export function parseSpace(
     return null;
   }
 
-  const keys = checkDeclaredKeys(entry, spaceKeys, path, report);
+  const findHint = (key: string) => hintAtNamedRule(key, entry, declaration);
+  const keys = checkDeclaredKeys(entry, spaceKeys, path, report, { findHint });
   const isExisting = keys.existing ?? false;
   const isReadOnly = keys.read_only ?? false;
   const isSync = keys.is_sync ?? true;
@@ -113,6 +115,7 @@ export function parseSpace(
     derived: [],
     implicitFields: [],
     rules: new Map(),
+    ruleLabels: new Map(),
     hasRules: false,
     ruleMistakes: [],
     updateCases: null,

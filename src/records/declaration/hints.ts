@@ -137,4 +137,4 @@ function hintAtSynonym(given: string, synonyms: readonly Synonyms[]): string | n
 
 const suggest = (name: string): string => formatHint(`did you mean ${name}?`);
 
-const formatHint = (advice: string): string => ` (hint: ${advice})`;
+export const formatHint = (advice: string): string => ` (hint: ${advice})`;

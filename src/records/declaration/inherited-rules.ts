@@ -1,5 +1,6 @@
 import { asObject } from '../../base/json.js';
 import { flattenRule, intersectRules, type Rule } from '../model/rule.js';
+import { describeInheritedMistake } from '../model/rule-mistakes.js';
 import { ruleKinds, type Space } from '../model/space.js';
 import { identifierRule, isIdentifier, type DeclaredMap } from './declared-entries.js';
 
@@ -60,6 +61,20 @@ export const expandedRuleLimits = {
 export interface ParsedRule {
   readonly rule: Rule;
   readonly mistakes: readonly string[];
+  /** The result of `labelRule`. */
+  readonly label?: string | null;
+}
+
+/** Returns the text of a rule that consists only of names, such as `channel: postable` or `own or moderated`. Otherwise null. */
+export function labelRule(value: unknown): string | null {
+  if (isIdentifier(value)) return value;
+  const [entry, ...otherEntries] = Object.entries(asObject(value));
+  if (entry === undefined || otherEntries.length > 0) return null;
+
+  const [key, operand] = entry;
+  const isCombination = (key === 'and' || key === 'or') && Array.isArray(operand);
+  if (isCombination) return operand.every(isIdentifier) ? operand.join(` ${key} `) : null;
+  return isIdentifier(operand) ? `${key}: ${operand}` : null;
 }
 
 /** Where a rule uses a name. */
@@ -68,6 +83,14 @@ interface Heir {
   readonly rulePath: string;
   /** The path of the name, such as `spaces.comments.read.booking`. */
   readonly path: string;
+  readonly name: string;
+}
+
+/** A rule that is being parsed. */
+interface ChainLink {
+  readonly path: string;
+  /** Set if this is a `read` rule that the previous rule inherits only because this name includes it. */
+  readonly includedBy?: string | undefined;
 }
 
 /** Parses each rule that can be inherited only once, and detects cycles among these rules. */
@@ -76,8 +99,8 @@ export class InheritableRules {
   readonly #parse: (value: unknown, place: { space: Space; path: string }) => ParsedRule;
   readonly #parsedByPath = new Map<string, ParsedRule>();
   readonly #usedPaths = new Set<string>();
-  /** The paths of the rules that are being parsed. Each rule inherits the next. */
-  readonly #chain: string[] = [];
+  /** Each rule inherits the next. */
+  readonly #chain: ChainLink[] = [];
 
   /** `getEntry` returns the YAML of a space. `parse` calls `inherit` for the names that it finds. */
   constructor(
@@ -105,7 +128,7 @@ export class InheritableRules {
   }
 
   /** Returns the rule `true` if the space does not declare the key. */
-  get(space: Space, key: RuleKey): ParsedRule {
+  get(space: Space, key: RuleKey, { includedBy }: Pick<ChainLink, 'includedBy'> = {}): ParsedRule {
     const path = toRulePath(space.name, key);
     const known = this.#parsedByPath.get(path);
     if (known !== undefined) return known;
@@ -113,7 +136,7 @@ export class InheritableRules {
     const value = readRule(this.#getEntry(space), key);
     if (value === undefined) return { rule: true, mistakes: [] };
 
-    this.#chain.push(path);
+    this.#chain.push({ path, includedBy });
     const parsed = this.#parse(value, { space, path });
     this.#chain.pop();
     this.#parsedByPath.set(path, parsed);
@@ -126,13 +149,18 @@ export class InheritableRules {
 
     const rules: Rule[] = [];
     for (const key of keys) {
-      const cycleStart = this.#chain.indexOf(toRulePath(space.name, key));
-      if (cycleStart >= 0)
-        return { rule: false, mistakes: [describeCycle(this.#chain.slice(cycleStart), heir)] };
+      const isIncluded = key === 'read' && keys.length > 1;
+      const link = { path: toRulePath(space.name, key), includedBy: isIncluded ? heir.name : undefined };
+      const cycleStart = this.#chain.findIndex(({ path }) => path === link.path);
+      if (cycleStart >= 0) {
+        const cycle = [link, ...this.#chain.slice(cycleStart + 1)];
+        return { rule: false, mistakes: [describeCycle(cycle, heir)] };
+      }
 
-      const { rule, mistakes } = this.get(space, key);
-      const [mistake] = mistakes;
-      if (mistake !== undefined) return { rule: false, mistakes: [describeInheritedMistake(mistake, heir)] };
+      const { rule, mistakes } = this.get(space, key, link);
+      const [originalPath] = mistakes[0]?.split(': ', 1) ?? [];
+      if (originalPath !== undefined)
+        return { rule: false, mistakes: [describeInheritedMistake(originalPath, heir.rulePath)] };
       rules.push(rule);
     }
     return { rule: intersectRules(rules), mistakes: [] };
@@ -149,15 +177,13 @@ function readRule(entry: DeclaredMap, key: RuleKey): unknown {
 }
 
 /** The last rule of `cycle` is the heir, which inherits the first rule. */
-function describeCycle(cycle: readonly string[], { path, rulePath }: Heir): string {
-  const chain = [rulePath, ...cycle].join(' -> ');
-  return `${path}: makes a rule inherit itself (${chain}); write out the conditions in one of these rules`;
-}
-
-/** The message begins with the path of the original mistake, because that is the place to correct. */
-function describeInheritedMistake(mistake: string, { rulePath }: Heir): string {
-  const [originalPath] = mistake.split(': ', 1);
-  return `${originalPath}: is invalid, and ${rulePath} inherits it`;
+function describeCycle(cycle: readonly ChainLink[], heir: Heir): string {
+  const chain = [heir.rulePath, ...cycle.map(({ path }) => path)].join(' -> ');
+  const reasons = cycle.flatMap(({ path, includedBy }) =>
+    includedBy === undefined ? [] : `the name ${includedBy} includes ${path}`,
+  );
+  const because = reasons.length > 0 ? `, because ${reasons.join(' and ')}` : '';
+  return `${heir.path}: makes a rule inherit itself (${chain})${because}; write out the conditions in one of these rules`;
 }
 
 /** Returns the most parts that count on a way from a rule down to one of its conditions. */

@@ -27,6 +27,8 @@ type Conflict = {
   readonly id: string | null;
   /** For CONSTRAINT_VIOLATED: the name of the constraint. */
   readonly constraint?: string | undefined;
+  /** For …_FORBIDDEN: the paths of the row's inputs whose own rules can have refused it. Absent if there are none. */
+  readonly guardedFields?: readonly string[];
   /** All errors of the write, including this conflict. */
   readonly errors: readonly InputError[];
 };
@@ -64,7 +66,8 @@ export const recordErrorKinds = {
   },
   _FORBIDDEN: {
     message: 'violates a row-level rule',
-    cause: 'A [row-level rule](row-rules.md#writes) does not let the client write this row.',
+    cause:
+      'A [row-level rule](row-rules.md#writes) does not let the client write this row. `guardedFields` lists the inputs with rules of their own.',
   },
   _OUT_OF_RANGE: {
     message: 'would be out of range after the increment',

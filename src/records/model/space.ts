@@ -162,6 +162,8 @@ export interface Space {
   readonly incrementName: string;
   /** The rules of the space and of its fields, and its named rules, by their paths. */
   readonly rules: ReadonlyMap<string, Rule>;
+  /** For messages: what a rule says if it consists only of names, such as `channel: postable`, by its path. */
+  readonly ruleLabels: ReadonlyMap<string, string>;
   /**
    * True if any rule is declared, except named rules. The nodes then refuse each call that lacks the key `access`, by which a gateway
    * shows that it applies rules. A field's `read: { permission }` counts as a rule here, although it is kept in `SpaceField.permission`.

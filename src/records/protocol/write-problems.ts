@@ -2,19 +2,12 @@ import { z } from 'zod';
 import type { InputError } from '../../base/errors.js';
 import { findOwnConstraint } from '../model/constraints.js';
 import { RecordError, listRecordErrorCodes, recordErrorKinds } from '../model/errors.js';
-import { nameFieldInPath } from '../model/field-paths.js';
 import { formatId } from '../model/ids.js';
 import { avoidTakenNames, camelCase, pascalCase } from '../model/names.js';
 import { listPermissionsToReveal, toReadPermission } from '../model/permissions.js';
-import { findRulePath, type Space } from '../model/space.js';
-import {
-  isComputed,
-  getNewRowValues,
-  listWriteRulePaths,
-  type WriteStep,
-  type StepLocator,
-  type Write,
-} from '../query/write.js';
+import type { Space, SpaceField } from '../model/space.js';
+import { isComputed, getNewRowValues, type WriteStep, type StepLocator, type Write } from '../query/write.js';
+import { explainRuleRefusal, type RuleRefusal } from './rule-refusals.js';
 import type { WriteAttempt } from './writes.js';
 
 /*
@@ -200,10 +193,20 @@ export function problemToRecordError(
   const fieldNames = listGraphqlFieldNames(problem);
   const message =
     isDuplicate && fieldNames.length > 0 ? `has the same ${fieldNames.join(' and ')}` : standardMessage;
-  const details = describeDetails(suffix, problem, write);
+  const refusal = findRuleRefusal(problem, write);
+  const details = refusal?.explanation ?? describeDetails(suffix, problem, write);
+  const guardedFields = (refusal?.guardedFields ?? []).map((guarded) =>
+    formatGivenPath(write, problem.place ?? 0, guarded),
+  );
 
   const { field } = problemToInputError(problem, write);
-  return new RecordError(`${rowName} ${message}${details}`, { code, id, field, errors });
+  return new RecordError(`${rowName} ${message}${details}`, {
+    code,
+    id,
+    field,
+    errors,
+    ...(guardedFields.length > 0 && { guardedFields }),
+  });
 }
 
 /** Returns the text to append to the message for a code with this suffix. The text can be empty. */
@@ -212,26 +215,27 @@ function describeDetails(suffix: string, problem: WriteProblem, write: RejectedW
 
   const step = write.steps[problem.place ?? 0];
   if (step === undefined) return '';
-  if (suffix === '_FORBIDDEN') return describeRules(problem, step);
   if (suffix === '_OUT_OF_RANGE') return describeLimits(problem, step);
   return '';
 }
 
-/** Names all row-level rules of a step, because the node does not tell which rule the row has failed. */
-function describeRules({ id }: WriteProblem, step: WriteStep): string {
-  // Only an upsert has two lists of rules: for updating, then for adding. A problem without an id is about a new row.
-  const [mainPaths = [], newRowPaths = mainPaths] = listWriteRulePaths(step);
-  const writePaths = id == null ? newRowPaths : mainPaths;
-  const readPath = findRulePath(step.space, 'read');
-  const paths = readPath === null ? writePaths : [readPath, ...writePaths];
-  const { rules, updateCases } = step.space;
-  const restrictingPaths = paths.filter((path) => rules.get(path) !== true);
-  const ruleNames = restrictingPaths.map((path) => nameFieldInPath(path, step.space));
-  const requirement = `: it must match ${ruleNames.join(' and ')}`;
+/** Returns null unless row-level rules have refused a step of this attempt. */
+function findRuleRefusal({ code, id, place }: WriteProblem, write: RejectedWrite): RuleRefusal | null {
+  const step = write.steps[place ?? 0];
+  if (step === undefined || !code.endsWith('_FORBIDDEN')) return null;
+  return explainRuleRefusal(step, { isNewRow: id == null, permissions: write.permissions });
+}
 
-  const hasPlainUpdateRule = updateCases === null && paths.includes(findRulePath(step.space, 'update') ?? '');
-  if (!hasPlainUpdateRule) return requirement;
-  return `${requirement}, before and after the change; update: { before: … } would test only the stored row`;
+/** Like `formatInputPath`. A client gives the amounts to add in a nested input, as in `input.increment.salary`. */
+function formatGivenPath(write: RejectedWrite, stepIndex: number, { name, graphqlName }: SpaceField): string {
+  const step = write.steps[stepIndex];
+  const isIncrement = step?.kind === 'update' && Object.hasOwn(step.increment ?? {}, name);
+  const isNested = isIncrement && !isComputed(write.origin);
+  return formatInputPath(
+    write,
+    stepIndex,
+    isNested ? `${step.space.incrementName}.${graphqlName}` : graphqlName,
+  );
 }
 
 function describeLimits(problem: WriteProblem, step: WriteStep): string {

@@ -49,6 +49,7 @@ spaces:
       - { name: text, type: string, is_nullable: true }
       - { name: rank, type: unsigned, is_nullable: true, update: { lounge: moderated } }
       - { name: origin, type: string, is_nullable: true, update: false }
+      - { name: is_pinned, type: boolean, is_nullable: true, write: { lounge: moderated } }
     rows: [[1, 1, bob], [2, 1, bob], [3, 3, bob], [4, 4, bob], [5, 1, bob], [6, 3, ann]]
   cheers:
     sharding_key: [id]
@@ -108,6 +109,27 @@ cases:
         - *moved
         - &ranked { code: SHOUT_FORBIDDEN, message: spaces.shouts.fields.rank.update }
         - *ranked
+  a refusal lists the inputs with rules of their own, and says to leave them out:
+    claims: *bob
+    request: |
+      mutation {
+        a: updateShout(input: { id: 1, loungeId: 1, text: "form" }) { bookmark }
+        b: updateShouts(input: { shouts: [{ id: 2 }, { id: 1, loungeId: 1, increment: { rank: 1 } }] }) { bookmark }
+        c: addShout(input: { id: 23, loungeId: 1, isPinned: false }) { bookmark }
+        d: updateLounge(input: { id: 1, shouts: { add: [{ id: 23, isPinned: false }] } }) { bookmark }
+      }
+    errors:
+      - code: SHOUT_FORBIDDEN
+        message: leave loungeId out of the input
+        field: input
+        errors: [{ field: input, code: FORBIDDEN, reason: is not allowed }]
+        guardedFields: [input.loungeId]
+      - {
+          code: SHOUT_FORBIDDEN,
+          guardedFields: ['input.shouts[1].loungeId', 'input.shouts[1].increment.rank'],
+        }
+      - { code: SHOUT_FORBIDDEN, message: leave isPinned out of the input, guardedFields: [input.isPinned] }
+      - { code: SHOUT_FORBIDDEN, guardedFields: ['input.shouts.add[0].isPinned'] }
   the update rule of a field applies to a child:
     claims: *bob
     request: 'mutation { updateLounge(input: { id: 1, shouts: { update: [{ id: 2, rank: 1 }] } }) { bookmark } }'

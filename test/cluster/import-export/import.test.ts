@@ -331,7 +331,9 @@ test('the update rule of a field refuses the stored rows of an import, and not t
   });
   for (const file of ['id,title,parentId\n1,a,', 'id,parentId\n1,'])
     expect(placesOf(await upload(bob, 'topics.csv?upsert', file))).toEqual([
-      expect.stringContaining('the rules do not let your token write it'),
+      expect.stringMatching(
+        /the rules do not let your token write it\. These columns have rules .*: parentId/,
+      ),
     ]);
   expect(await upload(bob, 'topics.csv?upsert', 'id,title\n1,c')).toMatchObject({ updated: 1 });
   expect(await rowsOf('topics')).toEqual(['1,c,2', '2,b,']);

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
+import { readClusterConfig } from '../../../src/config/cluster-config.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
@@ -84,5 +85,19 @@ describe('a project of version 0.8.0 gets named rules', needs('the Git history')
     await ann.post('mutation { updateWorkspace(input: { id: 1, owner: "bob" }) { bookmark } }');
     expect(await results(2)).toEqual([{ nodes: [] }, { nodes: [{ id: '1' }] }]);
     expect(await events(2)).toEqual([{ kind: 'ADDED', id: '1' }, 'CURSOR_EXPIRED']);
+  });
+
+  test('a mistake is printed first, and its heirs in one line', async () => {
+    const spaces = structuredClone(withRules);
+    spaces.workspaces.rules.owned = { onwer: { claim: 'sub' } };
+    await cluster.reconfigure(withSettings({ spaces }));
+
+    const { warnings } = await readClusterConfig(cluster.definition.path);
+    const outputs = [warnings.join('\n'), (await command('check')).output, (await command('plan')).output];
+    for (const output of outputs)
+      expect(output.replaceAll(/\s+/g, ' ').match(/is unknown|is invalid, .*? it\b/g), output).toEqual([
+        'is unknown',
+        'is invalid, and 4 rules of channels, messages, reactions inherit it',
+      ]);
   });
 });

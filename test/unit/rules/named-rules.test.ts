@@ -108,6 +108,34 @@ test.each([
 });
 
 test.each([
+  [
+    { read: { messages: 'mine' } },
+    { read: { channel: 'readable' }, rules: { mine: true } },
+    'mine includes spaces.messages.read',
+  ],
+  [
+    { read: { messages: 'readable' } },
+    { read: { channel: 'writable' } },
+    'writable includes spaces.channels.read',
+  ],
+])('a cycle says which name has put a read rule on its path: %#', (channels, messages, reason) => {
+  expect(listMistakes({ channels, messages })).toContainEqual(
+    expect.stringContaining(`), because the name ${reason};`),
+  );
+});
+
+test.each([
+  [{ channels: { postable: isOpen } }, 'move postable under rules:'],
+  [{ messages: { answerable: { channel: 'readable' } } }, 'move answerable under rules:'],
+  [{ channels: { public: true }, reference: { update: { channel: 'public' } } }, 'move public under rules:'],
+  [{ channels: { ready: isOpen }, messages: { add: { channel: 'ready' } } }, 'move ready under rules:'],
+  [{ channels: { delete: isOpen } }, 'did you mean remove?'],
+  [{ channels: { open: 1, read: isOpen } }, 'open: is unknown; use'],
+])('the unknown key in %j gets the hint %s', (chat, hint) => {
+  expect(parseDeclaration(buildChat(chat)).problems).toEqual([expect.stringContaining(hint)]);
+});
+
+test.each([
   [{ channel: 'postabel' }, /channel: must be readable, writable, postable, true, .*did you mean postable/],
   [{ channel: 'toString' }, /channel: must be readable, writable, postable, true/],
   ['postable', /add: must be true, false, .*write \{ channel: postable \}/],

@@ -5,6 +5,7 @@ import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
+import { startGateway } from '../../../support/gateway.js';
 import { createGate, TaskProbe } from '../../../support/task-probe.js';
 import { cancel, followQuery, operations, readStatus, spaces, start, waitForStatus } from './chat.js';
 
@@ -12,6 +13,7 @@ import { cancel, followQuery, operations, readStatus, spaces, start, waitForStat
 
 const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces }) });
 const hourMs = 3_600_000;
+const logLines: string[] = [];
 let probe = TaskProbe.install();
 let gateway: GatewayWithTokens;
 let ann: Caller;
@@ -55,7 +57,9 @@ const see = (events: readonly unknown[], status: object | null) =>
 beforeAll(async () => {
   await waitForSchema(cluster());
   await writeOperations(cluster().definition.path, operations);
-  gateway = await startWithTokens(cluster());
+  gateway = await startWithTokens(cluster(), { LOG_LEVEL: 'info' }, (started, environment) =>
+    startGateway(started, environment, { logOutput: { write: (line) => void logLines.push(line) } }),
+  );
   ann = await gateway.as({ sub: 'ann', team: 'red' });
   await waitFor('the queue exists', () => lua(`return require('records.tasks.storage').tasks() ~= nil`));
 });
@@ -149,21 +153,30 @@ describe('rows that a rule refuses', () => {
 });
 
 describe('the end', () => {
-  test.each(['the caller', 'an operator'])('reaches the page if %s cancels the task', async (actor) => {
-    await addMessages(1, 500);
-    const release = holdAt(201);
-    const id = await start(ann);
-    const events = follow(ann, id);
-    await probe.waitForCalls('remove', 201);
+  test.each(['the caller', 'an operator'])(
+    'reaches the page, without a warning in the log, if %s cancels the task',
+    async (actor) => {
+      await addMessages(1, 500);
+      const release = holdAt(201);
+      const id = await start(ann);
+      const events = follow(ann, id);
+      await probe.waitForCalls('remove', 201);
 
-    if (actor === 'an operator') await operate('change_one', { action: 'cancel', id });
-    else await cancel(ann, id);
-    const left = Number(await countMessages());
-    const canceled = { state: 'CANCELED', total: 500, done: 500 - left, failed: 0 };
-    release();
-    await see(events, canceled);
-    expect([await cancel(ann, id), await countMessages()]).toEqual([canceled, left]);
-  });
+      if (actor === 'an operator') await operate('change_one', { action: 'cancel', id });
+      else await cancel(ann, id);
+      const left = Number(await countMessages());
+      const canceled = { state: 'CANCELED', total: 500, done: 500 - left, failed: 0 };
+      release();
+      await see(events, canceled);
+      expect([await cancel(ann, id), await countMessages()]).toEqual([canceled, left]);
+
+      const line = await waitFor('the end is logged', () =>
+        logLines.find((each) => each.includes(`"taskId":"${id}"`)),
+      );
+      expect(JSON.parse(line)).toMatchObject({ level: 30, msg: 'Task removeEach was canceled while it ran' });
+      expect(line).not.toContain('stack');
+    },
+  );
 
   test('by cancellation also stops the rows that wait for a retry', async () => {
     await addMessages(1, 3);

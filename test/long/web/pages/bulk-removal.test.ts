@@ -69,3 +69,13 @@ test('the page says that the other rows were gone', async () => {
     .toBe('Finished: 206 of 1,500 removed; the others were gone, or no longer accessible');
   await savePicture(page, 'bulk-finished');
 });
+
+test('the page says what it means that a row has failed', async () => {
+  const { page, release } = await startRemoval();
+  await forEmployees(207, 'delete(id)');
+  probe.behave = ({ input }) => input['id'] === 206 && Promise.reject(new Error('Refused'));
+  release();
+  await expect
+    .poll(() => page.getByRole('status').textContent(), { timeout: 20_000 })
+    .toContain('1 kept, because you may not remove them or an error occurred');
+});
