@@ -1,5 +1,5 @@
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
-import type { ClaimedTask, Forwarding, TaskFailure } from '../records/protocol/task-calls.js';
+import type { ClaimedTask, Forwarding, QueueReply, TaskFailure } from '../records/protocol/task-calls.js';
 import type { ReadLog } from '../records/query/read.js';
 import { LeaseLostError, TaskForwardedError, type RowCounts } from '../records/query/tasks.js';
 import { callForRow } from './each/row-call.js';
@@ -50,7 +50,7 @@ export class Attempt {
     try {
       return await this.#runOrFail();
     } catch (error) {
-      return this.#abandon(error);
+      return await this.#abandon(error);
     } finally {
       clearInterval(renewals);
     }
@@ -181,19 +181,28 @@ export class Attempt {
     return { outcome: reply.has_given_up ? 'failed' : 'retried', error, failure };
   }
 
-  /** Nodes do not tell why an attempt has lost its task. Before the lease can have expired, the reason is a cancellation. */
-  #abandon(error: unknown): AttemptResult {
-    const isLeaseFresh = this.#context.clock.now() - this.#renewedAt < safeLeaseMs;
-    return { outcome: 'abandoned', error, isCanceled: error instanceof LeaseLostError && isLeaseFresh };
+  async #abandon(error: unknown): Promise<AttemptResult> {
+    const isCanceled = error instanceof LeaseLostError && (await this.#wasCanceled());
+    return { outcome: 'abandoned', error, isCanceled };
+  }
+
+  /** A canceled task is removed. So is a task that another gateway has completed, but only after this lease has expired. */
+  async #wasCanceled(): Promise<boolean> {
+    const canHaveExpired = this.#context.clock.now() - this.#renewedAt >= safeLeaseMs;
+    if (canHaveExpired) return false;
+    const reply = await this.#requestRenewal();
+    return reply?.is_removed === true;
+  }
+
+  /** Resolves to null after a failed call. The lease can then still be valid, and the next renewal tells. */
+  #requestRenewal(): Promise<QueueReply<'renew'> | null> {
+    const { id, attempt, bucket } = this.#task;
+    return this.#context.queue.callBucket({ bucket }, 'renew', { id, attempt }).catch(() => null);
   }
 
   async #renewLease(): Promise<void> {
-    const { id, attempt, bucket } = this.#task;
     const sentAt = this.#context.clock.now();
-    // After a failed call the lease can still be valid, and the next renewal tells.
-    const reply = await this.#context.queue
-      .callBucket({ bucket }, 'renew', { id, attempt })
-      .catch(() => null);
+    const reply = await this.#requestRenewal();
     if (reply?.has_lease === true) this.#renewedAt = Math.max(this.#renewedAt, sentAt);
     if (reply?.has_lease === false) this.abort(new LeaseLostError());
   }

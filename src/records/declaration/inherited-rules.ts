@@ -65,7 +65,7 @@ export interface ParsedRule {
   readonly label?: string | null;
 }
 
-/** Returns the text of a rule that consists only of names, such as `channel: postable` or `own or moderated`. Otherwise null. */
+/** Returns the text of a rule that consists only of declared names, such as `channel: postable` or `own or moderated`, or null. */
 export function labelRule(value: unknown): string | null {
   if (isIdentifier(value)) return value;
   const [entry, ...otherEntries] = Object.entries(asObject(value));
@@ -74,7 +74,8 @@ export function labelRule(value: unknown): string | null {
   const [key, operand] = entry;
   const isCombination = (key === 'and' || key === 'or') && Array.isArray(operand);
   if (isCombination) return operand.every(isIdentifier) ? operand.join(` ${key} `) : null;
-  return isIdentifier(operand) ? `${key}: ${operand}` : null;
+  const isDeclaredName = isIdentifier(operand) && !isBuiltInName(operand);
+  return isDeclaredName ? `${key}: ${operand}` : null;
 }
 
 /** Where a rule uses a name. */

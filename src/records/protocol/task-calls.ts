@@ -216,7 +216,8 @@ interface QueueArguments extends AdminArguments {
 const replySchemas = {
   wait: z.object({ has_work: z.boolean() }),
   claim: z.object({ tasks: z.array(claimedTaskSchema), has_read_changes: z.boolean() }),
-  renew: z.object({ has_lease: z.boolean() }),
+  /** Older nodes do not send `is_removed`. */
+  renew: z.object({ has_lease: z.boolean(), is_removed: z.boolean().optional() }),
   fail: z.object({ has_lease: z.boolean(), has_given_up: z.boolean() }),
   schedule: z.object({ last_at: z.number(), now: z.number() }),
   note_forwarding: z.object({ has_lease: z.boolean() }),

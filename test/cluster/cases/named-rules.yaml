@@ -114,7 +114,7 @@ cases:
     request: |
       mutation {
         a: updateShout(input: { id: 1, loungeId: 1, text: "form" }) { bookmark }
-        b: updateShouts(input: { shouts: [{ id: 2 }, { id: 1, loungeId: 1, increment: { rank: 1 } }] }) { bookmark }
+        b: updateShouts(input: { shouts: [{ id: 1, loungeId: 1, increment: { rank: 1 } }] }) { bookmark }
         c: addShout(input: { id: 23, loungeId: 1, isPinned: false }) { bookmark }
         d: updateLounge(input: { id: 1, shouts: { add: [{ id: 23, isPinned: false }] } }) { bookmark }
       }
@@ -126,7 +126,7 @@ cases:
         guardedFields: [input.loungeId]
       - {
           code: SHOUT_FORBIDDEN,
-          guardedFields: ['input.shouts[1].loungeId', 'input.shouts[1].increment.rank'],
+          guardedFields: ['input.shouts[0].loungeId', 'input.shouts[0].increment.rank'],
         }
       - { code: SHOUT_FORBIDDEN, message: leave isPinned out of the input, guardedFields: [input.isPinned] }
       - { code: SHOUT_FORBIDDEN, guardedFields: ['input.shouts.add[0].isPinned'] }

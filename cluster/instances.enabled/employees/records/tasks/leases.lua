@@ -226,7 +226,7 @@ function leases.renew(request)
     if task ~= nil then
         extend_lease(task)
     end
-    return {has_lease = task ~= nil}
+    return {has_lease = task ~= nil, is_removed = storage.tasks():get(request.id) == nil}
 end
 
 ---@param request {id: string, attempt: integer, failure: TaskFailure, retry_for_ms: number}
