@@ -116,7 +116,7 @@ cases:
         a: updateShout(input: { id: 1, loungeId: 1, text: "form" }) { bookmark }
         b: updateShouts(input: { shouts: [{ id: 1, loungeId: 1, increment: { rank: 1 } }] }) { bookmark }
         c: addShout(input: { id: 23, loungeId: 1, isPinned: false }) { bookmark }
-        d: updateLounge(input: { id: 1, shouts: { add: [{ id: 23, isPinned: false }] } }) { bookmark }
+        d: updateLounge(input: { id: 1, shouts: { add: [{ id: 26, isPinned: false }] } }) { bookmark }
       }
     errors:
       - code: SHOUT_FORBIDDEN

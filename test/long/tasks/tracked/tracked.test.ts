@@ -174,9 +174,20 @@ describe('the end', () => {
       expect([await cancel(ann, id), await countMessages()]).toEqual([canceled, left]);
 
       const line = await waitForLogLine(id);
-      expect(JSON.parse(await waitForLogLine(id))).toMatchObject({ level: 40 });
+      expect(JSON.parse(line)).toMatchObject({ level: 30, msg: 'Task removeEach was canceled while it ran' });
+      expect(line).not.toContain('stack');
     },
   );
+
+  test('of an attempt that has lost its task without a cancellation is a warning', async () => {
+    await addMessages(1, 1);
+    const release = holdAt(1);
+    const id = await start(ann);
+    await probe.waitForCalls('remove', 1);
+    await commit(`box.space['records.tasks']:update(..., {{'+', 'attempt', 1}})`, id);
+    release();
+    expect(JSON.parse(await waitForLogLine(id))).toMatchObject({ level: 40 });
+  });
 
   test('by cancellation also stops the rows that wait for a retry', async () => {
     await addMessages(1, 3);
