@@ -23,6 +23,8 @@ const ruleWords = new Set([
   'lte',
 ]);
 
+const isOperator = (key: string) => ruleWords.has(key) && !['and', 'or', 'not'].includes(key);
+
 /** Returns a hint for an unknown key of a space, or ''. `declaration` has the YAML of all spaces. */
 export function hintAtNamedRule(key: string, entry: DeclaredMap, declaration: DeclaredMap): string {
   const hint = formatHint(`to declare a named rule, move ${key} under rules:`);
@@ -46,7 +48,6 @@ function listRules(space: unknown): readonly unknown[] {
 function listNames(rule: unknown): readonly string[] {
   if (typeof rule === 'string') return [rule];
   if (Array.isArray(rule)) return rule.flatMap(listNames);
-  const isOperator = (key: string) => ruleWords.has(key) && !['and', 'or', 'not'].includes(key);
   return Object.entries(asObject(rule)).flatMap(([key, value]) => (isOperator(key) ? [] : listNames(value)));
 }
 
