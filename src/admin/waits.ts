@@ -82,6 +82,16 @@ export function scaleTimeout(timeoutMs: number, dataBytes: number): number {
   return Math.max(timeoutMs, 1000 * passSeconds);
 }
 
+/** The given timeouts suffice for this many spaces. */
+const usualSpaceCount = 50;
+/** An overloaded node creates a space with its indexes and its change log within this time. */
+const timePerSpaceMs = 200;
+
+/** Extends a timeout for work that grows with the number of spaces, and shows no progress. */
+export function extendForSpaces(timeoutMs: number, spaces: readonly unknown[]): number {
+  return timeoutMs + timePerSpaceMs * Math.max(0, spaces.length - usualSpaceCount);
+}
+
 interface ProgressWatch {
   /** Called at the start, and then once a second. */
   readonly measure: () => WaitMeasurement | Promise<WaitMeasurement>;

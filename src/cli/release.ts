@@ -1,4 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { extendForSpaces } from '../admin/waits.js';
+import { runInSlices } from '../base/slices.js';
 import type { CheckVerdict } from '../admin/checks/findings.js';
 import { checkOptions } from '../admin/checks/option-checks.js';
 import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
@@ -18,7 +20,7 @@ import { warnOfDoubledFields } from '../extensions/database/plain-rows.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
-import { buildGatewaySchema } from '../graphql/build-schema.js';
+import { assembleGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { listDeclaredSpaces } from '../records/model/space.js';
 import { listAllNodes } from '../shards/observed-shards.js';
@@ -63,12 +65,14 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
       throw new OperatorError('Nothing was released', ['first remove what is in the way']);
 
     const { hash, variant } = connection.configuration.cluster.declaration;
+    const { spaces } = connection.configuration.cluster;
     const timeoutMs = parseTimeoutMs(args, 'release');
+    const workTimeoutMs = args.has('--timeout') ? timeoutMs : extendForSpaces(timeoutMs, spaces);
     // `--timeout` applies to each kind of wait: for an unreachable node, for the file to be read, and for replication.
     const timeouts = {
       absenceMs: timeoutMs,
-      agreementMs: timeoutMs,
-      replicationMs: timeoutMs,
+      agreementMs: workTimeoutMs,
+      replicationMs: workTimeoutMs,
       isTotal: args.has('--timeout'),
     };
     const release = new Release({ nodes, hash, variant, plan, timeouts });
@@ -161,9 +165,9 @@ function runWithPrintedPlan(
     ];
     const completePlan = addLocalFindings({ ...planOfLeaders, warnings }, { nodes, cluster, project });
     const plan = locatePlanMessages(completePlan, await readMessageLocator(cluster));
-    const breaks = findSchemaBreaks(plan.currentSpaces, cluster.spaces);
+    const breaks = await runInSlices(findSchemaBreaks(plan.currentSpaces, cluster.spaces));
     terminal.say(`Plan for ${cluster.path}\n`);
-    terminal.say(renderPlan(plan, { breaks, paint: terminal.paint }));
+    terminal.say(renderPlan(plan, { breaks, spaces: cluster.spaces, paint: terminal.paint }));
     return command(plan, { ...session, nodes });
   });
 }
@@ -188,8 +192,8 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
     warn: (text) => warnings.push(text),
   });
   checkPlugins(plugins, settings);
-  // The schema is built only to raise its errors. `undefined` selects the default resolver classes.
-  buildGatewaySchema(cluster.spaces, undefined, operations, { tasks });
+  // The schema is built only to raise its errors. The polls of the nodes go on meanwhile.
+  await runInSlices(assembleGatewaySchema({ spaces: cluster.spaces, operations, tasks }));
 
   // This command can run without the settings of the gateways, so it warns even if its own settings are local.
   const mayBeClosed = cluster.access?.visitors != null && settings.anonymousPermissions === null;

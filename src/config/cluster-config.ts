@@ -1,8 +1,9 @@
 import { LRUCache } from 'lru-cache';
 import { asError, ConfigError } from '../base/errors.js';
+import { runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { TextFileError, readTextFile } from '../base/text-file.js';
 import { type DefinitionResult, type ClusterContent, defineCluster } from './definition.js';
-import { parseTarantoolYaml } from './tarantool-yaml.js';
+import { parseYamlInSections } from './yaml-sections.js';
 import { createMessageLocator } from './message-locations.js';
 
 /** The nodes, users and spaces of a Tarantool cluster, as its config.yaml describes them. */
@@ -40,10 +41,24 @@ const recentConfigs = new LRUCache<string, ParsedConfig>({ max: 3 });
  * @throws ConfigError with all problems
  */
 export function parseConfig(path: string, text: string): ParsedConfig {
+  return runAtOnce(interpretConfig(path, text));
+}
+
+/** Resolves when the latest call of `parseConfigInSlices` has ended. */
+let lastParse: Promise<unknown> = Promise.resolve();
+
+/** Like {@link parseConfig}, for a gateway that serves requests meanwhile. Calls take turns, so two watchers parse a saved file once. */
+export function parseConfigInSlices(path: string, text: string): Promise<ParsedConfig> {
+  const parsing = lastParse.then(() => runInSlices(interpretConfig(path, text)));
+  lastParse = parsing.catch(() => {});
+  return parsing;
+}
+
+function* interpretConfig(path: string, text: string): SlicedWork<ParsedConfig> {
   const recent = recentConfigs.get(text);
   if (recent?.cluster.path === path) return recent;
 
-  const { document, definition } = parseDefinition(path, text);
+  const { document, definition } = yield* parseDefinition(path, text);
   const locate = createMessageLocator(text);
   if (definition.kind === 'invalid') throw createConfigError(path, definition.problems.map(locate));
 
@@ -105,10 +120,14 @@ export async function readConfigText(path: string): Promise<string> {
 const maxSyntaxErrors = 5;
 
 /** Throws ConfigError for invalid YAML. Problems with the options are returned in the result. */
-function parseDefinition(path: string, text: string): { document: unknown; definition: DefinitionResult } {
+function* parseDefinition(
+  path: string,
+  text: string,
+): SlicedWork<{ document: unknown; definition: DefinitionResult }> {
   try {
-    const { value, problems } = parseTarantoolYaml(text);
-    if (problems.length === 0) return { document: value, definition: defineCluster(value) };
+    const { value, problems } = yield* parseYamlInSections(text);
+    yield;
+    if (problems.length === 0) return { document: value, definition: yield* defineCluster(value) };
     throw createConfigError(path, [`it is not YAML: ${problems.slice(0, maxSyntaxErrors).join('; ')}`]);
   } catch (error) {
     if (error instanceof ConfigError) throw error;

@@ -7,7 +7,7 @@ import {
   type ClusterDefinition,
   type Login,
   chooseLogin,
-  parseClusterConfig,
+  parseConfigInSlices,
   readConfigText,
 } from './cluster-config.js';
 import { validateConfiguration } from './configuration.js';
@@ -115,16 +115,18 @@ export class ConfigWatcher {
     if (!isStable || text === this.#lastProcessed) return;
 
     this.#lastProcessed = text;
-    this.#applyOrReject(contentOrError);
+    await this.#applyOrReject(contentOrError);
   }
 
-  #applyOrReject(contentOrError: string | Error): void {
+  async #applyOrReject(contentOrError: string | Error): Promise<void> {
     if (typeof contentOrError !== 'string') {
       this.#reject(contentOrError);
       return;
     }
     try {
-      this.#apply(contentOrError);
+      const { cluster } = await parseConfigInSlices(this.#cluster.path, contentOrError);
+      if (this.#stopping.signal.aborted) return;
+      this.#apply(cluster);
       this.#isRejected = false;
     } catch (error) {
       this.#reject(asError(error));
@@ -132,13 +134,12 @@ export class ConfigWatcher {
   }
 
   /**
-   * Makes the text the current configuration, unless it changes the number of buckets, and reports changed nodes.
+   * Makes `next` the current configuration, unless it changes the number of buckets, and reports changed nodes.
    * @throws ConfigError when the file is invalid
    */
-  #apply(text: string): void {
+  #apply(next: ClusterDefinition): void {
     const { settings, log, onNodes } = this.#options;
     const last = this.#cluster;
-    const next = parseClusterConfig(last.path, text);
     validateConfiguration(settings, next);
     assertSameCluster(last, next);
     if (next.bucketCount !== last.bucketCount) {

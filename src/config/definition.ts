@@ -7,8 +7,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { AccessPolicy } from '../auth/access-policy.js';
 import { type DeclaredAccess, parseAccess } from '../auth/declared-access.js';
 import { asObject, isObject } from '../base/json.js';
+import { runAtOnce, type SlicedWork } from '../base/slices.js';
 import type { Isolation } from '../extensions/declaration.js';
-import { parseDeclaration } from '../records/declaration/declaration.js';
+import { parseDeclarationInSlices } from '../records/declaration/declaration.js';
 import { parseRemovedSpaces } from '../records/declaration/former-names.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
 import { computeVariant, type DeclarationId } from '../records/declaration/variant.js';
@@ -85,11 +86,11 @@ export type DefinitionResult<Cluster = ClusterContent> =
   | { readonly kind: 'invalid'; readonly problems: readonly string[] };
 
 /** Finds the cluster in a parsed config.yaml, or all problems with it. */
-export function defineCluster(document: unknown): DefinitionResult {
+export function* defineCluster(document: unknown): SlicedWork<DefinitionResult> {
   if (!isObject(document)) return failWith('it must be a mapping with "groups" at its top level');
   const sourceProblems = checkSources(document, interpretWithoutMemory);
   if (sourceProblems.length > 0) return failWith(...sourceProblems);
-  const definition = interpretDocument(document);
+  const definition = yield* interpretDocument(document);
   if (definition.kind === 'invalid') return definition;
 
   // A section of `conditional` applies only to some releases of Tarantool, and `checkSources` refuses a section that
@@ -103,13 +104,15 @@ export function defineCluster(document: unknown): DefinitionResult {
 
 /** A section of `conditional` may change `memtx.memory`, which serves only the advice of `plan`. */
 function interpretWithoutMemory(document: ConfigMap): unknown {
-  const definition = interpretDocument(document);
+  const definition = runAtOnce(interpretDocument(document));
   return definition.kind === 'valid' ? { ...definition.cluster, memtxMemory: undefined } : definition;
 }
 
 type ReportProblem = (problem: string) => void;
 
-function interpretDocument(document: ConfigMap): DefinitionResult<Omit<ClusterContent, 'doubtfulOptions'>> {
+function* interpretDocument(
+  document: ConfigMap,
+): SlicedWork<DefinitionResult<Omit<ClusterContent, 'doubtfulOptions'>>> {
   const allReplicaSets = findReplicaSets(document);
   if (allReplicaSets.length === 0)
     return failWith('no instances: list them under groups.<group>.replicasets.<name>.instances');
@@ -129,7 +132,7 @@ function interpretDocument(document: ConfigMap): DefinitionResult<Omit<ClusterCo
   const nodes = replicaSets.flatMap((replicaSet) => replicaSet.nodes);
   problems.push(...findDuplicateAddresses(nodes));
 
-  const role = interpretRoleSettings(instances, report);
+  const role = yield* interpretRoleSettings(instances, report);
   const isSharded = bucketCount !== null;
   if (isSharded && !role.isSelectOnly) problems.push(...instances.flatMap(checkShardingLogin));
   // Instances inherit their options, so several of them can report the same problem.
@@ -153,26 +156,28 @@ function checkTypes(instance: Instance): readonly string[] {
 const getSetting = ({ options }: Instance, key: string): unknown => getRecordsRoleSettings(options)[key];
 
 /** Parses the declaration and the other settings of the role. The result is valid only if nothing was reported. */
-function interpretRoleSettings(
+function* interpretRoleSettings(
   instances: readonly Instance[],
   report: ReportProblem,
-): Pick<
-  ClusterContent,
-  | 'spaces'
-  | 'access'
-  | 'declaration'
-  | 'warnings'
-  | 'isSelectOnly'
-  | 'isolation'
-  | 'readOwnWrites'
-  | 'isChangeLogOff'
-  | 'rebuildMinRows'
-  | 'memtxMemory'
+): SlicedWork<
+  Pick<
+    ClusterContent,
+    | 'spaces'
+    | 'access'
+    | 'declaration'
+    | 'warnings'
+    | 'isSelectOnly'
+    | 'isolation'
+    | 'readOwnWrites'
+    | 'isChangeLogOff'
+    | 'rebuildMinRows'
+    | 'memtxMemory'
+  >
 > {
   // The declaration of the first instance is used for all instances. An instance with another declaration is reported below.
   const [declaration] = instances.map((instance) => getSetting(instance, 'spaces'));
   const [givenAccess] = instances.map((instance) => getSetting(instance, 'access'));
-  const parsed = parseDeclaration(declaration);
+  const parsed = yield* parseDeclarationInSlices(declaration);
   const { access, problems: accessProblems } = parseAccess(givenAccess);
 
   const usesElections = instances.every(
@@ -207,7 +212,9 @@ function interpretRoleSettings(
   const templateWarnings = isSelectOnly ? [] : warnOfTemplates(declaration, 'spaces');
   const wildcardWarnings = new AccessPolicy({ spaces: parsed.spaces, access }).warnOfWithheldPermissions();
 
+  yield;
   const hash = hashDeclaration(declaration, givenAccess, removedSpaces);
+  yield;
   const variant = computeVariant(declaration, hash);
   const spaces = parsed.spaces.map((space) => ({
     ...space,

@@ -13,6 +13,8 @@ import {
   parseDocument,
   visit,
 } from 'yaml';
+import { memoize } from '../base/memoize.js';
+import { findSections, type PlacedSection } from './yaml-sections.js';
 import { toNamedFieldPath } from '../records/model/field-paths.js';
 
 /** Returns the message with its location; unchanged if it does not begin with a path of the file. */
@@ -28,22 +30,48 @@ interface Entry {
   readonly value: unknown;
 }
 
+/** Text that is parsed to find paths in it. */
+const parseExcerpt = memoize(({ text, linesBefore }: PlacedSection) => {
+  const lineCounter = new LineCounter();
+  const document = parseDocument(text, { schema: 'failsafe', lineCounter });
+  return { document, findLine: (offset: number) => linesBefore + lineCounter.linePos(offset).line };
+});
+
+/** Returns each space of a large file as a document of its own, because parsing hundreds of spaces would hold the gateway for seconds. */
+function cutOutSpaces(text: string): ReadonlyMap<string, PlacedSection> {
+  const hasOneScope = text.indexOf('roles.records:') === text.lastIndexOf('roles.records:');
+  const sections = hasOneScope ? findSections(text, ['roles_cfg', 'roles.records', 'spaces']) : [];
+
+  const excerpts = new Map<string, PlacedSection>();
+  for (const [name, section] of sections) {
+    // The anchor of an alias can be anywhere.
+    if (section.text.includes('*')) continue;
+    excerpts.set(name, {
+      text: `roles.records:\n spaces:\n${section.text}`,
+      linesBefore: section.linesBefore - 2,
+    });
+  }
+  return excerpts;
+}
+
 /** Parses the text only when the first message with a path arrives. */
 export function createMessageLocator(configText: string): LocateMessage {
-  const lineCounter = new LineCounter();
-  let document: Document | undefined;
+  const file = { text: configText.replaceAll(/\r\n?/g, '\n'), linesBefore: 0 };
+  let excerpts: ReadonlyMap<string, PlacedSection> | undefined;
 
   return (message) => {
     const hasRolePrefix = message.startsWith(rolePrefix);
     const text = hasRolePrefix ? message.slice(rolePrefix.length) : message;
     if (!hasRolePrefix && !/^(?:spaces\.|access\.|removed_spaces\[)/.test(text)) return message;
 
-    document ??= parseDocument(configText.replaceAll(/\r\n?/g, '\n'), { schema: 'failsafe', lineCounter });
+    excerpts ??= cutOutSpaces(file.text);
+    const [, spaceName = ''] = /^spaces\.(\w+)/.exec(text) ?? [];
+    const { document, findLine } = parseExcerpt(excerpts.get(spaceName) ?? file);
     const entries = findEntries(document, text);
     const innermost = entries.at(-1);
     if (innermost === undefined) return message;
 
-    const { line } = lineCounter.linePos(innermost.offset);
+    const line = findLine(innermost.offset);
     const field = findFieldName(text, document);
     const place = field === null ? `line ${line}` : `line ${line}, field ${field}`;
     return `${place}: ${nameOtherFields(text, document)}`;

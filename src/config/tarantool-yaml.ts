@@ -18,7 +18,7 @@ import { getCoreTagName, resolveYamlScalar } from './yaml-scalars.js';
  * the string "", and `<<` is a key like any other.
  */
 
-interface ParsedYaml {
+export interface ParsedYaml {
   /** Undefined if there are problems; null if the text has no document. */
   readonly value: unknown;
   /** Each problem begins with its line and column. No value is quoted, because it can be a password. */

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listCustomPermissions } from '../auth/permission-names.js';
 import { getErrorMessage, OperatorError } from '../base/errors.js';
+import { mapInSlices, runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { memoize } from '../base/memoize.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
 import { isTakenFromParent } from '../records/model/constraints.js';
@@ -51,7 +52,7 @@ export async function writeSpaceTypes(project: ProjectConfig): Promise<void> {
   if (!existsSync(folder)) return;
 
   const typesPath = join(folder, 'spaces.d.ts');
-  const types = printProjectTypes(project);
+  const types = await printProjectTypes(project);
   try {
     const savedTypes = await readFile(typesPath, 'utf8').catch(() => null);
     if (savedTypes !== types) await writeFile(typesPath, types);
@@ -70,7 +71,7 @@ export async function findStaleTypesWarnings(project: ProjectConfig): Promise<re
   const savedTypes = await readFile(path, 'utf8').catch(() => null);
   if (savedTypes === null) return [];
 
-  const currentTypes = printProjectTypes(project);
+  const currentTypes = await printProjectTypes(project);
   if (stripFormatting(savedTypes) === stripFormatting(currentTypes)) return [];
   return [
     `${path} does not match config.yaml, so tsc checks the operations against other fields: run employee-gateway types`,
@@ -78,7 +79,7 @@ export async function findStaleTypesWarnings(project: ProjectConfig): Promise<re
 }
 
 const printProjectTypes = memoize((project: ProjectConfig) =>
-  printSpaceTypes(project.spaces, listCustomPermissions(project), project),
+  runInSlices(printTypesInSlices(project.spaces, listCustomPermissions(project), project)),
 );
 
 /** Removes the header comment, and what Git or a formatter can change: whitespace, quotes, parentheses and separators. */
@@ -88,10 +89,18 @@ const stripFormatting = (types: string): string => types.replace(/^\W*Generated 
 export function printSpaceTypes(
   spaces: readonly Space[],
   customPermissions: readonly string[] = [],
-  { readOwnWrites = false }: Pick<ProjectConfig, 'readOwnWrites'> = {},
+  defaults: Pick<ProjectConfig, 'readOwnWrites'> = {},
 ): string {
-  const rowInterfaces = spaces.flatMap((space) => ['', ...printRowInterface(space)]);
-  const spaceEntries = spaces.flatMap((space) => printSpaceEntry(space, spaces));
+  return runAtOnce(printTypesInSlices(spaces, customPermissions, defaults));
+}
+
+function* printTypesInSlices(
+  spaces: readonly Space[],
+  customPermissions: readonly string[],
+  { readOwnWrites = false }: Pick<ProjectConfig, 'readOwnWrites'>,
+): SlicedWork<string> {
+  const rowInterfaces = (yield* mapInSlices(spaces, (space) => ['', ...printRowInterface(space)])).flat();
+  const spaceEntries = (yield* mapInSlices(spaces, (space) => printSpaceEntry(space, spaces))).flat();
   return [
     '// Generated from config.yaml by `employee-gateway start` or `types`. Do not edit.',
     ...rowInterfaces,

@@ -16,6 +16,7 @@ import {
   type PubSub,
 } from 'type-graphql';
 import { subgraphPermission } from '../auth/field-permissions.js';
+import { runAtOnce, type SlicedWork } from '../base/slices.js';
 import { printArchiveTypes } from '../leadership/archive.type.js';
 import { printHealthTypes } from '../leadership/health.type.js';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
@@ -25,8 +26,9 @@ import type { CustomOperation } from '../extensions/declaration.js';
 import { addOperations } from '../extensions/schema.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { listOperationShapes } from '../extensions/type-defs.js';
+import { buildDeferredTypes } from '../records/api/deferred-types.js';
 import { addSubgraphDirectives, defineSubgraphQueries } from '../records/api/entities.js';
-import { addFormerNames } from '../records/api/former-names.js';
+import { buildWithFormerNames } from '../records/api/former-names.js';
 import { SchemaDraft } from '../records/api/schema-draft.js';
 import { avoidTakenNames, getTopologiesQueryName, NameRegistry } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
@@ -57,7 +59,7 @@ const typeGraphqlOptions: Omit<BuildSchemaOptions, 'resolvers'> = {
   pubSub: noPubSub,
 };
 
-export interface SchemaOptions {
+interface SchemaOptions {
   /** True for a subgraph of Apollo Federation. */
   readonly federation?: boolean;
   /** True if every client may read the schema. */
@@ -66,41 +68,61 @@ export interface SchemaOptions {
   readonly tasks?: readonly TaskKind[] | undefined;
 }
 
+export interface SchemaSource extends SchemaOptions {
+  readonly spaces: readonly Space[];
+  /** Resolver classes to serve in addition to the built-in resolvers. Default: the list in resolvers.ts. */
+  readonly resolvers?: readonly ClassType[] | undefined;
+  /** The custom operations of the project. */
+  readonly operations?: readonly CustomOperation[] | undefined;
+}
+
 /**
  * Builds the GraphQL schema from the declared Tarantool spaces, the project's type-graphql resolver classes, and its
  * custom operations. The schema holds no connections: resolvers get what they need from the context of each operation.
  */
 export function buildGatewaySchema(
   spaces: readonly Space[],
-  resolverClasses: readonly ClassType[] = defaultResolvers,
+  resolvers: readonly ClassType[] = defaultResolvers,
   operations: readonly CustomOperation[] = [],
-  { federation = false, introspection = false, tasks = [] }: SchemaOptions = {},
+  options: SchemaOptions = {},
 ): GraphQLSchema {
+  return runAtOnce(assembleGatewaySchema({ ...options, spaces, resolvers, operations }));
+}
+
+/** Does the work of `buildGatewaySchema` in slices. */
+export function* assembleGatewaySchema(source: SchemaSource): SlicedWork<GraphQLSchema> {
+  const { spaces, resolvers = defaultResolvers, operations = [] } = source;
+  const { federation = false, introspection = false, tasks = [] } = source;
+  // The metadata of type-graphql is global, so nothing may yield until `classSchema` is built.
   renameConflictingTypes(listProjectTypeNames(spaces, operations));
   renameTopologiesQuery(getTopologiesQueryName(spaces));
 
   const classSchema = buildSchemaSync({
     ...typeGraphqlOptions,
-    resolvers: [LeadershipResolver, ...resolverClasses],
+    resolvers: [LeadershipResolver, ...resolvers],
     orphanedTypes: rowTypesOf(spaces),
   });
 
   // A feature adds generated types and fields. The first features have fixed names; the later features choose names
   // that the project's operations have left free.
   const draft = new SchemaDraft(classSchema);
-  draft.addFeatures(spaces, firstFeatures);
+  yield* draft.addFeatures(spaces, firstFeatures);
   addOperations(draft, operations);
-  draft.addFeatures(spaces, laterFeatures);
+  yield* draft.addFeatures(spaces, laterFeatures);
   addMonitoringTypes(draft);
   addTrackedTasks(draft, tasks);
-  const schema = addFormerNames(draft.build());
+  const schema = yield* buildWithFormerNames(draft);
   if (!federation) return schema;
 
   // A subgraph serves the text of its schema, which needs a permission unless the schema is public.
   const requires = introspection ? [] : [subgraphPermission];
   const printSdl = () => printSubgraph(schema, spaces);
   const federationFeature = () => defineSubgraphQueries(spaces, { requires, printSdl });
-  return new SchemaDraft(schema).addFeatures(spaces, [federationFeature]).build();
+  // A draft copies all types of its base.
+  yield* buildDeferredTypes(schema);
+  const subgraphDraft = new SchemaDraft(schema);
+  yield* subgraphDraft.addFeatures(spaces, [federationFeature]);
+  return yield* subgraphDraft.build();
 }
 
 function listProjectTypeNames(spaces: readonly Space[], operations: readonly CustomOperation[]): string[] {

@@ -6,18 +6,10 @@ import type {
   GraphQLFormattedError,
 } from 'graphql';
 import type { Logger } from 'pino';
-import type { ClassType } from 'type-graphql';
-import { buildClusterFieldPermissions } from '../auth/field-permissions.js';
 import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js';
-import type { CustomOperation } from '../extensions/declaration.js';
-import { recordOwnResolvers } from '../records/api/own-resolvers.js';
-import { addFieldAuthorization } from './authorization/field-authorization.js';
-import {
-  collectAuthorizedFields,
-  buildPermissionTable,
-  type FieldPermissions,
-} from './authorization/permission-table.js';
-import { buildGatewaySchema, type SchemaOptions } from './build-schema.js';
+import { runAtOnce } from '../base/slices.js';
+import type { FieldPermissions } from './authorization/permission-table.js';
+import type { SchemaSource } from './build-schema.js';
 import {
   createContextFactory,
   createIdentityExtender,
@@ -30,7 +22,6 @@ import { createErrorHandler, type ErrorHandler, type FailedOperation } from './e
 import { formatError } from './errors/format-error.js';
 import { decideRefusalHead } from './errors/http-error.js';
 import { executePrepared } from './execute-prepared.js';
-import { addCostMeter } from './limits/cost-meter.js';
 import type { OperationTracker } from './operation-tracker.js';
 import {
   createOperationPreparer,
@@ -39,18 +30,13 @@ import {
   type PreparedOperation,
   type PrepareOptions,
 } from './prepare-operation.js';
-import { resolvers as defaultResolvers } from './resolvers.js';
 import { blameRelease, resumeAcrossReleases, type ResumeOperation, type Resumption } from './resuming.js';
+import { buildServedSchema, type ServedSchema } from './served-schema.js';
 import { createSubscriptionOpener, type OpenSubscription } from './subscriptions.js';
 
-export interface PipelineOptions
-  extends ContextOptions, PrepareOptions, Pick<SchemaOptions, 'federation' | 'tasks'> {
+export interface PipelineOptions extends ContextOptions, PrepareOptions, Omit<SchemaSource, 'introspection'> {
   readonly logger: Logger;
   readonly authenticator: Authenticator;
-  /** Resolver classes to serve in addition to the built-in resolvers. Default: the list in resolvers.ts. */
-  readonly resolvers?: readonly ClassType[] | undefined;
-  /** The custom operations of the project. */
-  readonly operations?: readonly CustomOperation[] | undefined;
   /**
    * Resolves to the pipeline that serves new operations. If the schema is being replaced, it first waits until that has
    * succeeded or failed. Default: this pipeline.
@@ -89,19 +75,11 @@ export class Pipeline {
   readonly #openSubscription: OpenSubscription;
   readonly #replaced = new AbortController();
 
-  constructor(options: PipelineOptions) {
-    const { spaces, resolvers = defaultResolvers, operations = [], served = async () => this } = options;
-    const schema = buildGatewaySchema(spaces, resolvers, operations, options);
-    const permissions = buildPermissionTable(schema, {
-      ...buildClusterFieldPermissions(spaces),
-      ...collectAuthorizedFields(resolvers),
-    });
-
-    addCostMeter(schema);
-    addFieldAuthorization(schema, permissions);
-    // Must come last: it records the final resolvers, so that the gateway can tell later if a plugin has wrapped them.
-    recordOwnResolvers(schema);
-
+  constructor(
+    options: PipelineOptions,
+    { schema, permissions }: ServedSchema = runAtOnce(buildServedSchema(options)),
+  ) {
+    const { served = async () => this } = options;
     this.#options = options;
     this.schema = schema;
     this.permissions = permissions;

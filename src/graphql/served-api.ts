@@ -1,10 +1,12 @@
 import { randomUUID } from 'node:crypto';
+import { runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { RouteTable } from '../extensions/routes/route-table.js';
 import type { Route } from '../extensions/routes/route.js';
 import { Apollo, type ApolloOptions } from './apollo.js';
 import { printGatewaySchema } from './build-schema.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
 import { checkPlugins, disablesSuggestions, plugins as repositoryPlugins, type Plugin } from './plugins.js';
+import { buildServedSchema } from './served-schema.js';
 
 interface ApiOptions
   extends Omit<PipelineOptions, 'hasPlugins' | 'disablesSuggestions'>, Omit<ApolloOptions, 'plugins'> {
@@ -47,7 +49,7 @@ export class ServedApi {
   constructor(options: ApiOptions) {
     const waitForCurrentPipeline = () => this.#replacing.then(() => this.#current.pipeline);
     this.#options = { ...options, served: waitForCurrentPipeline };
-    this.#current = createApi(this.#options);
+    this.#current = runAtOnce(createApi(this.#options));
   }
 
   get current(): Api {
@@ -61,7 +63,7 @@ export class ServedApi {
 
   /** Builds a new API, waits for `beforeServing`, and serves the new API. If a step fails, the current API stays. */
   async replace(source: ApiSource, beforeServing: () => Promise<void>): Promise<void> {
-    const newApi = createApi({ ...this.#options, access: null, ...source });
+    const newApi = await runInSlices(createApi({ ...this.#options, access: null, ...source }));
     await newApi.apollo?.start();
 
     // The API that ends up unused is stopped: the old API after a switch, or the new API after a failure.
@@ -88,14 +90,13 @@ export class ServedApi {
   }
 }
 
-function createApi(options: ApiOptions): Api {
+function* createApi(options: ApiOptions): SlicedWork<Api> {
   const plugins = [...repositoryPlugins, ...(options.plugins ?? [])];
   checkPlugins(plugins, options);
-  const pipeline = new Pipeline({
-    ...options,
-    hasPlugins: plugins.length > 0,
-    disablesSuggestions: disablesSuggestions(plugins),
-  });
+  const servedSchema = yield* buildServedSchema(options);
+  yield;
+  const pluginOptions = { hasPlugins: plugins.length > 0, disablesSuggestions: disablesSuggestions(plugins) };
+  const pipeline = new Pipeline({ ...options, ...pluginOptions }, servedSchema);
 
   let schemaText: string | undefined;
   const printSchema = (): string => {

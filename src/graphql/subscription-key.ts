@@ -1,5 +1,11 @@
-import { getOperationAST, visit, type GraphQLSchema, type OperationDefinitionNode } from 'graphql';
-import { iterateMemberExtensions } from '../records/api/feature.js';
+import {
+  getOperationAST,
+  isObjectType,
+  visit,
+  type GraphQLSchema,
+  type OperationDefinitionNode,
+} from 'graphql';
+import { listBuiltTypes } from '../records/api/deferred-types.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import { collectFields, indexFragments } from './execution/collect-fields.js';
 import { buildCallerCacheKey } from './plugins.js';
@@ -46,12 +52,10 @@ function findPersonalFieldNames(schema: GraphQLSchema): ReadonlySet<string> {
   const cached = personalNamesCache.get(schema);
   if (cached !== undefined) return cached;
 
-  const names = new Set<string>();
-  for (const [coordinate, extensions] of iterateMemberExtensions(schema)) {
-    if (!extensions.isPersonal) continue;
-    const [_typeName, fieldName = ''] = coordinate.split('.');
-    names.add(fieldName);
-  }
+  // Only custom operations are personal, and their types are never deferred.
+  const types = listBuiltTypes(schema).filter(isObjectType);
+  const fields = types.flatMap((type) => Object.values(type.getFields()));
+  const names = new Set(fields.filter(({ extensions }) => extensions.isPersonal).map(({ name }) => name));
   personalNamesCache.set(schema, names);
   return names;
 }

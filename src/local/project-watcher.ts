@@ -1,7 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../config/cluster-config.js';
+import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
+import { type ClusterDefinition, parseConfigInSlices, readConfigText } from '../config/cluster-config.js';
 import { type Configuration, validateConfiguration } from '../config/configuration.js';
 import { warnOfPermissionSettings } from '../config/permission-settings.js';
 import { getErrorMessage } from '../base/errors.js';
@@ -114,7 +115,7 @@ export class ProjectWatcher {
     const clusterState = this.#describeClusterState();
     try {
       const text = await readConfigText(path);
-      const cluster = parseClusterConfig(path, text);
+      const { cluster } = await parseConfigInSlices(path, text);
       validateConfiguration(configuration.settings, cluster);
 
       // The TypeScript types are written before a mistake in the project's code can fail the reload, so that an editor can show
@@ -173,14 +174,15 @@ export class ProjectWatcher {
       ...gateway.operationWarnings,
     ];
     const newWarnings = warnings.filter((warning) => !this.#printedWarnings.includes(omitLine(warning)));
-    for (const warning of newWarnings) this.#print('yellow', warning);
+    for (const warning of mergeRepeatedWarnings(newWarnings, cluster.spaces)) this.#print('yellow', warning);
     this.#printedWarnings = warnings.map(omitLine);
   }
 
-  /** Returns a string that changes whenever a leader changes, or a node becomes reachable or unreachable. */
+  /** Returns a string that changes whenever a leader is elected, or a node becomes reachable or unreachable. */
   #describeClusterState(): string {
-    const shardStates = listReplicaSetViews(this.#options.shards).map(({ leader, nodes }) => ({
+    const shardStates = listReplicaSetViews(this.#options.shards).map(({ leader, term, nodes }) => ({
       leader,
+      term,
       reachability: nodes.map(({ reach }) => reach),
     }));
     return JSON.stringify(shardStates);

@@ -48,6 +48,9 @@ export function requiresClaim(rule: Rule, field: SpaceField, space: Space): bool
 }
 
 function describeRisk(space: Space, field: SpaceField): string | null {
+  const needsGuard = field.readRule !== null || startsAtNow(field) || field.preset !== null;
+  if (!needsGuard) return null;
+
   const ways = listWaysToSet(space, field);
   if (ways.length === 0 || field.writeRule !== null || field.isSetOnUpdate) return null;
 

@@ -1,5 +1,13 @@
-import { BreakingChangeType, findBreakingChanges, type BreakingChange } from 'graphql';
-import { buildGatewaySchema } from '../../graphql/build-schema.js';
+import {
+  BreakingChangeType,
+  findBreakingChanges,
+  type BreakingChange,
+  type GraphQLNamedType,
+  type GraphQLSchema,
+} from 'graphql';
+import type { SlicedWork } from '../../base/slices.js';
+import { assembleGatewaySchema } from '../../graphql/build-schema.js';
+import { isDeferred, selectTypes } from '../../records/api/deferred-types.js';
 import type { Space } from '../../records/model/space.js';
 
 /** The kinds of changes that are not reported. A type or directive disappears with the fields that used it, and those are reported. */
@@ -16,13 +24,37 @@ function isSameFieldChange(a: BreakingChange, b: BreakingChange): boolean {
   return a.type === b.type && parseChangedField(a).fieldName === parseChangedField(b).fieldName;
 }
 
+const listDefinitions = (type: GraphQLNamedType): readonly unknown[] => [
+  type.astNode,
+  ...type.extensionASTNodes,
+];
+
+/** Lists the types that can differ in the other schema. Generated types with the same text share their parsed definitions. */
+function listDoubtfulTypes(schema: GraphQLSchema, other: GraphQLSchema): readonly GraphQLNamedType[] {
+  return Object.values(schema.getTypeMap()).filter((type) => {
+    const namesake = other.getType(type.name);
+    if (namesake === undefined || !isDeferred(schema, type) || !isDeferred(other, namesake)) return true;
+
+    const [own, others] = [listDefinitions(type), listDefinitions(namesake)];
+    return own.length !== others.length || own.some((definition, index) => definition !== others[index]);
+  });
+}
+
 /**
  * Compares the GraphQL schemas that two lists of spaces generate, and describes the changes that can break a client. A changed field
  * is reported once, for the type of its rows, and not again for inputs and filters. Custom operations are left out, because the
  * command does not know which operations the running gateways have.
  */
-export function findSchemaBreaks(before: readonly Space[], after: readonly Space[]): readonly string[] {
-  const changes = findBreakingChanges(buildGatewaySchema(before), buildGatewaySchema(after));
+export function* findSchemaBreaks(
+  before: readonly Space[],
+  after: readonly Space[],
+): SlicedWork<readonly string[]> {
+  const oldSchema = yield* assembleGatewaySchema({ spaces: before });
+  const newSchema = yield* assembleGatewaySchema({ spaces: after });
+  const oldPart = selectTypes(oldSchema, listDoubtfulTypes(oldSchema, newSchema));
+  const newPart = selectTypes(newSchema, listDoubtfulTypes(newSchema, oldSchema));
+  yield;
+  const changes = findBreakingChanges(oldPart, newPart);
   const rowTypeNames = new Set(before.map(({ names }) => names.type));
   const rowTypeChanges = changes.filter((change) => rowTypeNames.has(parseChangedField(change).typeName));
 

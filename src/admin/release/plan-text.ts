@@ -1,5 +1,7 @@
 import { formatQuantity } from '../../base/quantities.js';
+import { mergeRepeatedWarnings } from '../../base/repeated-warnings.js';
 import { alignColumns, type Paint } from '../../base/terminal.js';
+import type { Space } from '../../records/model/space.js';
 import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
 import { releaseStages, type ReleasePlan } from './plan.js';
 
@@ -117,18 +119,19 @@ function renderSteps(steps: readonly PlannedStep[], paint: Paint): readonly stri
 /** Returns the text of a plan. `breaks` are the changes of the GraphQL schema that can break a client. */
 export function renderPlan(
   plan: ReleasePlan,
-  { breaks, paint }: { breaks: readonly string[]; paint: Paint },
+  { breaks, spaces = [], paint }: { breaks: readonly string[]; spaces?: readonly Space[]; paint: Paint },
 ): string {
+  const merge = (lines: readonly string[]) => mergeRepeatedWarnings(lines, spaces);
   return [
-    ...renderSection(paint('red', 'In the way'), plan.obstacles),
+    ...renderSection(paint('red', 'In the way'), merge(plan.obstacles)),
     ...renderSteps(plan.steps, paint),
-    ...renderSection(paint('bold', 'Rebuilds'), describeRebuilds(plan.steps)),
+    ...renderSection(paint('bold', 'Rebuilds'), merge(describeRebuilds(plan.steps))),
     ...renderSection(paint('bold', 'Derived fields'), plan.derivedChanges),
-    ...renderSection(paint('yellow', 'More users can read or write'), plan.widenings),
+    ...renderSection(paint('yellow', 'More users can read or write'), merge(plan.widenings)),
     ...renderSection(paint('yellow', 'Permissions'), plan.grantChanges),
-    ...renderSection(paint('yellow', 'Order'), describeOrder(plan)),
+    ...renderSection(paint('yellow', 'Order'), merge(describeOrder(plan))),
     ...renderSection(paint('yellow', 'Breaks in the GraphQL schema'), breaks),
-    ...renderSection(paint('yellow', 'Warnings'), plan.warnings),
+    ...renderSection(paint('yellow', 'Warnings'), merge(plan.warnings)),
   ].join('\n');
 }
 

@@ -1,9 +1,10 @@
 import { parseAccess } from '../../auth/declared-access.js';
+import { runInSlices } from '../../base/slices.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { LocateMessage } from '../../config/message-locations.js';
 import { OperatorError } from '../../base/errors.js';
-import { parseDeclaration } from '../../records/declaration/declaration.js';
+import { parseDeclarationInSlices } from '../../records/declaration/declaration.js';
 import { hashDeclaration } from '../../records/declaration/hash.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
@@ -91,7 +92,9 @@ export async function planRelease(
   const running = restoreEmptyMaps(plans[0]?.current);
   const currentHash = hashDeclaration(running, plans[0]?.current_access);
   const { spaces: currentSpaces } =
-    currentHash === applied?.declaration.hash ? applied : parseDeclaration(running);
+    currentHash === applied?.declaration.hash
+      ? applied
+      : await runInSlices(parseDeclarationInSlices(running));
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
   const matches = matchSpaces(currentSpaces, spaces, layouts);

@@ -12,6 +12,8 @@ import {
   type SourceLocation,
 } from 'graphql';
 import type { Identity } from '../../auth/identity.js';
+import type { SlicedWork } from '../../base/slices.js';
+import { forEachType } from '../../records/api/deferred-types.js';
 import { describeMissingPermission } from '../../records/model/permissions.js';
 import type { PropertyResolver } from '../execution/plan.js';
 import type { FieldPermissions } from './permission-table.js';
@@ -31,21 +33,25 @@ const maxErrors = 1000;
  * Makes fields below the root null, with an error, for identities without the required permission.
  * operation-authorization.ts checks root fields.
  */
-export function addFieldAuthorization(schema: GraphQLSchema, fieldPermissions: FieldPermissions): void {
+export function* addFieldAuthorization(
+  schema: GraphQLSchema,
+  fieldPermissions: FieldPermissions,
+): SlicedWork {
   const rootTypes: ReadonlySet<unknown> = new Set([
     schema.getQueryType(),
     schema.getMutationType(),
     schema.getSubscriptionType(),
   ]);
 
-  for (const [coordinate, permissions] of fieldPermissions) {
-    const [typeName = '', fieldName = ''] = coordinate.split('.');
-    const type = schema.getType(typeName);
-    if (!isObjectType(type) || rootTypes.has(type)) continue;
+  yield* forEachType(schema, (type) => {
+    if (!isObjectType(type) || rootTypes.has(type)) return;
 
-    const field = type.getFields()[fieldName];
-    if (field !== undefined) guardResolver(field, coordinate, permissions);
-  }
+    for (const field of Object.values(type.getFields())) {
+      const coordinate = `${type.name}.${field.name}`;
+      const permissions = fieldPermissions.get(coordinate);
+      if (permissions !== undefined) guardResolver(field, coordinate, permissions);
+    }
+  });
 }
 
 /** Replaces the resolver of a field with a resolver that checks the permissions first. `coordinate` is `Type.field`. */

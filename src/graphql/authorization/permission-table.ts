@@ -1,7 +1,7 @@
 import type { GraphQLSchema } from 'graphql';
 import { getMetadataStorage, type ClassType } from 'type-graphql';
 import type { RequiredPermissions } from '../../auth/field-permissions.js';
-import { iterateMemberExtensions, findMember } from '../../records/api/feature.js';
+import { findMember } from '../../records/api/feature.js';
 
 /**
  * The required permissions by schema coordinate: `Type.field`, `Input.field`, `Enum.VALUE`, or `Input.field: null` for
@@ -10,7 +10,9 @@ import { iterateMemberExtensions, findMember } from '../../records/api/feature.j
  * A missing permission for a root field, an input field or an enum value rejects the whole operation. Any other field
  * becomes null, with an error.
  */
-export type FieldPermissions = ReadonlyMap<string, readonly string[]>;
+export type FieldPermissions = Pick<ReadonlyMap<string, readonly string[]>, 'get'>;
+
+const nullSuffix = ': null';
 
 /**
  * Builds the table from the permissions in the `extensions` of the schema's members, and from `additional`.
@@ -21,17 +23,13 @@ export function buildPermissionTable(
   additional: RequiredPermissions,
 ): FieldPermissions {
   const rootCoordinates = listRootCoordinates(schema);
-  const table = new Map<string, readonly string[]>();
+  const table = new Map<string, readonly string[] | undefined>(Object.entries(additional));
 
-  for (const [coordinate, { requires, nullRequires = [] }] of iterateMemberExtensions(schema)) {
-    if (requires !== undefined) {
-      // An empty list marks a root field as public on purpose.
-      const needsEntry = requires.length > 0 || rootCoordinates.includes(coordinate);
-      if (needsEntry) table.set(coordinate, [...new Set(requires)]);
-    }
-    if (nullRequires.length > 0) table.set(`${coordinate}: null`, nullRequires);
+  // An empty list marks a root field as public on purpose.
+  for (const coordinate of rootCoordinates) {
+    const requires = findMember(schema, coordinate)?.extensions.requires;
+    if (requires !== undefined && !table.has(coordinate)) table.set(coordinate, [...new Set(requires)]);
   }
-  for (const [coordinate, permissions] of Object.entries(additional)) table.set(coordinate, permissions);
 
   const problems: string[] = [];
   for (const coordinate of rootCoordinates) {
@@ -42,7 +40,19 @@ export function buildPermissionTable(
   }
   if (problems.length > 0) throw new Error(`Invalid field permissions: ${problems.join(', ')}`);
 
-  return table;
+  // Other members are read at their first use, because their types can be deferred.
+  function get(coordinate: string): readonly string[] | undefined {
+    if (table.has(coordinate)) return table.get(coordinate);
+
+    const isNull = coordinate.endsWith(nullSuffix);
+    const member = findMember(schema, isNull ? coordinate.slice(0, -nullSuffix.length) : coordinate);
+    if (member === undefined) return undefined;
+
+    const required = (isNull ? member.extensions.nullRequires : member.extensions.requires) ?? [];
+    table.set(coordinate, required.length === 0 ? undefined : [...new Set(required)]);
+    return table.get(coordinate);
+  }
+  return { get };
 }
 
 /** Returns the permissions that `@Authorized` requires for the root fields of these type-graphql resolver classes. */

@@ -1,6 +1,8 @@
 import {
   defaultFieldResolver,
+  isIntrospectionType,
   isObjectType,
+  type GraphQLField,
   responsePathAsArray,
   type FieldNode,
   type GraphQLError,
@@ -8,10 +10,12 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { asObject } from '../../base/json.js';
+import type { SlicedWork } from '../../base/slices.js';
+import { forEachType } from '../../records/api/deferred-types.js';
 import type { CancelSignal } from '../../replicaset/replica-set.js';
 import { isThenable } from '../execution/values.js';
 import type { ItemizedCost } from './cost.js';
-import { collectFieldCosts } from './field-costs.js';
+import { findDeclaredCost } from './field-costs.js';
 import { createLimitError } from './limits.js';
 
 /*
@@ -144,23 +148,24 @@ function createListCostError({ info: { path, fieldNodes } }: CountedList, max: n
 }
 
 /** Wraps the resolver of each list that has a size argument, so that it reports its rows if the context has a meter. */
-export function addCostMeter(schema: GraphQLSchema): void {
-  for (const [coordinate, { items, nestedListSizes }] of collectFieldCosts(schema)) {
-    // The field is either a list, or a connection with the list `nodes`.
-    const listSize = items ?? nestedListSizes?.['nodes'];
-    // `by` names the arguments that set the size, such as `first` and `last`.
-    const hasSizeArgument = listSize?.by !== undefined;
-    if (!hasSizeArgument) continue;
+export function* addCostMeter(schema: GraphQLSchema): SlicedWork {
+  yield* forEachType(schema, (type) => {
+    if (!isObjectType(type) || isIntrospectionType(type)) return;
 
-    const [typeName = '', fieldName = ''] = coordinate.split('.');
-    const type = schema.getType(typeName);
-    const field = isObjectType(type) ? type.getFields()[fieldName] : undefined;
-    if (field === undefined) continue;
+    for (const field of Object.values(type.getFields())) {
+      const { items, nestedListSizes } = findDeclaredCost(type, field) ?? {};
+      // The field is either a list, or a connection with the list `nodes`.
+      const listSize = items ?? nestedListSizes?.['nodes'];
+      // `by` names the arguments that set the size, such as `first` and `last`.
+      if (listSize?.by !== undefined) meterResolver(field);
+    }
+  });
+}
 
-    const { resolve = defaultFieldResolver } = field;
-    field.resolve = (source, args, context: MeteredContext, info) => {
-      if (context.costMeter === undefined) return resolve(source, args, context, info);
-      return context.costMeter.resolveAndCount(() => resolve(source, args, context, info), info);
-    };
-  }
+function meterResolver(field: GraphQLField<unknown, MeteredContext>): void {
+  const { resolve = defaultFieldResolver } = field;
+  field.resolve = (source, args, context, info) => {
+    if (context.costMeter === undefined) return resolve(source, args, context, info);
+    return context.costMeter.resolveAndCount(() => resolve(source, args, context, info), info);
+  };
 }

@@ -4,21 +4,21 @@ import {
   isInterfaceType,
   isObjectType,
   isUnionType,
+  type FieldDefinitionNode,
+  type InputValueDefinitionNode,
+  type GraphQLField,
+  type GraphQLNamedType,
   type GraphQLSchema,
 } from 'graphql';
 import { memoize } from '../../base/memoize.js';
-import {
-  callCost,
-  iterateMemberExtensions,
-  createFixedListSize,
-  type FieldCost,
-} from '../../records/api/feature.js';
+import { isDeferred } from '../../records/api/deferred-types.js';
+import { callCost, findMember, createFixedListSize, type FieldCost } from '../../records/api/feature.js';
 
 /**
  * What the cost limit needs to know about fields, by coordinate, such as `Query.employees`: the size of a list
  * (`items`), and extra `work`. A field without an entry costs 1 for its value.
  */
-export type FieldCosts = ReadonlyMap<string, FieldCost>;
+export type FieldCosts = Pick<ReadonlyMap<string, FieldCost>, 'get'>;
 
 /** The costs of the built-in fields that describe or control the cluster. */
 const clusterFieldCosts: Readonly<Record<string, FieldCost>> = {
@@ -31,14 +31,17 @@ const clusterFieldCosts: Readonly<Record<string, FieldCost>> = {
   'Mutation.transferLeadership': { work: callCost },
 };
 
-/** Collects the costs of the cluster's fields, of introspection, and of all fields that have `extensions.cost`. */
-export const collectFieldCosts = memoize((schema: GraphQLSchema): FieldCosts => {
-  const builtInCosts = { ...clusterFieldCosts, ...estimateIntrospectionCosts(schema) };
-  const costs = new Map(Object.entries(builtInCosts));
-  for (const [coordinate, { cost }] of iterateMemberExtensions(schema)) {
-    if (cost != null) costs.set(coordinate, cost);
-  }
-  return costs;
+export const findDeclaredCost = (
+  type: GraphQLNamedType,
+  field: GraphQLField<unknown, unknown>,
+): FieldCost | undefined => field.extensions.cost ?? clusterFieldCosts[`${type.name}.${field.name}`];
+
+/** Looks up the costs of the cluster's fields, of introspection, and of all fields that have `extensions.cost`. */
+export const collectFieldCosts = (schema: GraphQLSchema): FieldCosts => ({
+  get(coordinate) {
+    if (coordinate.startsWith('__')) return estimateIntrospectionCosts(schema)[coordinate];
+    return findMember(schema, coordinate)?.extensions.cost ?? clusterFieldCosts[coordinate];
+  },
 });
 
 /** Returns the cost of a list of average size: for example, all fields of the schema (`items`) divided by all types (`owners`). */
@@ -46,15 +49,28 @@ const estimateAverageList = (items: readonly unknown[], owners: readonly unknown
   items: createFixedListSize(items.length / owners.length),
 });
 
+/** Returns the arguments of each field of a type. For a deferred type, it reads the definitions instead of building the fields. */
+function listArgumentsByField(schema: GraphQLSchema, type: GraphQLNamedType): (readonly unknown[])[] {
+  if (!('getFields' in type)) return [];
+  if (!isDeferred(schema, type))
+    return Object.values(type.getFields()).map((field) => ('args' in field ? field.args : []));
+
+  const definitions = [type.astNode, ...type.extensionASTNodes];
+  const fields = definitions.flatMap((definition): readonly FieldNode[] => definition?.fields ?? []);
+  return fields.map((field) => ('arguments' in field ? (field.arguments ?? []) : []));
+}
+
+type FieldNode = FieldDefinitionNode | InputValueDefinitionNode;
+
 /** Gives each list of introspection its average size in this schema, so that the total is exact if all types are read. */
-function estimateIntrospectionCosts(schema: GraphQLSchema): Readonly<Record<string, FieldCost>> {
+const estimateIntrospectionCosts = memoize((schema: GraphQLSchema): Readonly<Record<string, FieldCost>> => {
   const types = Object.values(schema.getTypeMap());
   const typesWithFields = types.filter((type) => isObjectType(type) || isInterfaceType(type));
   const abstractTypes = types.filter((type) => isInterfaceType(type) || isUnionType(type));
 
-  const fields = typesWithFields.flatMap((type) => Object.values(type.getFields()));
-  const fieldArguments = fields.flatMap(({ args }) => args);
-  const inputFields = types.filter(isInputObjectType).flatMap((type) => Object.values(type.getFields()));
+  const fields = typesWithFields.flatMap((type) => listArgumentsByField(schema, type));
+  const fieldArguments = fields.flat();
+  const inputFields = types.filter(isInputObjectType).flatMap((type) => listArgumentsByField(schema, type));
   const enumValues = types.filter(isEnumType).flatMap((type) => type.getValues());
   const interfaces = typesWithFields.flatMap((type) => type.getInterfaces());
   const possibleTypes = abstractTypes.flatMap((type) => schema.getPossibleTypes(type));
@@ -75,4 +91,4 @@ function estimateIntrospectionCosts(schema: GraphQLSchema): Readonly<Record<stri
     '__Directive.args': estimateAverageList(directiveArguments, directives),
     '__Directive.locations': estimateAverageList(directiveLocations, directives),
   };
-}
+});

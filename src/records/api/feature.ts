@@ -140,20 +140,19 @@ export interface FeatureContext {
 /** Returns what a feature adds for one space: types, resolvers, permissions and costs. */
 export type SpaceFeature = (space: Space, api: FeatureContext) => SchemaAddition | readonly SchemaAddition[];
 
-/** Returns what a feature adds for all spaces together. */
-export type SchemaFeature = (api: FeatureContext) => SchemaAddition | readonly SchemaAddition[];
+/** Returns what a feature adds for all spaces together. A generator lets the gateway serve requests between two additions. */
+export type SchemaFeature = (api: FeatureContext) => SchemaAddition | Iterable<SchemaAddition>;
 
 /** Combines features into one that applies them to every space. */
 export function forEachSpace(...features: readonly SpaceFeature[]): SchemaFeature {
-  return (api) =>
-    api.spaces.flatMap((space) => {
+  return function* (api) {
+    for (const space of api.spaces) {
       const additions = features.flatMap((feature) => feature(space, api));
-      if (space.renamedTo === null) return additions;
-
+      yield* additions;
       // A space with `renamedTo` is a generated copy that keeps the former API of a renamed space working.
-      const deprecations = additions.map((addition) => deprecateRootFields(addition, space));
-      return [...additions, ...deprecations];
-    });
+      if (space.renamedTo !== null) yield* additions.map((addition) => deprecateRootFields(addition, space));
+    }
+  };
 }
 
 const isRootField = (coordinate: string): boolean => /^(Query|Mutation|Subscription)\./.test(coordinate);
@@ -191,28 +190,24 @@ export function findMember(
   coordinate: string,
 ): { extensions: Extensions } | undefined {
   const [typeName = '', name = ''] = coordinate.split('.');
-  const type = schema.getType(typeName);
+  return findMemberOfType(schema.getType(typeName), name);
+}
+
+export function findMemberOfType(
+  type: GraphQLNamedType | undefined,
+  name: string,
+): { extensions: Extensions } | undefined {
   if (isEnumType(type)) return type.getValue(name) ?? undefined;
   return isObjectType(type) || isInputObjectType(type) ? type.getFields()[name] : undefined;
 }
 
-/** Yields the coordinate and the extensions of every member of a schema. */
-export function* iterateMemberExtensions(
-  schema: GraphQLSchema,
-): Iterable<readonly [coordinate: string, extensions: Extensions]> {
-  for (const type of Object.values(schema.getTypeMap())) {
-    for (const { name, extensions } of listTypeMembers(type)) yield [`${type.name}.${name}`, extensions];
-  }
-}
-
-function listTypeMembers(type: GraphQLNamedType): readonly { name: string; extensions: Extensions }[] {
-  if (isEnumType(type)) return type.getValues();
-  if (isObjectType(type) || isInputObjectType(type)) return Object.values(type.getFields());
-  return [];
-}
-
 /** Builds one member for each item. */
-export const buildSchemaMembers = <T>(
+export function buildSchemaMembers<T>(
   items: readonly T[],
   toEntry: (item: T) => readonly [coordinate: string, member: SchemaMember],
-): SchemaMembers => Object.fromEntries(items.map(toEntry));
+): Record<string, SchemaMember> {
+  // For an object with a prototype, V8 would create a hidden class for each coordinate.
+  const members: Record<string, SchemaMember> = Object.create(null);
+  for (const [coordinate, member] of items.map(toEntry)) members[coordinate] = member;
+  return members;
+}

@@ -10,13 +10,16 @@ import {
   type GraphQLEnumValue,
   type GraphQLInputFieldMap,
   type GraphQLInputType,
+  type GraphQLNamedType,
   type GraphQLSchema,
 } from 'graphql';
 import { asObject } from '../../base/json.js';
+import type { SlicedWork } from '../../base/slices.js';
 import { createBothNamesError } from '../model/former-names.js';
 import type { Input } from '../query/inputs.js';
+import { forEachType, listBuiltTypes } from './deferred-types.js';
 import type { SchemaAddition } from './feature.js';
-import { SchemaDraft } from './schema-draft.js';
+import type { SchemaDraft } from './schema-draft.js';
 
 /*
  * Keeps old clients working after a field is renamed in config.yaml. A member of the schema (a field, an input field or
@@ -33,38 +36,46 @@ interface AnyField {
 
 const describeReplacement = (presentName: string): string => `Use \`${presentName}\`.`;
 
-/** Adds the aliases to a complete schema, and turns each extension `deprecation` into `@deprecated`. Can modify `original`. */
-export function addFormerNames(original: GraphQLSchema): GraphQLSchema {
-  const schema = addEnumAliases(original);
-  const types = Object.values(schema.getTypeMap());
-  const enumValues = types.filter(isEnumType).flatMap((type) => type.getValues());
-  const inputFieldMaps = types.filter(isInputObjectType).map((type) => type.getFields());
-  const outputFieldMaps = types.filter(isObjectType).map((type) => type.getFields());
-
-  for (const value of enumValues) applyEnumExtensions(value);
+/** Builds the schema of a complete draft with the aliases, and turns each extension `deprecation` into `@deprecated`. */
+export function* buildWithFormerNames(draft: SchemaDraft): SlicedWork<GraphQLSchema> {
+  const schema = yield* buildWithEnumAliases(draft);
+  // A type with a renamed member is never deferred.
+  const inputTypes = listBuiltTypes(schema).filter(isInputObjectType);
+  const hasRenamedInputs = inputTypes.some((type) => hasRenamedField(type.getFields()));
 
   // Resolvers are wrapped first, so that the aliases of output fields get the wrapped resolvers too.
-  if (inputFieldMaps.some(hasRenamedField)) {
-    const outputFields = outputFieldMaps.flatMap((fields) => Object.values(fields));
-    for (const field of outputFields) wrapArgumentConsumers(field);
-  }
-  for (const fields of inputFieldMaps) addInputAliases(fields);
-  for (const fields of outputFieldMaps) addOutputAliases(fields);
+  if (hasRenamedInputs) yield* forEachType(schema, wrapFieldsOfType);
+  yield* forEachType(schema, addAliasesToType);
   return schema;
+}
+
+function wrapFieldsOfType(type: GraphQLNamedType): void {
+  if (!isObjectType(type)) return;
+  for (const field of Object.values(type.getFields())) wrapArgumentConsumers(field);
+}
+
+function addAliasesToType(type: GraphQLNamedType): void {
+  if (isInputObjectType(type)) addInputAliases(type.getFields());
+  if (isObjectType(type)) addOutputAliases(type.getFields());
+  if (!isEnumType(type)) return;
+  for (const value of type.getValues()) applyEnumExtensions(value);
 }
 
 const hasRenamedField = (fields: GraphQLInputFieldMap): boolean =>
   Object.values(fields).some(({ extensions }) => extensions['formerName'] !== undefined);
 
-function addEnumAliases(schema: GraphQLSchema): GraphQLSchema {
+function* buildWithEnumAliases(draft: SchemaDraft): SlicedWork<GraphQLSchema> {
+  const schema = yield* draft.build();
   const additions = Object.values(schema.getTypeMap()).filter(isEnumType).flatMap(defineEnumAliases);
-  return additions.length === 0 ? schema : new SchemaDraft(schema).add(additions).build();
+  if (additions.length === 0) return schema;
+  return yield* draft.add(additions).build();
 }
 
 function defineEnumAliases(type: GraphQLEnumType): readonly SchemaAddition[] {
   const additions: SchemaAddition[] = [];
   const takenNames = new Set(type.getValues().map(({ name }) => name));
   for (const value of type.getValues()) {
+    if (value.extensions['formerName'] === undefined) continue;
     const { formerName, ...extensions } = value.extensions;
     if (typeof formerName !== 'string' || takenNames.has(formerName)) continue;
     takenNames.add(formerName);

@@ -1,4 +1,6 @@
 import { isObjectType, type GraphQLField, type GraphQLResolveInfo, type GraphQLSchema } from 'graphql';
+import type { SlicedWork } from '../../base/slices.js';
+import { forEachType } from './deferred-types.js';
 
 /*
  * A plugin can wrap the resolvers of a schema, and Apollo Server does so for `willResolveField`. A wrapper can change the
@@ -12,10 +14,11 @@ type Field = GraphQLField<unknown, unknown>;
 const ownResolvers = new WeakMap<Field, Field['resolve']>();
 
 /** Records the resolvers of a complete schema. Call it before any plugin gets the schema. */
-export function recordOwnResolvers(schema: GraphQLSchema): void {
-  for (const type of Object.values(schema.getTypeMap()).filter(isObjectType)) {
+export function* recordOwnResolvers(schema: GraphQLSchema): SlicedWork {
+  yield* forEachType(schema, (type) => {
+    if (!isObjectType(type)) return;
     for (const field of Object.values(type.getFields())) ownResolvers.set(field, field.resolve);
-  }
+  });
 }
 
 /** True if a field still has the resolver that was recorded. */

@@ -1,4 +1,5 @@
 import { asObject } from '../../base/json.js';
+import { mapInSlices, runAtOnce, type SlicedWork } from '../../base/slices.js';
 import { camelCase, listSpaceGraphqlNames, deriveSpaceNames, snakeCase } from '../model/names.js';
 import { singularizeLegacy, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
@@ -33,7 +34,10 @@ export interface ParsedDeclaration {
 const maxTotalFields = 5000;
 
 /** Parses the value of `spaces` in `roles_cfg["roles.records"]`, and collects all problems instead of throwing. */
-export function parseDeclaration(declaration: unknown): ParsedDeclaration {
+export const parseDeclaration = (declaration: unknown): ParsedDeclaration =>
+  runAtOnce(parseDeclarationInSlices(declaration));
+
+export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<ParsedDeclaration> {
   if (!isNonEmptyMap(declaration))
     return { spaces: [], problems: ['spaces: must be a map with at least one space'], warnings: [] };
 
@@ -43,7 +47,10 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   };
 
   const spaceNames = Object.keys(declaration).toSorted();
-  const parsedSpaces = spaceNames.flatMap((name) => parseSpace(name, declaration, report) ?? []);
+  const parsedSpaces = (yield* mapInSlices(
+    spaceNames,
+    (name) => parseSpace(name, declaration, report) ?? [],
+  )).flat();
   const declaredSpaces = parsedSpaces.map(({ space }) => space);
   checkTotalFieldCount(declaredSpaces, report);
 
@@ -52,18 +59,19 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   const withFormerSpaces = addFormerSpaces(namedSpaces, declaration);
   const withEnumNames = nameEnums(withFormerSpaces);
   const withReferrers = addReferrers(withEnumNames, declaration, report);
+  yield;
   // A field with an invalid name or type is left out. Formulas and constraints would report that it does not exist.
   const areFieldsComplete = declaredSpaces.every((space) => hasAllFields(space, declaration));
   const reportIfComplete = areFieldsComplete ? report : () => {};
   const withDerived = addDerivedFields(withReferrers, declaration, reportIfComplete);
-  const withConstraints = withDerived.map((space) => {
+  const withConstraints = yield* mapInSlices(withDerived, (space) => {
     // A former space has the same constraints as its renamed space, whose problems are reported.
     const reportOnce = space.renamedTo === null ? reportIfComplete : () => {};
     const constraints = parseConstraints({ space, spaces: withDerived, declaration, report: reportOnce });
     return { ...space, constraints };
   });
   const { spaces: withRules, warnings: ruleWarnings } = addParsedRules(withConstraints, declaration);
-  const spaces = withRules.map((space) => addImplicitFields(space, withRules));
+  const spaces = yield* mapInSlices(withRules, (space) => addImplicitFields(space, withRules));
 
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);
   checkFormerNames(parsedSpaces, declaration, report);

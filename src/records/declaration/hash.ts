@@ -15,11 +15,25 @@ export function listEntries(value: unknown): readonly (readonly [key: string, va
   return Object.entries(asObject(value));
 }
 
+/** Returns the SHA-1 of a string. */
+type Digest = (text: string) => string;
+
+/** Most keys and values occur in many fields, so each string is hashed only once. */
+function createDigest(): Digest {
+  const digests = new Map<string, string>();
+  return (text) => {
+    const digest = digests.get(text) ?? hash('sha1', text);
+    digests.set(text, digest);
+    return digest;
+  };
+}
+
 /** Returns a canonical string for a YAML value. The prefixes `s` and `n` mark strings and numbers. */
-function encode(value: unknown): string {
-  if (typeof value === 'string' || value instanceof Uint8Array) return `s${hash('sha1', value)}`;
+function encode(value: unknown, digest: Digest): string {
+  if (typeof value === 'string') return `s${digest(value)}`;
+  if (value instanceof Uint8Array) return `s${hash('sha1', value)}`;
   if (typeof value === 'boolean') return String(value);
-  if (typeof value === 'object') return encodeCollection(value);
+  if (typeof value === 'object') return encodeCollection(value, digest);
 
   // A number is encoded by its bits. But all bit patterns of NaN must get one hash, and so must 0 and -0. Adding 0 turns -0 into 0.
   if (Number.isNaN(value)) return 'nan';
@@ -36,9 +50,9 @@ function isHashed(key: string, item: unknown, collection: unknown): boolean {
 }
 
 /** Encodes a map or list, independently of the order in which its keys were written. */
-function encodeCollection(collection: unknown): string {
+function encodeCollection(collection: unknown, digest: Digest): string {
   const entries = listEntries(collection).filter(([key, item]) => isHashed(key, item, collection));
-  const entryHashes = entries.map(([key, item]) => hash('sha1', encode(key) + encode(item)));
+  const entryHashes = entries.map(([key, item]) => digest(encode(key, digest) + encode(item, digest)));
   return `{${entryHashes.toSorted().join('')}}`;
 }
 
@@ -55,9 +69,10 @@ export function hashDeclaration(
   removedSpaces: readonly string[] = [],
 ): string {
   const spaces = listEntries(declaration).map(([name, space]) => [name, clearUnhashedKeys(space)]);
-  const encodedSpaces = encode(Object.fromEntries(spaces));
+  const digest = createDigest();
+  const encodedSpaces = encode(Object.fromEntries(spaces), digest);
   const hasAccess = typeof access === 'object' && access !== null;
-  const encodedAccess = hasAccess ? encode(access) : '';
-  const encodedRemovals = removedSpaces.length > 0 ? `removed${encode(removedSpaces)}` : '';
+  const encodedAccess = hasAccess ? encode(access, digest) : '';
+  const encodedRemovals = removedSpaces.length > 0 ? `removed${encode(removedSpaces, digest)}` : '';
   return hash('sha1', encodedSpaces + encodedAccess + encodedRemovals).slice(0, hashLength);
 }

@@ -9,7 +9,11 @@ import { base64Scalar } from '../values/scalars.js';
  */
 
 /** `userID`, `User_Id` and `USER_ID` -> `user_id`. All GraphQL names derive from this form. */
-export const snakeCase = (name: string): string => name.replace(/([a-z]\d*)([A-Z])/g, '$1_$2').toLowerCase();
+export function snakeCase(name: string): string {
+  // Most names have this form already, and the replacement is slow.
+  if (name === name.toLowerCase()) return name;
+  return name.replace(/([a-z]\d*)([A-Z])/g, '$1_$2').toLowerCase();
+}
 
 /** `department_id` -> `departmentId` */
 export const camelCase = (name: string): string =>

@@ -25,7 +25,7 @@ export const toSomeRowsPermissions = (rulePath: string | null): readonly string[
 
 /** Returns the permissions that these fields declare as `permission`. */
 export const listDeclaredFieldPermissions = (fields: readonly SpaceField[]): readonly string[] =>
-  fields.flatMap(({ permission }) => permission ?? []);
+  fields.map(({ permission }) => permission).filter((permission) => permission !== null);
 
 /**
  * Returns the permissions needed where a response can reveal the values of these fields in any row, as a filter can.

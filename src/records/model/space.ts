@@ -1,3 +1,4 @@
+import { memoize } from '../../base/memoize.js';
 import { isIntegerType, fieldTypes, type TypeName } from '../values/field-types.js';
 import type { FieldLimits, StoredValue } from '../values/stored-value.js';
 import { avoidTakenNames, snakeCase, type SpaceNames } from './names.js';
@@ -251,9 +252,17 @@ export type Constraint = NamedConstraint &
 export const listDeclaredSpaces = (spaces: readonly Space[]): readonly Space[] =>
   spaces.filter(({ renamedTo }) => renamedTo === null);
 
+/** Later entries win, so a present name takes precedence over a former name, and the first of two spaces over the second. */
+const indexSpaces = memoize((spaces: readonly Space[]) => {
+  const lastToFirst = spaces.toReversed();
+  const byFormerName = lastToFirst.map((space) => [space.renamedFrom, space] as const);
+  const byName = lastToFirst.map((space) => [space.name, space] as const);
+  return new Map([...byFormerName, ...byName]);
+});
+
 /** Finds a space by name. A former name finds the alias of a renamed space, or the space itself if it has no alias. */
 export const lookUpSpace = (name: string, spaces: readonly Space[]): Space | undefined =>
-  spaces.find((space) => space.name === name) ?? spaces.find(({ renamedFrom }) => renamedFrom === name);
+  indexSpaces(spaces).get(name);
 
 /** Like `lookUpSpace`. @throws Error if no space has this name */
 export function findSpace(name: string, spaces: readonly Space[]): Space {

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { runAtOnce } from '../../../src/base/slices.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { type ClusterContent, defineCluster } from '../../../src/config/definition.js';
 
@@ -23,13 +24,13 @@ const oneReplicaSet = (instances: unknown, everywhere: object = election) => ({
 });
 
 function define(document: unknown): ClusterContent {
-  const definition = defineCluster(document);
+  const definition = runAtOnce(defineCluster(document));
   if (definition.kind === 'invalid') throw new Error(definition.problems.join('\n'));
   return definition.cluster;
 }
 
 function problemsOf(document: unknown): readonly string[] {
-  const definition = defineCluster(document);
+  const definition = runAtOnce(defineCluster(document));
   return definition.kind === 'invalid' ? definition.problems : [];
 }
 
@@ -377,7 +378,7 @@ test.each([
   [{ idempotency_max_records: 0 }, 'idempotency_max_records: must be a whole number of records, at least 1'],
 ])('the limits %j are checked before a node reads them', (limits, problem) => {
   const config = oneReplicaSet({ a: { ...listening('h:1'), roles_cfg: { 'roles.records': limits } } });
-  expect(defineCluster(config)).toMatchObject(
+  expect(runAtOnce(defineCluster(config))).toMatchObject(
     problem === null ? { kind: 'valid' } : { problems: [`roles_cfg["roles.records"].${problem}`] },
   );
 });

@@ -1,5 +1,6 @@
 import { buildSchema } from 'graphql';
 import { expect, test, vi } from 'vitest';
+import { runAtOnce } from '../../../src/base/slices.js';
 import type { SchemaFeature } from '../../../src/records/api/feature.js';
 import { SchemaDraft } from '../../../src/records/api/schema-draft.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
@@ -16,7 +17,8 @@ test('after a change of custom code, features run again only if one of their nam
 
   function listTypesBeside(customType: string): string[] {
     const draft = new SchemaDraft(base).add([{ typeDefs: `type ${customType} { id: ID }`, members: {} }]);
-    const schema = draft.addFeatures(spaces, features).build();
+    runAtOnce(draft.addFeatures(spaces, features));
+    const schema = runAtOnce(draft.build());
     return Object.keys(schema.getTypeMap()).filter((name) => name.startsWith('Note'));
   }
 

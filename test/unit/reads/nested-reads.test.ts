@@ -1,5 +1,6 @@
 import { assertObjectType, execute, getOperationAST, parse, type GraphQLSchema } from 'graphql';
 import { describe, expect, test } from 'vitest';
+import { runAtOnce } from '../../../src/base/slices.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { executePlan } from '../../../src/graphql/execution/execute-plan.js';
 import { planOperation } from '../../../src/graphql/execution/plan.js';
@@ -31,8 +32,8 @@ function buildSchema(): GraphQLSchema {
     typeDefs: 'extend type Film { teaser: String }',
     members: { 'Film.teaser': { resolve: () => '' } },
   };
-  const built = new SchemaDraft(buildGatewaySchema(spaces)).add([customField]).build();
-  recordOwnResolvers(built);
+  const built = runAtOnce(new SchemaDraft(buildGatewaySchema(spaces)).add([customField]).build());
+  runAtOnce(recordOwnResolvers(built));
   return built;
 }
 const schema = buildSchema();

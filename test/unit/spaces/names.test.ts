@@ -127,12 +127,9 @@ test.each([
     type,
     '[Topology!]!',
   ]);
-  expect(
-    Object.fromEntries(buildPermissionTable(schema, buildClusterFieldPermissions(spaces))),
-  ).toMatchObject({
-    'Query.topologies': [`${name}:read`],
-    'Query.topologies_': ['cluster:read'],
-  });
+  const permissions = buildPermissionTable(schema, buildClusterFieldPermissions(spaces));
+  expect(permissions.get('Query.topologies')).toEqual([`${name}:read`]);
+  expect(permissions.get('Query.topologies_')).toEqual(['cluster:read']);
 });
 
 test.each([

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { runAtOnce } from '../../../src/base/slices.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
 import type { SchemaMembers } from '../../../src/records/api/feature.js';
@@ -15,7 +16,9 @@ function describeWithout(...coordinates: readonly string[]) {
   const members: SchemaMembers = Object.fromEntries(
     coordinates.map((each) => [each, { requires: ['missing'] }]),
   );
-  const schema = new SchemaDraft(buildGatewaySchema(spaces)).add([{ typeDefs: '', members }]).build();
+  const schema = runAtOnce(
+    new SchemaDraft(buildGatewaySchema(spaces)).add([{ typeDefs: '', members }]).build(),
+  );
   const all = describeSpaces({ spaces, schema }, { has: (permission) => permission !== 'missing' });
   const [departments, people] = all;
   if (departments === undefined || people === undefined) throw new Error('A space cannot be read');

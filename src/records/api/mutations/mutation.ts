@@ -35,7 +35,6 @@ import {
   type SchemaAddition,
   type FeatureContext,
   type SchemaMember,
-  type SchemaMembers,
   type PlannedMutation,
 } from '../feature.js';
 import { addMissingReferenceErrors } from './missing-references.js';
@@ -176,10 +175,8 @@ export function defineMutation(
   const rowInputType = spec.bulk ? allocateSharedType(spec.bulk.itemType, names) : inputType;
 
   const valueFields = spec.kind === 'update' ? listChangeableFields(space) : listInputFields(space);
-  const members: Record<string, SchemaMember> = {
-    [`Mutation.${name}`]: { ...buildMutationField(space, spec, spaces), wantedName: spec.name },
-    ...buildInputMembers(rowInputType, { space, fields: valueFields }, spec),
-  };
+  const members = buildInputMembers(rowInputType, { space, fields: valueFields }, spec);
+  members[`Mutation.${name}`] = { ...buildMutationField(space, spec, spaces), wantedName: spec.name };
   if (spec.bulk) {
     members[`${payloadType}.${space.names.many}`] = bulkListCost;
     if (spec.kind === 'upsert') members[`${payloadType}.${nameWasAddedField(space)}`] = bulkListCost;
@@ -240,8 +237,8 @@ export function buildInputMembers(
   inputType: string,
   { space, fields }: { readonly space: Space; readonly fields: readonly SpaceField[] },
   { kind, listFieldPermissions }: Pick<MutationSpec, 'kind' | 'listFieldPermissions'>,
-): SchemaMembers {
-  if (listFieldPermissions === undefined) return {};
+): Record<string, SchemaMember> {
+  if (listFieldPermissions === undefined) return Object.create(null);
   return buildSchemaMembers(fields, (field) => {
     const rulePermissions = listFieldRulePaths(field, kind).flatMap(toSomeRowsPermissions);
     // The id of a row reveals its primary key anyway, so a field of that key cannot have a permission or a rule.
