@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+import { memoize } from '../../base/memoize.js';
 import { attachToShards } from '../../shards/shards.js';
 import { listPermissionsToReveal } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
@@ -37,6 +39,8 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly spacesWithFieldRules: readonly Space[];
   /** All permissions that a caller can have. */
   readonly permissions: readonly string[];
+  /** Returns a short string that is equal for callers with the same permissions. */
+  readonly hashPermissions: (given: Pick<ReadonlySet<string>, 'has'>) => string;
   /** The permissions that protect single fields. */
   readonly privatePermissions: readonly string[];
 }
@@ -94,6 +98,9 @@ export function createStoreServices(
     live: createLiveScope({ reader, spaces, clock, watcher }, countOpenedStores),
     spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
     permissions,
+    hashPermissions: memoize((given) =>
+      hash('sha256', JSON.stringify(permissions.filter((name) => given.has(name))), 'base64'),
+    ),
     privatePermissions: spaces.flatMap(({ fields }) => listPermissionsToReveal(fields)),
   };
 }

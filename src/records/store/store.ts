@@ -116,8 +116,7 @@ export class Store {
 
   /** A string that is equal for callers that get the same results. */
   get key(): string {
-    const permissions = this.#services.permissions.filter((name) => this.#caller.permissions.has(name));
-    return JSON.stringify([permissions, this.#access?.key]);
+    return JSON.stringify([this.#services.hashPermissions(this.#caller.permissions), this.#access?.key]);
   }
 
   /** True if the operation has read a large page or row, so that its response can exceed the limit. */

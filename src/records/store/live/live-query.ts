@@ -5,6 +5,7 @@ import type { StoreOperation } from '../operation.js';
 import type { Reader } from '../reader.js';
 import { isTemporaryOutage, liveRetryDelayMs, type SpaceListener } from '../watches/followed-space.js';
 import type { Impact } from '../watches/router.js';
+import { listLikelySpaces } from './likely-spaces.js';
 import type { LiveScope } from './live-scope.js';
 import type { Lookup, LookupGroup } from './lookup.js';
 import { QueryWatches } from './query-watches.js';
@@ -266,7 +267,13 @@ export class LiveQuery<T> implements SpaceListener {
   #listStampedSpaces(): readonly Space[] {
     if (this.#reads.size > 0) return this.#watches.followedSpaces.map(({ space }) => space);
     const { spaces, watcher } = this.#scope;
-    return spaces.length <= maxStampedSpaces ? spaces : watcher.followedSpaces;
+    if (spaces.length <= maxStampedSpaces) return spaces;
+
+    const candidates = new Set([
+      ...listLikelySpaces(this.#request.spaces, spaces),
+      ...watcher.followedSpaces,
+    ]);
+    return [...candidates].slice(0, maxStampedSpaces);
   }
 
   /**
