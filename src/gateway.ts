@@ -25,6 +25,7 @@ import { readProjectName } from './config/project-name.js';
 import { resolveTracesUrl } from './config/settings.js';
 import { DisposeStack } from './base/dispose-stack.js';
 import { getErrorMessage, OperatorError } from './base/errors.js';
+import { mergeRepeatedWarnings } from './base/repeated-warnings.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
 import { createHttpServer } from './http/server.js';
@@ -199,8 +200,8 @@ export async function createGateway(
   async function reloadGatewayOnly(next: ClusterDefinition): Promise<void> {
     await reload(next, async () => {});
     const permissionWarnings = [...warnOfPermissionSettings(settings, next), ...warnOfUnservedVisitors(next)];
-    for (const warning of [...next.warnings, ...permissionWarnings, ...operationWarnings])
-      logger.warn(warning);
+    const warnings = [...next.warnings, ...permissionWarnings, ...operationWarnings];
+    for (const warning of mergeRepeatedWarnings(warnings, next.spaces)) logger.warn(warning);
   }
 
   function watchForChanges(): void {

@@ -8,7 +8,7 @@ import { attachToShards } from '../shards/shards.js';
 import { NodeError, type NodeErrorCode } from '../tarantool/errors.js';
 import { getNodeVersion, hasFeature, type NodeFeature, nodeFeatures } from '../tarantool/node-features.js';
 import type { NodeStatus } from '../tarantool/node-status.js';
-import { prepareStepCall, StepRefusedError, type StepCall } from './steps/step-protocol.js';
+import { hasExceededSlice, prepareStepCall, StepRefusedError, type StepCall } from './steps/step-protocol.js';
 import {
   featuresByStep,
   type NodeStepArguments,
@@ -166,6 +166,11 @@ export class NodeSteps {
       const timedOut = waits.update([wait], performance.now());
       if (timedOut.length > 0 && waitsForIndex)
         throw new OperatorError('Repeat this command when the index is built', lastReasons);
+      if (timedOut.length > 0 && leader !== null && lastReasons.some(hasExceededSlice))
+        throw new OperatorError(`${leader} is too busy for this command`, [
+          ...lastReasons,
+          'try again later',
+        ]);
       if (timedOut.length > 0) throw createNoLeaderError(shard, lastReasons);
       await this.pause();
     }
@@ -291,6 +296,7 @@ const connectionFailures: ReadonlySet<NodeErrorCode> = new Set([
 ]);
 
 function canRepeatAfter(error: OperatorError): boolean {
+  if (error.problems.some(hasExceededSlice)) return true;
   if (error instanceof StepRefusedError) return error.isTransient;
   return error.cause instanceof NodeError && connectionFailures.has(error.cause.code);
 }

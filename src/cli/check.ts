@@ -7,6 +7,7 @@ import {
 } from '../admin/checks/cluster-facts.js';
 import {
   type CheckFinding,
+  mergeRepeatedFindings,
   renderFindings,
   runChecks,
   summarizeFindings,
@@ -70,7 +71,8 @@ export async function runCheckCommand(args: CommandArguments): Promise<number> {
     terminal.say(renderFindingsAsJson(findings));
   } else {
     const locate = await readMessageLocator(facts.cluster, statuses);
-    terminal.say(renderFindings(locateFindings(findings, locate), terminal.paint));
+    const merged = mergeRepeatedFindings(locateFindings(findings, locate), facts.cluster.spaces);
+    terminal.say(renderFindings(merged, terminal.paint));
   }
   return summarizeFindings(findings).ok ? exitCodes.success : exitCodes.failure;
 }

@@ -1,3 +1,4 @@
+import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
 import { type Configuration, readConfiguration, type ReadingOptions } from '../config/configuration.js';
 import { warnOfDotEnv } from '../config/dot-env.js';
 import { findOtherProjectWarnings } from '../local/locks.js';
@@ -30,6 +31,6 @@ export async function readCommandConfiguration(
 }
 
 /** Prints the warnings on the standard error, so that they do not disturb a program that parses the standard output. */
-export function printWarnings({ warnings }: Configuration): void {
-  for (const warning of warnings) process.stderr.write(`${warning}\n`);
+export function printWarnings({ warnings, cluster }: Configuration): void {
+  for (const warning of mergeRepeatedWarnings(warnings, cluster.spaces)) process.stderr.write(`${warning}\n`);
 }

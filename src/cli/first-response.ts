@@ -1,6 +1,7 @@
 import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { extendForSpaces } from '../admin/waits.js';
 import type { Space } from '../records/model/space.js';
 import { findProblemsForRequest } from '../replicaset/declaration-problems.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
@@ -10,6 +11,8 @@ import { type ObservedShards, findLeaderStatus, listReplicaSetViews } from '../s
 const spaceCreationMs = 5_000;
 /** The pause between two queries. It matters only after an immediate error: without a leader, the gateway itself holds the query. */
 const retryDelayMs = 50;
+/** A query for hundreds of spaces would exceed the limits of an operation. */
+const spacesPerQuery = 50;
 /** The codes of errors that concern a single space, and can last until the user corrects that space. */
 const spaceErrorCodes = new Set<unknown>(['NODE_OUTDATED', 'NOT_AVAILABLE', 'INVALID_STORED_VALUE']);
 
@@ -34,11 +37,19 @@ interface ProbeResponse {
  * Does not wait for a space that has a lasting problem. Rejects with the signal's reason.
  */
 export async function waitForFirstResponse(url: string, options: ProbeOptions): Promise<void> {
+  const { spaces } = options;
+  const creationDeadlineAt = performance.now() + extendForSpaces(spaceCreationMs, spaces);
+  for (let start = 0; start < spaces.length; start += spacesPerQuery) {
+    const batch = spaces.slice(start, start + spacesPerQuery);
+    await waitForSpaces(url, { ...options, spaces: batch }, creationDeadlineAt);
+  }
+}
+
+async function waitForSpaces(url: string, options: ProbeOptions, creationDeadlineAt: number): Promise<void> {
   const { spaces, shards, signal } = options;
   // `names.many` is the query field that lists the rows of a space, such as `employees`.
   const listFields = spaces.map(({ names }) => `${names.many}(first: 1) { nodes { id } }`);
   const query = `{ topology { leader { name } } ${listFields.join(' ')} }`;
-  const creationDeadlineAt = performance.now() + spaceCreationMs;
 
   function isLastingError(error: ResponseError): boolean {
     if (!spaceErrorCodes.has(error.extensions.code)) return false;

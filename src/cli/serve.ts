@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { Logger } from 'pino';
+import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
 import { waitForAcceptedLogin } from '../admin/login-check.js';
 import type { Configuration } from '../config/configuration.js';
 import type { Settings } from '../config/settings.js';
@@ -33,7 +34,7 @@ async function serveUntilShutdown(
 ): Promise<void> {
   const { settings, cluster } = configuration;
   const { signal } = shutdown;
-  for (const warning of configuration.warnings) logger.warn(warning);
+  for (const warning of mergeRepeatedWarnings(configuration.warnings, cluster.spaces)) logger.warn(warning);
 
   const gateway = await createGateway(configuration, logger, { logOutput: output });
   // At a terminal, SIGHUP means that the terminal was closed, and stops the gateway. For a service, it means "reload".

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
 import { checkAccessMode, decideWebFeatures } from '../config/access-mode.js';
 import type { Address } from '../base/address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
@@ -15,7 +16,7 @@ import { type ReportProgress, type Terminal, openTerminal, showReportedProgress 
 import { createTimeoutSignal } from '../base/clock.js';
 import type { RestoreChoices } from '../admin/backup/restore-nodes.js';
 import { measureLocalLoad } from '../admin/load-progress.js';
-import { runWhileProgressing } from '../admin/waits.js';
+import { extendForSpaces, runWhileProgressing } from '../admin/waits.js';
 import { installTarantoolPackage } from '../node-setup/debian-package.js';
 import type { LocalNodes } from './local-nodes.js';
 import {
@@ -116,7 +117,8 @@ export async function launchLocalCluster(
 
   const hasGateway = factory.getListenAddress(configuration.settings) !== null;
   const gatewayWarnings = hasGateway ? await prepareGateway(configuration) : [];
-  printWarnings(terminal, [...configuration.warnings, ...gatewayWarnings]);
+  const warnings = [...configuration.warnings, ...gatewayWarnings];
+  printWarnings(terminal, mergeRepeatedWarnings(warnings, configuration.cluster.spaces));
 
   const tarantool = await findTarantool({
     wanted: configuration.settings.tarantool,
@@ -297,11 +299,12 @@ async function waitUntilReady(
   { nodes, nodeExited }: { nodes: LocalNodes; nodeExited: AbortSignal },
   { configuration, terminal, shutdown }: LaunchContext,
 ): Promise<void> {
+  const timeoutMs = extendForSpaces(startTimeoutMs, configuration.cluster.spaces);
   const waitForService = (timedOut: AbortSignal) =>
     service.ready(AbortSignal.any([shutdown.signal, nodeExited, timedOut]));
   const waitWhileLoading = (onProgress: ReportProgress) =>
     runWhileProgressing(waitForService, {
-      measure: () => measureLocalLoad([...nodes.pids.values()], { timeoutMs: startTimeoutMs, onProgress }),
+      measure: () => measureLocalLoad([...nodes.pids.values()], { timeoutMs, onProgress }),
       createError: (wait) => createStartTimeoutError(service.shards, wait, configuration.settings.dataDir),
     });
   try {

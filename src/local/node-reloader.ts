@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
 import { isObject } from '../base/json.js';
 import { type ClusterDefinition, parseConfig, readConfigText } from '../config/cluster-config.js';
 import { OperatorError } from '../base/errors.js';
@@ -9,6 +10,7 @@ import { reportPlanProgress, waitForChanges } from '../admin/release/leader-prog
 import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { describeExpiry } from '../admin/release/plan-text.js';
 import { Release } from '../admin/release/release.js';
+import { extendForSpaces } from '../admin/waits.js';
 import { getUsedMemory, listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { createConsoleEvaluator } from './node-console.js';
@@ -27,14 +29,14 @@ interface NodeReloaderOptions {
   readonly print: (line: string) => void;
 }
 
-const timeouts = {
+const chooseTimeouts = ({ spaces }: ClusterDefinition) => ({
   /** A release does not wait for a node that is down: `reloadOutdatedNodes` reloads that node later. */
   absenceMs: 0,
   /** The wait until all nodes report the new configuration, which normally takes less than a second. */
-  agreementMs: 10_000,
+  agreementMs: extendForSpaces(10_000, spaces),
   /** The wait until the followers have the changes of their leader. */
-  replicationMs: 20_000,
-};
+  replicationMs: extendForSpaces(20_000, spaces),
+});
 
 const unfinishedStartWarning =
   'The nodes are still applying config.yaml. Until that is done, a new index is not used, and writes that could break a new unique key or reference wait';
@@ -93,7 +95,7 @@ export class NodeReloader {
         this.#firstRelease.abort();
         await writeAppliedConfig(this.#dataDir, text);
       },
-      timeouts,
+      timeouts: chooseTimeouts(cluster),
     });
     const hasRebuild = plan.steps.some((step) => step.copy_bytes !== undefined);
     const prepareNodes = (onProgress: ReportProgress) =>
@@ -107,7 +109,7 @@ export class NodeReloader {
     }
     this.#outdatedNodes = new Set(release.outdatedNodes);
     this.#appliedCluster = cluster;
-    for (const warning of listWarnings(plan)) this.#print(warning);
+    for (const warning of mergeRepeatedWarnings(listWarnings(plan), cluster.spaces)) this.#print(warning);
 
     // Some steps can run only after all nodes and gateways have the new configuration.
     const hasFinalSteps = plan.steps.some(({ stage }) => stage === releaseStages.allAgree);

@@ -83,6 +83,9 @@ export interface PrivilegeGrant {
   readonly name: string;
 }
 
+/** A declaration has up to 5,000 fields. A list can have a few entries for each space or field. */
+const maxListLength = 50_000;
+
 const shortString = z.string().max(500);
 const nonNegative = z.number().min(0);
 
@@ -123,13 +126,13 @@ const diagnosisSchema = z
     time: z.number().min(0),
     clock: clockSchema.optional(),
     user: shortString,
-    rights: z.array(grantSchema).max(1_000),
-    public_rights: z.array(grantSchema).max(1_000).default([]),
-    spaces: z.array(spaceSchema).max(100),
+    rights: z.array(grantSchema).max(maxListLength),
+    public_rights: z.array(grantSchema).max(maxListLength).default([]),
+    spaces: z.array(spaceSchema).max(maxListLength),
     schema: z.object({
       version: nonNegative,
       stored: orNull(nonNegative),
-      problems: z.array(shortString).max(1_000).default([]),
+      problems: z.array(shortString).max(maxListLength).default([]),
     }),
     sharding_conflict: shortString.optional(),
     expiry: z.array(expirySchema).optional(),

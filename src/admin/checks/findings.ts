@@ -1,6 +1,9 @@
 /* Runs the checks of the command `check`, and renders their results as text or JSON. */
+import { groupBy } from '../../base/group-by.js';
 import { formatPlainQuantity } from '../../base/quantities.js';
+import { mergeRepeatedWarnings } from '../../base/repeated-warnings.js';
 import { type Paint, alignColumns } from '../../base/terminal.js';
+import type { Space } from '../../records/model/space.js';
 
 /** The result of a check. */
 export interface CheckVerdict {
@@ -41,6 +44,32 @@ export function runChecks<Facts>(
     const verdicts = [run(facts)].flat();
     return verdicts.map((verdict) => ({ item, ...verdict }));
   });
+}
+
+/** Separates the text of a finding from its fix while they are merged. No text has this character. */
+const fixSeparator = '\n\0';
+
+/** Merges the findings of a check that differ only in their space. */
+export function mergeRepeatedFindings(
+  findings: readonly CheckFinding[],
+  spaces: readonly Space[],
+): readonly CheckFinding[] {
+  const groups = groupBy(findings, ({ item, shard, level }) => [item, shard, level].join());
+  const mergedByFinding = new Map<CheckFinding, readonly CheckFinding[]>();
+  for (const group of groups.values()) {
+    const texts = group.map(({ text, fix }) => (fix === null ? text : text + fixSeparator + fix));
+    const mergedTexts = mergeRepeatedWarnings(texts, spaces);
+    if (mergedTexts.length === texts.length) continue;
+
+    for (const [index, finding] of group.entries())
+      mergedByFinding.set(finding, index === 0 ? mergedTexts.map((text) => withText(finding, text)) : []);
+  }
+  return findings.flatMap((finding) => mergedByFinding.get(finding) ?? finding);
+}
+
+function withText(finding: CheckFinding, textAndFix: string): CheckFinding {
+  const [text = '', fix = null] = textAndFix.split(fixSeparator);
+  return { ...finding, text, fix };
 }
 
 export const findingColors = { ok: 'green', warning: 'yellow', error: 'red' } as const;

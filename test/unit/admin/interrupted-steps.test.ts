@@ -54,6 +54,8 @@ test.for([
     async () => reply({ refusal: 'Ask another node', code: 'NOT_LEADER' }),
   ],
   ['a reload in progress', async () => reply({ refusal: 'Busy', code: 'RELOADING' })],
+  ['an exceeded fiber slice', async () => reply({ refusal: 'fiber slice is exceeded', code: 'FAILED' })],
+  ['an exceeded fiber slice outside of the step', () => Promise.resolve('- error: fiber slice is exceeded')],
   ['a refusal of a deposed leader of version 0.5', async () => reply({ refusal: 'Not the leader' })],
 ] as const)('a step is repeated after %s', async ([, fail]) => {
   const { nodes, shard } = setUp(failOnce(fail));
@@ -82,6 +84,13 @@ test.for([
 ] as const)('a step is not repeated after %s', async ([, fail, message]) => {
   const { nodes, shard } = setUp(failOnce(fail));
   await expect(nodes.runOnLeader(shard, 'release.announce', announcement)).rejects.toThrow(message);
+});
+
+test('a leader that keeps exceeding its fiber slice is named as busy', async () => {
+  const { nodes, shard } = setUp(async () => reply({ refusal: 'fiber slice is exceeded', code: 'FAILED' }));
+  await expect(nodes.withTimeout(0).runOnLeader(shard, 'release.announce', announcement)).rejects.toThrow(
+    /^instance001 is too busy for this command.*fiber slice is exceeded/s,
+  );
 });
 
 test('a step that stays interrupted fails with the last reason', async () => {
