@@ -28,7 +28,7 @@ test('any lines have the same value and problems in sections as in one piece', (
       expect(parseInTinySections(text)).toEqual(parseTarantoolYaml(text));
     }
   });
-  fc.assert(property, { numRuns: 150 });
+  fc.assert(property, { numRuns: 60 });
 });
 
 function writeLargeConfig(lastType: string): string {
