@@ -39,8 +39,8 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly spacesWithFieldRules: readonly Space[];
   /** All permissions that a caller can have. */
   readonly permissions: readonly string[];
-  /** Returns a short string that is equal for callers with the same permissions. */
-  readonly hashPermissions: (given: Pick<ReadonlySet<string>, 'has'>) => string;
+  /** Returns a short value that is equal for callers with the same permissions. */
+  readonly summarizePermissions: (given: Pick<ReadonlySet<string>, 'has'>) => readonly string[] | string;
   /** The permissions that protect single fields. */
   readonly privatePermissions: readonly string[];
 }
@@ -98,9 +98,13 @@ export function createStoreServices(
     live: createLiveScope({ reader, spaces, clock, watcher }, countOpenedStores),
     spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
     permissions,
-    hashPermissions: memoize((given) =>
-      hash('sha256', JSON.stringify(permissions.filter((name) => given.has(name))), 'base64'),
-    ),
+    summarizePermissions: memoize((given) => shortenList(permissions.filter((name) => given.has(name)))),
     privatePermissions: spaces.flatMap(({ fields }) => listPermissionsToReveal(fields)),
   };
 }
+
+/** The permissions of about twenty spaces. Each subscription keeps the key of its store, which must stay short. */
+const maxListedPermissions = 50;
+
+const shortenList = (names: readonly string[]): readonly string[] | string =>
+  names.length <= maxListedPermissions ? names : hash('sha256', JSON.stringify(names), 'base64');

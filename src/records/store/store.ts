@@ -116,7 +116,8 @@ export class Store {
 
   /** A string that is equal for callers that get the same results. */
   get key(): string {
-    return JSON.stringify([this.#services.hashPermissions(this.#caller.permissions), this.#access?.key]);
+    const permissions = this.#services.summarizePermissions(this.#caller.permissions);
+    return JSON.stringify([permissions, this.#access?.key]);
   }
 
   /** True if the operation has read a large page or row, so that its response can exceed the limit. */
