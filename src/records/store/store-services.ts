@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+import { memoize } from '../../base/memoize.js';
 import { attachToShards } from '../../shards/shards.js';
 import { listPermissionsToReveal } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
@@ -37,6 +39,8 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly spacesWithFieldRules: readonly Space[];
   /** All permissions that a caller can have. */
   readonly permissions: readonly string[];
+  /** Returns a short value that is equal for callers with the same permissions. */
+  readonly summarizePermissions: (given: Pick<ReadonlySet<string>, 'has'>) => readonly string[] | string;
   /** The permissions that protect single fields. */
   readonly privatePermissions: readonly string[];
 }
@@ -94,6 +98,13 @@ export function createStoreServices(
     live: createLiveScope({ reader, spaces, clock, watcher }, countOpenedStores),
     spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
     permissions,
+    summarizePermissions: memoize((given) => shortenList(permissions.filter((name) => given.has(name)))),
     privatePermissions: spaces.flatMap(({ fields }) => listPermissionsToReveal(fields)),
   };
 }
+
+/** The permissions of about twenty spaces. Each subscription keeps the key of its store, which must stay short. */
+const maxListedPermissions = 50;
+
+const shortenList = (names: readonly string[]): readonly string[] | string =>
+  names.length <= maxListedPermissions ? names : hash('sha256', JSON.stringify(names), 'base64');

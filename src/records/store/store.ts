@@ -116,7 +116,7 @@ export class Store {
 
   /** A string that is equal for callers that get the same results. */
   get key(): string {
-    const permissions = this.#services.permissions.filter((name) => this.#caller.permissions.has(name));
+    const permissions = this.#services.summarizePermissions(this.#caller.permissions);
     return JSON.stringify([permissions, this.#access?.key]);
   }
 
