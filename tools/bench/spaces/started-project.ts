@@ -104,6 +104,7 @@ export class StartedProject {
   /** Resolves when another node leads. */
   async killLeader(): Promise<void> {
     const leader = await this.#waitFor('there is a leader', () => this.#findLeader());
+    if (leader.pid == null) throw new LoadError('the leader has not reported its process id');
     process.kill(leader.pid, 'SIGKILL');
     await this.#waitFor(
       'another node leads',
