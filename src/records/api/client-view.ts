@@ -1,4 +1,12 @@
-import { getNamedType, isInputObjectType, isRequiredInputField, type GraphQLSchema } from 'graphql';
+import {
+  getNamedType,
+  isInputObjectType,
+  isRequiredInputField,
+  type GraphQLObjectType,
+  type GraphQLSchema,
+} from 'graphql';
+import { groupBy } from '../../base/group-by.js';
+import { memoize } from '../../base/memoize.js';
 import { findMaskedField } from '../model/derived.js';
 import { listPermissionsToReveal, listPermissionsToSelect, type Permissions } from '../model/permissions.js';
 import type { Space, SpaceField } from '../model/space.js';
@@ -38,6 +46,15 @@ export function createClientView(api: DescribedApi, permissions: Permissions): C
   return { ...api, permissions, allows, canCompare };
 }
 
+const indexByWantedName = memoize((type: GraphQLObjectType) =>
+  groupBy(Object.values(type.getFields()), ({ extensions }) => extensions.wantedName),
+);
+
+/** Looks up a generated query or mutation by its usual name. */
+export function findRootField(type: GraphQLObjectType | null | undefined, wantedName: string) {
+  return type == null ? undefined : indexByWantedName(type).get(wantedName)?.[0];
+}
+
 /** A generated mutation as one client may use it. If the mutation does not exist, the names are empty and nothing is allowed. */
 export interface MutationAccess {
   readonly name: string;
@@ -59,8 +76,7 @@ export function inspectMutation(
   wantedName: string,
   { schema, isReadOnly, allows }: ClientView,
 ): MutationAccess {
-  const mutations = Object.values(schema.getMutationType()?.getFields() ?? {});
-  const mutation = mutations.find(({ extensions }) => extensions.wantedName === wantedName);
+  const mutation = findRootField(schema.getMutationType(), wantedName);
   // A generated mutation has one argument, `input`.
   const inputType = getNamedType(mutation?.args[0]?.type);
   const name = mutation?.name ?? '';

@@ -22,6 +22,7 @@ import type { FieldType } from '../values/field-type.js';
 import { getFieldType } from '../values/field-types.js';
 import {
   createClientView,
+  findRootField,
   inspectMutation,
   type ClientView,
   type DescribedApi,
@@ -221,11 +222,8 @@ function listReadableUpsertKeys(space: Space, view: ClientView): SpaceDescriptio
 }
 
 function findHistoryQuery({ names }: Space, { schema, allows }: ClientView): string | undefined {
-  const queries = Object.values(schema.getQueryType()?.getFields() ?? {});
-  const query = queries.find(
-    ({ name, extensions }) => extensions.wantedName === `${names.one}History` && allows(`Query.${name}`),
-  );
-  return query?.name;
+  const query = findRootField(schema.getQueryType(), `${names.one}History`);
+  return query !== undefined && allows(`Query.${query.name}`) ? query.name : undefined;
 }
 
 function describeSearch(space: Space, view: ClientView): Pick<SpaceDescription, 'search'> {
