@@ -8,9 +8,13 @@ import { showResult, stopOutdatedRun } from './runs.js';
 import { fetchIntrospection } from './schema.js';
 import { getGlobalHeaders } from './settings.js';
 
+/** Far more than a person scrolls through. The next key searches all names again. */
+const maxHints = 200;
+
 export function repairControls(): void {
   repairKeys({ hintSelector: '.CodeMirror-hint', findFocusedEditor, stopOutdatedRun });
   removeClosedHints();
+  limitHints();
   closeHintsOfVariables();
   underlineUnexpectedEnd();
   scrollToNewResults();
@@ -49,6 +53,20 @@ function removeClosedHints(): void {
   const closedHints = '.CodeMirror-hints-wrapper:not(:has(.CodeMirror-hints))';
   onChildrenChange((parent) => {
     if (parent instanceof Element && parent.matches(closedHints)) parent.remove();
+  });
+}
+
+/** Lists only the best hints. After each key, Playground would draw every match, and hundreds of spaces have thousands of root fields. */
+function limitHints(): void {
+  onChildrenChange(() => {
+    const editor = window.g?.queryEditorComponent.getCodeMirror();
+    if (editor == null) return;
+    editor.options.hintOptions.hint ??= (_editor, options) => {
+      const findHints = editor.getHelper(editor.getCursor(), 'hint');
+      const hints = findHints(editor, options);
+      hints?.list.splice(maxHints);
+      return hints;
+    };
   });
 }
 

@@ -41,11 +41,15 @@ export interface SchemaLink {
 
 type Linter = (text: string, options: object) => unknown;
 
+/** Returns the completions at the cursor, the best first. */
+type Hinter = (editor: CodeMirror, options: object) => { readonly list: unknown[] } | undefined;
+
 interface CodeMirror {
-  readonly options: { readonly lint: { getAnnotations?: Linter } };
+  readonly options: { readonly lint: { getAnnotations?: Linter }; readonly hintOptions: { hint?: Hinter } };
   getCursor(): object;
   indexFromPos(position: object): number;
   getHelper(position: object, kind: 'lint'): Linter;
+  getHelper(position: object, kind: 'hint'): Hinter;
   closeHint(): void;
   hasFocus(): boolean;
   getValue(): string;
@@ -71,6 +75,7 @@ interface State {
 
 interface SchemaProps {
   readonly sessionHeaders?: string;
+  readonly isPollingSchema?: boolean;
 }
 
 declare global {
@@ -89,8 +94,9 @@ declare global {
       readonly props: SchemaProps;
       /** While this is true, a loaded schema removes the error of a previous attempt. */
       initialSchemaFetch: boolean;
-      setState(change: object, onRendered: () => void): void;
+      setState(change: object, onRendered?: () => void): void;
       schemaGetter(props?: SchemaProps): Promise<void>;
+      updateSchema(previous: object | undefined, next: object, props: SchemaProps): void;
     };
     /** The component with the editors and the results. It is replaced after each visit to the settings. */
     g?: {
@@ -102,6 +108,8 @@ declare global {
     schemaFetcher: {
       /** An immutable map of the requests for the schema. */
       fetching: { clear(): Window['schemaFetcher']['fetching'] };
+      /** Returns the key under which a schema is cached. */
+      hash(tab: { readonly endpoint: string; readonly headers?: string }): string;
       linkGetter(tab: { readonly endpoint: string; readonly headers: unknown }): { link: SchemaLink };
     };
   }

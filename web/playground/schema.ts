@@ -5,6 +5,7 @@ import { asObject } from '../../src/base/json.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import type { SchemaLink } from './library.js';
 import { headersAdvice, parseHeaders, toErrorResult, toHeaders } from './request.js';
+import { getGlobalHeaders } from './settings.js';
 import { fetchResult } from './transport.js';
 
 /** Enough for the schema of hundreds of spaces over a slow connection. */
@@ -26,6 +27,17 @@ export function repairSchemaLoading(): void {
   const { p: playground, schemaFetcher } = window;
   schemaFetcher.linkGetter = ({ endpoint, headers }) => ({ link: createLink(endpoint, headers) });
 
+  // Playground's own key is the text of the headers, which its callers write differently. The first key press would load the schema again.
+  schemaFetcher.hash = ({ endpoint, headers }) =>
+    JSON.stringify([endpoint, { ...getGlobalHeaders(), ...parseHeaders(headers) }]);
+
+  // Playground prints each new schema to compare it, but uses the comparison only while it polls.
+  const compareAndUpdate = playground.updateSchema.bind(playground);
+  playground.updateSchema = (previous, next, props) => {
+    if (props.isPollingSchema === true) compareAndUpdate(previous, next, props);
+    else if (next !== previous) playground.setState({ schema: next });
+  };
+
   // Playground calls this after a pause in typing the headers, and after a change to a tab with other headers.
   const loadSchema = playground.schemaGetter.bind(playground);
   playground.schemaGetter = (props = playground.props) => {
@@ -33,7 +45,6 @@ export function repairSchemaLoading(): void {
     if (headers === null) showNotice('headers', headersAdvice);
     else clearNotice('headers');
 
-    // The text stays as it is if possible, because it is a key of Playground's cache.
     const isUsable = headers !== null && Object.keys(headers).length > 0;
     return loadSchema(isUsable ? props : { ...props, sessionHeaders: '' });
   };
