@@ -1,9 +1,8 @@
 import type { SpaceDescription } from '../../spaces.js';
 import { type ApiRow, toLiveQueryText } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
-import { type RowFamily, buildFamilyQuery } from '../graphql/row-queries.js';
+import { type ChildList, type RowFamily, buildFamilyQuery } from '../graphql/row-queries.js';
 import { unescapeRowId } from '../state/address.js';
-import { findChildLists } from '../state/child-forms.js';
 import { type ConsoleListRequest, buildReadVariable } from '../state/list-request.js';
 import type { InitialRead } from './follow-page.js';
 import { queryGateway } from './query.js';
@@ -14,10 +13,10 @@ import { queryGateway } from './query.js';
  * Rejects with ApiError, or with the signal's reason.
  */
 export async function readFamily(
-  { spaces, space, address }: ConsoleListRequest,
+  { space, address }: ConsoleListRequest,
+  childLists: readonly ChildList[],
   signal: AbortSignal,
 ): Promise<InitialRead<RowFamily, RowFamily>> {
-  const childLists = findChildLists(space, spaces);
   // `read` has the node or the consistency that the URL selects. It gets no bookmark (null), so the read waits for no earlier write.
   const variables = { id: unescapeRowId(address.row), read: buildReadVariable(address, null) };
   const operations = [

@@ -65,10 +65,22 @@ export const getLeftEdge = ({ column }: Item, boxWidth: number): number => colum
 export const countFittingColumns = (width: number): number =>
   Math.max(3, Math.floor((width + columnGap / 4) / minColumnWidth));
 
-/** Returns the positioned boxes and arrows, and the size of the diagram. */
-export function layOutRelations(spaces: readonly SpaceDescription[], maxColumns: number) {
-  const columns = mergeColumns(assignColumns(spaces), maxColumns);
-  const boxes = spaces.map((space) => createBox(space, columns));
+/**
+ * Returns the positioned boxes and arrows, and the size of the diagram. With a `center`, the other spaces are its neighbors: only their
+ * references to the center are shown.
+ */
+export function layOutRelations(
+  spaces: readonly SpaceDescription[],
+  maxColumns: number,
+  center?: SpaceDescription,
+) {
+  const columns =
+    center === undefined ? mergeColumns(assignColumns(spaces), maxColumns) : assignSides(spaces, center);
+  const boxes = spaces.map((space) =>
+    center === undefined || space === center
+      ? createBox(space, columns)
+      : createNeighborBox(space, columns, center),
+  );
   const routes = boxes.flatMap((box) => createRoutes(box, boxes));
 
   // Parts that no arrow joins would drift apart in the sweeps, so each part is laid out alone, below the previous part.
@@ -93,7 +105,7 @@ export function layOutRelations(spaces: readonly SpaceDescription[], maxColumns:
 }
 
 /** True if one space has a reference to another space. References of a space to itself do not count. */
-const refersTo = (from: SpaceDescription, to: SpaceDescription): boolean =>
+export const refersTo = (from: SpaceDescription, to: SpaceDescription): boolean =>
   from !== to && from.fields.some(({ relation }) => relation?.many === to.many);
 
 /** Returns the column of each space by its name. Two related spaces never share a column. In a cycle, one arrow points to the left. */
@@ -127,6 +139,17 @@ function assignColumns(spaces: readonly SpaceDescription[]): ReadonlyMap<string,
   return columns;
 }
 
+/** Returns the column of each space: on the right of `center` if the center refers to it, and otherwise on the left. */
+function assignSides(
+  spaces: readonly SpaceDescription[],
+  center: SpaceDescription,
+): ReadonlyMap<string, number> {
+  const rightSide = spaces.filter((space) => refersTo(center, space));
+  const leftSide = spaces.filter((space) => space !== center && !rightSide.includes(space));
+  const columns = [leftSide, [center], rightSide].filter((column) => column.length > 0);
+  return new Map(columns.flatMap((column, index) => column.map(({ many }) => [many, index] as const)));
+}
+
 /** Joins neighboring columns, so that there are at most `maxColumns`. Related spaces can then share a column. */
 function mergeColumns(columns: ReadonlyMap<string, number>, maxColumns: number): ReadonlyMap<string, number> {
   const columnCount = Math.max(...columns.values()) + 1;
@@ -142,9 +165,24 @@ function createBox(space: SpaceDescription, columns: ReadonlyMap<string, number>
   const fields = space.fields.filter(
     (field, index) => index < maxFieldsPerBox || field.isKey || references.includes(field),
   );
-  const lineCount = fields.length < space.fields.length ? fields.length + 1 : fields.length;
-  const height = titleHeight + lineCount * lineHeight + paddingBelowLines;
+  const height = measureBox(space, fields);
   return { space, fields, references, column: columns.get(space.many) ?? 0, height, y: 0 };
+}
+
+/** Creates a small box, which has only the references to `center`. */
+function createNeighborBox(
+  space: SpaceDescription,
+  columns: ReadonlyMap<string, number>,
+  center: SpaceDescription,
+): SpaceBoxLayout {
+  const references = space.fields.filter(({ relation }) => relation?.many === center.many);
+  const height = measureBox(space, references);
+  return { space, fields: references, references, column: columns.get(space.many) ?? 0, height, y: 0 };
+}
+
+function measureBox(space: SpaceDescription, shownFields: readonly FieldDescription[]): number {
+  const lineCount = shownFields.length < space.fields.length ? shownFields.length + 1 : shownFields.length;
+  return titleHeight + lineCount * lineHeight + paddingBelowLines;
 }
 
 /** Creates a route for each reference of a box, from the middle of the reference's line to the middle of the target's title. */

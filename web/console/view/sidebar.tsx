@@ -1,21 +1,24 @@
 import { type SpaceDescription, camelCaseToTitle } from '../../spaces.js';
 import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../state/address.js';
 import { useMediaQuery } from './hooks.js';
+import { lazy } from './lazy.js';
 import { navigate } from './navigation.js';
 import { Select } from './select.js';
+
+const SpaceSearch = lazy(async () => (await import('./name-search.js')).SpaceSearch);
+
+/** About as many links as fit on a screen. */
+const maxSpacesWithoutSearch = 20;
 
 interface Props {
   readonly spaces: readonly SpaceDescription[];
   readonly address: ConsoleAddress;
 }
 
-interface SidebarItem {
-  /** The plural name of a space, or empty for the diagram of relations. */
-  readonly id: string;
-  readonly title: string;
-}
+/** The id of the diagram of relations. The id of a space is its plural name. */
+const relationsId = '';
 
-const relationsItem: SidebarItem = { id: '', title: 'Relations' };
+const formatTitle = (id: string): string => (id === relationsId ? 'Relations' : camelCaseToTitle(id));
 
 /** Focuses the heading of the main panel, so that keyboard users need not tab through the rest of the sidebar. */
 export const focusDataHeading = (): void => document.getElementById('records-title')?.focus();
@@ -26,44 +29,47 @@ export const focusDataHeading = (): void => document.getElementById('records-tit
  */
 export function Sidebar({ spaces, address }: Props) {
   const isNarrowScreen = useMediaQuery('(max-width: 800px)');
-  const spaceItems = spaces.map((space) => ({ id: space.many, title: camelCaseToTitle(space.many) }));
-  const currentId = address.view === 'relations' ? relationsItem.id : address.space;
+  const names = spaces.map(({ many }) => many);
+  const currentId = address.view === 'relations' ? relationsId : address.space;
 
   function buildItemAddress(id: string): ConsoleAddress {
-    if (id === relationsItem.id) return { ...buildSpaceAddress(address, address.space), view: 'relations' };
+    if (id === relationsId) return { ...buildSpaceAddress(address, address.space), view: 'relations' };
     return buildSpaceAddress(address, id);
   }
 
   if (isNarrowScreen) {
-    const items = [...spaceItems, relationsItem];
     return (
       <nav aria-label="Spaces">
         <Select
           aria-label="Space"
           value={currentId}
-          options={items.map(({ id, title }) => [id, title])}
+          options={[...names, relationsId].map((id) => [id, formatTitle(id)])}
           onInput={(id) => navigate(buildItemAddress(id))}
         />
       </nav>
     );
   }
 
-  const renderLink = ({ id, title }: SidebarItem) => (
+  const renderLink = (id: string) => (
     <a
       key={id}
       href={formatConsoleAddress(buildItemAddress(id))}
-      title={title}
+      title={formatTitle(id)}
       aria-current={id === currentId && 'page'}
       onClick={focusDataHeading}
     >
-      {title}
+      {formatTitle(id)}
     </a>
   );
   return (
     <nav class="sidebar" aria-label="Spaces">
-      {spaceItems.map(renderLink)}
+      {names.length > maxSpacesWithoutSearch ? (
+        <SpaceSearch label="Find a space" names={names} initialNames={names} renderLink={renderLink} />
+      ) : (
+        names.map(renderLink)
+      )}
       <hr />
-      {renderLink(relationsItem)}
+      {renderLink(relationsId)}
     </nav>
   );
 }

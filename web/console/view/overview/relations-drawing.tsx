@@ -1,9 +1,12 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { type FieldDescription, type SpaceDescription, camelCaseToTitle } from '../../../spaces.js';
 import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../../state/address.js';
+import { formatCount } from '../../state/format.js';
+import { findNeighborhood, maxSpacesInOverview } from '../../state/neighborhood.js';
 import { type SpaceBoxLayout, countFittingColumns, layOutRelations } from '../../state/relations-layout.js';
 import '../../style/relations.css';
 import { useMediaQuery } from '../hooks.js';
+import { SpaceSearch } from '../name-search.js';
 import { formatFieldName, SpaceBox } from './space-box.js';
 
 interface Props {
@@ -27,7 +30,43 @@ const removalEffects = {
  */
 export function RelationsDrawing(props: Props) {
   const isNarrowScreen = useMediaQuery('(max-width: 640px)');
-  return isNarrowScreen ? <RelationList {...props} /> : <Diagram {...props} />;
+  if (isNarrowScreen) return <RelationList {...props} />;
+
+  const { spaces, address } = props;
+  const center = spaces.find(({ many }) => many === address.space);
+  if (center === undefined || spaces.length <= maxSpacesInOverview) return <Diagram {...props} />;
+  return <Neighborhood {...props} center={center} />;
+}
+
+const formatNeighborhoodLink = (address: ConsoleAddress, space: string): string =>
+  formatConsoleAddress({ ...buildSpaceAddress(address, space), view: 'relations' });
+
+/** Draws one space with its neighbors, and links to the same diagram of the other spaces. */
+function Neighborhood({ spaces, address, center }: Props & { readonly center: SpaceDescription }) {
+  const { drawn, omitted } = useMemo(() => findNeighborhood(center, spaces), [center, spaces]);
+  const renderLink = (name: string) => (
+    <a key={name} href={formatNeighborhoodLink(address, name)}>
+      {camelCaseToTitle(name)}
+    </a>
+  );
+
+  return (
+    <div>
+      <SpaceSearch
+        label="Draw another space"
+        names={spaces.map(({ many }) => many)}
+        initialNames={[]}
+        renderLink={renderLink}
+      />
+      <p>
+        <strong>{camelCaseToTitle(center.many)}</strong> and its neighbors
+        {omitted.length > 0 && `, with ${formatCount(omitted.length)} more below the diagram`}. Choose a
+        neighbor to see its relations.
+      </p>
+      <Diagram spaces={drawn} address={address} center={center} />
+      <div class="found-spaces">{omitted.map(({ many }) => renderLink(many))}</div>
+    </div>
+  );
 }
 
 /** Returns the number of columns that fit into an element, and the ref for that element. */
@@ -44,14 +83,20 @@ function useFittingColumns() {
   return { container, maxColumns };
 }
 
-function Diagram({ spaces, address }: Props) {
+function Diagram({ spaces, address, center }: Props & { readonly center?: SpaceDescription }) {
   const { container, maxColumns } = useFittingColumns();
   const { boxes, boxWidth, arrows, width, height } = useMemo(
-    () => layOutRelations(spaces, maxColumns),
-    [spaces, maxColumns],
+    () => layOutRelations(spaces, maxColumns, center),
+    [spaces, maxColumns, center],
   );
   // A space is identified by its plural name, `many`.
   const [highlightedSpace, setHighlightedSpace] = useState<string | null>(null);
+
+  function formatBoxLink(space: SpaceDescription): string {
+    const isNeighbor = center !== undefined && space !== center;
+    if (isNeighbor) return formatNeighborhoodLink(address, space.many);
+    return formatConsoleAddress(buildSpaceAddress(address, space.many));
+  }
 
   const outerWidth = width + 2 * margin;
   const outerHeight = height + 2 * margin;
@@ -59,9 +104,9 @@ function Diagram({ spaces, address }: Props) {
     <div ref={container}>
       <p class="muted">
         A key is bold, and a question mark follows the type of an optional field.{' '}
-        {arrows.length === 0
-          ? 'No space refers to another.'
-          : 'An arrow leads from a field to the space that it refers to.'}
+        {arrows.length > 0 && 'An arrow leads from a field to the space that it refers to.'}
+        {arrows.length === 0 &&
+          (center === undefined ? 'No space refers to another.' : 'This space has no relations.')}
       </p>
       {arrows.length > 0 && <Legend />}
       <div class="scroll">
@@ -83,7 +128,7 @@ function Diagram({ spaces, address }: Props) {
           {boxes.map((box) => (
             <a
               key={box.space.many}
-              href={formatConsoleAddress(buildSpaceAddress(address, box.space.many))}
+              href={formatBoxLink(box.space)}
               onPointerEnter={() => setHighlightedSpace(box.space.many)}
               onPointerLeave={() => setHighlightedSpace(null)}
               onFocus={() => setHighlightedSpace(box.space.many)}

@@ -42,7 +42,7 @@ export function SpaceBox({ box, boxWidth }: { readonly box: SpaceBoxLayout; read
       ))}
       {omittedCount > 0 && (
         <text x={padding} y={getLineCenter(fields.length)}>
-          {formatCountWithNoun(omittedCount, 'more field')}
+          {formatCountWithNoun(omittedCount, fields.length === 0 ? 'field' : 'more field')}
         </text>
       )}
     </g>

@@ -5,10 +5,12 @@ import type { ApiRow } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import { listChildForms, canChangeChildren } from '../../state/child-forms.js';
 import { describeSavedChildren } from '../../state/family-saving.js';
+import { chooseFormLists, maxListsWithoutSearch } from '../../state/name-search.js';
 import { listOrphanedInput } from '../../state/orphaned-input.js';
 import { type Edits, listEditableFields, dropVersionEdits } from '../../state/record-form.js';
 import { formatIdAndLabel, formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
+import { NameInput } from '../name-search.js';
 import { closeDialog } from '../navigation.js';
 import { FormFields, NewChildren } from '../row/form-fields.js';
 import { FormFooter, listUnsavedTitles } from '../row/form-footer.js';
@@ -122,6 +124,7 @@ function useRevealFirstProblem(lastFailure: object | null) {
 /** The inputs of the row, followed by the inputs of its stored and new children. */
 function FamilyInputs({ form, revision }: { readonly form: RecordFormState; readonly revision: number }) {
   const { family, draft, problems } = form;
+  const [searchText, setSearchText] = useState('');
 
   function updateChildren(listName: string, childEdits: readonly Edits[]): void {
     // Problems are attached to children by index, and removing a child shifts the indexes.
@@ -139,7 +142,14 @@ function FamilyInputs({ form, revision }: { readonly form: RecordFormState; read
         problems={problems}
         onEdit={(edits) => draft.update({ edits })}
       />
-      {family.lists.map((list) => (
+      {family.lists.length > maxListsWithoutSearch && (
+        <NameInput
+          label={`Find one of ${family.lists.length} lists`}
+          text={searchText}
+          onInput={setSearchText}
+        />
+      )}
+      {chooseFormLists(family, searchText).map((list) => (
         <Fragment key={list.name}>
           <StoredChildren
             family={family}

@@ -4,14 +4,16 @@ import { followQuery } from '../../api/follow-page.js';
 import { readFamily } from '../../api/read-family.js';
 import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import type { RowFamily } from '../../graphql/row-queries.js';
+import type { ChildList, RowFamily } from '../../graphql/row-queries.js';
 import { formatConsoleAddress, unescapeRowId } from '../../state/address.js';
 import { findChildLists } from '../../state/child-forms.js';
 import { allowsAction } from '../../state/denials.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
+import { maxListsWithoutSearch, searchByName } from '../../state/name-search.js';
 import { formatRowLabel } from '../../state/values.js';
 import { Button } from '../button.js';
+import { NameInput } from '../name-search.js';
 import { navigate } from '../navigation.js';
 import { useActivityReport, type ViewActivity } from '../records/status-line.js';
 import { useRowWithDenials } from '../use-denials.js';
@@ -25,6 +27,9 @@ interface Props extends ConsoleListRequest {
   readonly onActivity: (activity: ViewActivity) => void;
 }
 
+/** The number of lists whose children are read if a row has many lists. One query for all would exceed the limits. */
+const maxPreviewedMatches = 10;
+
 /**
  * The page of the row whose id is in the URL (`address.row`): its values, its children and its history.
  * Children are the rows that refer to the row. A row together with its first children is a family.
@@ -36,7 +41,12 @@ export function RowPage(props: Props) {
 
 function RowPageContent({ onActivity, ...request }: Props) {
   const { spaces, space } = request;
-  const { isLoading, family, error, interruption } = useFamily(request);
+  const [searchText, setSearchText] = useState('');
+  const allLists = findChildLists(space, spaces);
+  const hasSearch = allLists.length > maxListsWithoutSearch;
+  const lists = searchByName(allLists, searchText, ({ name }) => name);
+  const previewedLists = hasSearch ? lists.slice(0, maxPreviewedMatches) : lists;
+  const { isLoading, family, error, interruption } = useFamily(request, previewedLists);
   const row = useRowWithDenials(space, family?.row ?? null);
   useActivityReport(onActivity, { isLoading, interruption: row === null ? null : interruption });
 
@@ -57,7 +67,8 @@ function RowPageContent({ onActivity, ...request }: Props) {
         <>
           {family?.tree && <PlaceInTree {...request} row={row} place={family.tree} />}
           <FieldValues {...request} row={row} />
-          {findChildLists(space, spaces).map((list) => (
+          {hasSearch && <NameInput label="Find a list" text={searchText} onInput={setSearchText} />}
+          {lists.map((list) => (
             <ChildRows
               key={list.name}
               {...request}
@@ -103,8 +114,9 @@ function RowHeader({ space, address, row }: ConsoleListRequest & { readonly row:
 }
 
 /** Loads the family and keeps it up to date. `interruption` says why live updates have stopped, and is null while they work. */
-function useFamily(request: ConsoleListRequest) {
+function useFamily(request: ConsoleListRequest, lists: readonly ChildList[]) {
   const { space, address } = request;
+  const listNames = lists.map(({ name }) => name).join(' ');
   const [result, setResult] = useState<RowFamily | ApiError | null>(null);
   const [interruption, setInterruption] = useState<string | null>(null);
 
@@ -120,13 +132,13 @@ function useFamily(request: ConsoleListRequest) {
 
     const onRead = (next: RowFamily | ApiError) =>
       setResult((previous) => chooseResultToShow(previous, next));
-    void followQuery(address, () => readFamily(request, signal), {
+    void followQuery(address, () => readFamily(request, lists, signal), {
       signal,
       onRead,
       onInterruption: setInterruption,
     });
     return () => controller.abort();
-  }, [space, address.read, address.node, isDialogOpen, isTabHidden]);
+  }, [space, listNames, address.read, address.node, isDialogOpen, isTabHidden]);
 
   return {
     isLoading: result === null,
