@@ -1,6 +1,7 @@
 // @module-tag before-release: the gate tests the search and the layout without a browser.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { declareManySpaces } from '../../../../tools/testkit/many-spaces.js';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useBrowser } from '../../../support/browser/browser.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
@@ -33,7 +34,7 @@ test('Playground loads the schema once, and draws only the best hints', async ()
     if (request.postData()?.includes('IntrospectionQuery') === true) loadCount += 1;
   });
   await page.goto(`${gateway.url}/playground`);
-  await page.waitForFunction('window.p?.state.schema !== undefined');
+  await waitFor('the schema is loaded', () => page.evaluate<boolean>('window.p?.state.schema !== undefined'));
 
   await page.locator('.CodeMirror').first().click();
   await page.keyboard.press('Control+a');
@@ -42,8 +43,9 @@ test('Playground loads the schema once, and draws only the best hints', async ()
   await page.locator('.CodeMirror-hint', { hasText: 'addAbRecord' }).first().waitFor();
   const hintCount = await page.locator('.CodeMirror-hint').count();
 
-  // Playground names the operation only after it has got the schema for the edit.
+  // Playground lists the operations only after it has got the schema for the edit.
   await page.keyboard.type('__typename');
-  await page.waitForFunction(`window.session().operationName === 'Typed'`);
+  const readOperations = () => page.evaluate<string>('JSON.stringify(window.session().operations)');
+  await expect.poll(readOperations, { timeout: 10_000 }).toContain('Typed');
   expect({ hintCount, loadCount }).toEqual({ hintCount: 200, loadCount: 1 });
 });
