@@ -53,6 +53,9 @@ end
 
 local function put_back(scope, withheld)
     local settings = find_settings(scope)
+    if settings == nil then
+        return
+    end
     for name, space in pairs(withheld) do
         settings.spaces[name] = space
     end
