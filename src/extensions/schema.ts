@@ -36,7 +36,7 @@ export function addOperations(draft: SchemaDraft, operations: readonly CustomOpe
 
   // Computed fields can have `@semanticNonNull`, which marks a field that is null only after an error.
   const hasComputedFields = operations.some(({ space }) => space !== undefined);
-  const needsDirective = hasComputedFields && !draft.has('@semanticNonNull');
+  if (hasComputedFields) draft.add([semanticNonNull]);
 
   const typeDefs = printOperationTypeDefs(operations, schemaHasType);
   const conflicts = draft
@@ -46,7 +46,6 @@ export function addOperations(draft: SchemaDraft, operations: readonly CustomOpe
 
   const addition = {
     typeDefs,
-    shared: needsDirective ? { semanticNonNull } : {},
     types: missingScalars,
     members: buildMembersByCoordinate(operations, shapes),
   };

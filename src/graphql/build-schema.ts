@@ -26,9 +26,8 @@ import type { CustomOperation } from '../extensions/declaration.js';
 import { addOperations } from '../extensions/schema.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { listOperationShapes } from '../extensions/type-defs.js';
-import { buildDeferredTypes } from '../records/api/deferred-types.js';
 import { addSubgraphDirectives, defineSubgraphQueries } from '../records/api/entities.js';
-import { buildWithFormerNames } from '../records/api/former-names.js';
+import { addFormerNames } from '../records/api/former-names.js';
 import { SchemaDraft } from '../records/api/schema-draft.js';
 import { avoidTakenNames, getTopologiesQueryName, NameRegistry } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
@@ -111,18 +110,17 @@ export function* assembleGatewaySchema(source: SchemaSource): SlicedWork<GraphQL
   yield* draft.addFeatures(spaces, laterFeatures);
   addMonitoringTypes(draft);
   addTrackedTasks(draft, tasks);
-  const schema = yield* buildWithFormerNames(draft);
-  if (!federation) return schema;
+  if (federation) {
+    // A subgraph serves the text of its schema, which needs a permission unless the schema is public.
+    const requires = introspection ? [] : [subgraphPermission];
+    const printSdl = () =>
+      printSubgraph(buildGatewaySchema(spaces, resolvers, operations, { tasks }), spaces);
+    draft.add([defineSubgraphQueries(spaces, { requires, printSdl })]);
+  }
 
-  // A subgraph serves the text of its schema, which needs a permission unless the schema is public.
-  const requires = introspection ? [] : [subgraphPermission];
-  const printSdl = () => printSubgraph(schema, spaces);
-  const federationFeature = () => defineSubgraphQueries(spaces, { requires, printSdl });
-  // A draft copies all types of its base.
-  yield* buildDeferredTypes(schema);
-  const subgraphDraft = new SchemaDraft(schema);
-  yield* subgraphDraft.addFeatures(spaces, [federationFeature]);
-  return yield* subgraphDraft.build();
+  const schema = yield* draft.build();
+  yield* addFormerNames(schema, spaces);
+  return schema;
 }
 
 function listProjectTypeNames(spaces: readonly Space[], operations: readonly CustomOperation[]): string[] {
@@ -137,7 +135,7 @@ function addMonitoringTypes(draft: SchemaDraft): void {
   const names = new NameRegistry(draft);
   const allocateName = (wantedName: string) => names.allocate(wantedName, { meaning: wantedName });
   const typeDefs = printHealthTypes(allocateName) + printArchiveTypes(allocateName);
-  draft.add([{ typeDefs, members: {} }]);
+  draft.add([{ typeDefs }]);
 }
 
 /** Renames built-in types whose names the project uses, in the global metadata of type-graphql. */

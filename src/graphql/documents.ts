@@ -3,7 +3,11 @@ import {
   NoSchemaIntrospectionCustomRule,
   parse,
   Source,
+  getEnterLeaveForKind,
+  KnownTypeNamesRule,
   specifiedRules,
+  type ASTVisitor,
+  type ValidationContext,
   validate,
   type DocumentNode,
   type GraphQLSchema,
@@ -73,6 +77,19 @@ export const buildValidationOptions = (visibility: SchemaVisibility) => ({
   hideSuggestions: hidesSuggestions(visibility),
 });
 
+/** The rule of graphql-js lists the names of all types for each document. Only the suggestions for an unknown name need them. */
+function checkTypeNames(context: ValidationContext): ASTVisitor {
+  return {
+    NamedType(node, ...place) {
+      if (context.getSchema().getType(node.name.value) !== undefined) return;
+      const { enter } = getEnterLeaveForKind(KnownTypeNamesRule(context), node.kind);
+      enter?.(node, ...place);
+    },
+  };
+}
+
+const standardRules = specifiedRules.map((rule) => (rule === KnownTypeNamesRule ? checkTypeNames : rule));
+
 /**
  * Creates the function that parses and validates a document. The limits on tokens are checked before parsing, and all other
  * limits before validation, because each step costs more than the previous step. Valid documents are cached by their text.
@@ -82,7 +99,7 @@ export function createDocumentCache(
   options: DocumentOptions,
 ): (text: string) => PreparedDocument {
   const { introspection, limits } = options;
-  const rules = introspection ? specifiedRules : [...specifiedRules, NoSchemaIntrospectionCustomRule];
+  const rules = introspection ? standardRules : [...standardRules, NoSchemaIntrospectionCustomRule];
   const validationOptions = buildValidationOptions(options);
   const cache = new LRUCache<string, DocumentNode>({
     maxSize: maxCachedCharacters,

@@ -16,7 +16,7 @@ import { rowsFeature } from './api/rows.js';
 import { transactionsFeature } from './api/mutations/transaction.js';
 import { updateRowFeature, updateManyFeature } from './api/mutations/update.js';
 import { upsertFeature } from './api/mutations/upsert.js';
-import { getRowClass, type Row } from './model/row.js';
+import { getRowClass, registerRowTypes, type Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
 
 /*
@@ -64,6 +64,7 @@ let currentSpaces: readonly Space[] = [];
  * built. The features add the fields later.
  */
 export function rowTypesOf(spaces: readonly Space[]): (typeof Row)[] {
+  registerRowTypes(spaces, { replaced: currentSpaces });
   currentSpaces = spaces;
   return spaces.map(getRowClass);
 }

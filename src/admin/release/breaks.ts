@@ -7,7 +7,7 @@ import {
 } from 'graphql';
 import type { SlicedWork } from '../../base/slices.js';
 import { assembleGatewaySchema } from '../../graphql/build-schema.js';
-import { isDeferred, selectTypes } from '../../records/api/deferred-types.js';
+import { isGeneratedAlike, selectTypes } from '../../records/api/deferred-types.js';
 import type { Space } from '../../records/model/space.js';
 
 /** The kinds of changes that are not reported. A type or directive disappears with the fields that used it, and those are reported. */
@@ -24,20 +24,13 @@ function isSameFieldChange(a: BreakingChange, b: BreakingChange): boolean {
   return a.type === b.type && parseChangedField(a).fieldName === parseChangedField(b).fieldName;
 }
 
-const listDefinitions = (type: GraphQLNamedType): readonly unknown[] => [
-  type.astNode,
-  ...type.extensionASTNodes,
-];
-
-/** Lists the types that can differ in the other schema. Generated types with the same text share their parsed definitions. */
-function listDoubtfulTypes(schema: GraphQLSchema, other: GraphQLSchema): readonly GraphQLNamedType[] {
-  return Object.values(schema.getTypeMap()).filter((type) => {
-    const namesake = other.getType(type.name);
-    if (namesake === undefined || !isDeferred(schema, type) || !isDeferred(other, namesake)) return true;
-
-    const [own, others] = [listDefinitions(type), listDefinitions(namesake)];
-    return own.length !== others.length || own.some((definition, index) => definition !== others[index]);
-  });
+/** Lists the types that can differ in the other schema. */
+function listDoubtfulTypes(
+  schema: GraphQLSchema,
+  alikeNames: ReadonlySet<string>,
+): readonly GraphQLNamedType[] {
+  const names = Object.keys(schema.getTypeMap()).filter((name) => !alikeNames.has(name));
+  return names.flatMap((name) => schema.getType(name) ?? []);
 }
 
 /**
@@ -51,8 +44,10 @@ export function* findSchemaBreaks(
 ): SlicedWork<readonly string[]> {
   const oldSchema = yield* assembleGatewaySchema({ spaces: before });
   const newSchema = yield* assembleGatewaySchema({ spaces: after });
-  const oldPart = selectTypes(oldSchema, listDoubtfulTypes(oldSchema, newSchema));
-  const newPart = selectTypes(newSchema, listDoubtfulTypes(newSchema, oldSchema));
+  const typeNames = Object.keys(oldSchema.getTypeMap());
+  const alikeNames = new Set(typeNames.filter((name) => isGeneratedAlike(name, [oldSchema, newSchema])));
+  const oldPart = selectTypes(oldSchema, listDoubtfulTypes(oldSchema, alikeNames));
+  const newPart = selectTypes(newSchema, listDoubtfulTypes(newSchema, alikeNames));
   yield;
   const changes = findBreakingChanges(oldPart, newPart);
   const rowTypeNames = new Set(before.map(({ names }) => names.type));

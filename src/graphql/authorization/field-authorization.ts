@@ -13,7 +13,7 @@ import {
 } from 'graphql';
 import type { Identity } from '../../auth/identity.js';
 import type { SlicedWork } from '../../base/slices.js';
-import { forEachType } from '../../records/api/deferred-types.js';
+import { forEachType, isRootTypeName } from '../../records/api/deferred-types.js';
 import { describeMissingPermission } from '../../records/model/permissions.js';
 import type { PropertyResolver } from '../execution/plan.js';
 import type { FieldPermissions } from './permission-table.js';
@@ -37,14 +37,8 @@ export function* addFieldAuthorization(
   schema: GraphQLSchema,
   fieldPermissions: FieldPermissions,
 ): SlicedWork {
-  const rootTypes: ReadonlySet<unknown> = new Set([
-    schema.getQueryType(),
-    schema.getMutationType(),
-    schema.getSubscriptionType(),
-  ]);
-
   yield* forEachType(schema, (type) => {
-    if (!isObjectType(type) || rootTypes.has(type)) return;
+    if (!isObjectType(type) || isRootTypeName(type.name)) return;
 
     for (const field of Object.values(type.getFields())) {
       const coordinate = `${type.name}.${field.name}`;

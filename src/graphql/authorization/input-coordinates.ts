@@ -8,6 +8,9 @@ import {
   type ValueNode,
 } from 'graphql';
 
+/** Relations can link the inputs of hundreds of spaces. Building them all would cost more than checking each request. */
+const maxReachedTypes = 100;
+
 /**
  * Lists the schema coordinates (`Input.field`, `Enum.VALUE`) in the arguments of one operation, so that their
  * permissions can be checked. An instance visits each object, literal and type only once: filters are recursive, and
@@ -15,6 +18,12 @@ import {
  */
 export class InputCoordinates {
   readonly #visited = new Set<unknown>();
+  #reachedTypeCount = 0;
+
+  /** False if `listPossible` has left out coordinates, because the arguments can contain too many types. */
+  get isComplete(): boolean {
+    return this.#reachedTypeCount <= maxReachedTypes;
+  }
 
   /** Yields the coordinates that a coerced value uses. An explicit null has its own coordinate, `Input.field: null`. */
   *listUsed(value: unknown, inputType: GraphQLInputType): Generator<string> {
@@ -86,6 +95,8 @@ export class InputCoordinates {
     for (const type of queue) {
       if (this.#visited.has(type)) continue;
       this.#visited.add(type);
+      this.#reachedTypeCount += 1;
+      if (!this.isComplete) return;
 
       if (isEnumType(type)) {
         for (const { name } of type.getValues()) yield `${type.name}.${name}`;

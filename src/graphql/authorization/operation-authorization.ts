@@ -34,7 +34,8 @@ export function createOperationAuthorizer(
 
   return ({ document, operation, variables }, identity) => {
     // Fast path: most identities have every permission that the operation could need, whatever its variables are.
-    if (hasAllPermissions(identity, getMaxRequiredPermissions(operation, document))) return null;
+    const maxRequired = getMaxRequiredPermissions(operation, document);
+    if (maxRequired !== null && hasAllPermissions(identity, maxRequired)) return null;
 
     const { coerced } = getVariableValues(schema, operation.variableDefinitions ?? [], variables ?? {});
     // With invalid variables, execution reports their errors and resolves nothing.
@@ -100,18 +101,18 @@ function* listUsedCoordinates(
 
 /**
  * Creates a function that returns every permission that an operation can need with any variables: for skipped fields too,
- * and for every value that its arguments could have. The result is cached for as long as the parsed document exists.
+ * and for every value that its arguments could have. It returns null if these values have too many types. The result is cached for as long as the parsed document exists.
  */
 export function createMaxRequiredPermissions(
   schema: GraphQLSchema,
   fieldPermissions: FieldPermissions,
-): (operation: OperationDefinitionNode, document: DocumentNode) => ReadonlySet<string> {
-  const cache = new WeakMap<OperationDefinitionNode, ReadonlySet<string>>();
+): (operation: OperationDefinitionNode, document: DocumentNode) => ReadonlySet<string> | null {
+  const cache = new WeakMap<OperationDefinitionNode, ReadonlySet<string> | null>();
 
   function collectPermissions(
     operation: OperationDefinitionNode,
     document: DocumentNode,
-  ): ReadonlySet<string> {
+  ): ReadonlySet<string> | null {
     const required = new Set<string>();
     const addPermissions = (coordinate: string): void => {
       for (const permission of fieldPermissions.get(coordinate) ?? []) required.add(permission);
@@ -126,11 +127,14 @@ export function createMaxRequiredPermissions(
           addPermissions(coordinate);
       }
     }
-    return required;
+    return inputs.isComplete ? required : null;
   }
 
   return (operation, document) => {
-    const required = cache.get(operation) ?? collectPermissions(operation, document);
+    const cached = cache.get(operation);
+    if (cached !== undefined) return cached;
+
+    const required = collectPermissions(operation, document);
     cache.set(operation, required);
     return required;
   };

@@ -1,6 +1,7 @@
-import type { GraphQLSchema } from 'graphql';
+import { isObjectType, type GraphQLSchema } from 'graphql';
 import { getMetadataStorage, type ClassType } from 'type-graphql';
 import type { RequiredPermissions } from '../../auth/field-permissions.js';
+import { isRootTypeName, listBuiltTypes } from '../../records/api/deferred-types.js';
 import { findMember } from '../../records/api/feature.js';
 
 /**
@@ -22,25 +23,18 @@ export function buildPermissionTable(
   schema: GraphQLSchema,
   additional: RequiredPermissions,
 ): FieldPermissions {
-  const rootCoordinates = listRootCoordinates(schema);
   const table = new Map<string, readonly string[] | undefined>(Object.entries(additional));
-
-  // An empty list marks a root field as public on purpose.
-  for (const coordinate of rootCoordinates) {
-    const requires = findMember(schema, coordinate)?.extensions.requires;
-    if (requires !== undefined && !table.has(coordinate)) table.set(coordinate, [...new Set(requires)]);
-  }
-
   const problems: string[] = [];
-  for (const coordinate of rootCoordinates) {
-    if (!table.has(coordinate)) problems.push(`${coordinate} has no permission`);
+  for (const coordinate of listBuiltRootCoordinates(schema)) {
+    const requires = table.get(coordinate) ?? findMember(schema, coordinate)?.extensions.requires;
+    if (requires === undefined) problems.push(`${coordinate} has no permission`);
   }
   for (const coordinate of Object.keys(additional)) {
     if (findMember(schema, coordinate) === undefined) problems.push(`${coordinate} is not in the schema`);
   }
   if (problems.length > 0) throw new Error(`Invalid field permissions: ${problems.join(', ')}`);
 
-  // Other members are read at their first use, because their types can be deferred.
+  // A member is read at its first use, because it can be deferred.
   function get(coordinate: string): readonly string[] | undefined {
     if (table.has(coordinate)) return table.get(coordinate);
 
@@ -48,8 +42,13 @@ export function buildPermissionTable(
     const member = findMember(schema, isNull ? coordinate.slice(0, -nullSuffix.length) : coordinate);
     if (member === undefined) return undefined;
 
-    const required = (isNull ? member.extensions.nullRequires : member.extensions.requires) ?? [];
-    table.set(coordinate, required.length === 0 ? undefined : [...new Set(required)]);
+    const required = isNull ? member.extensions.nullRequires : member.extensions.requires;
+    const isRootField = isRootTypeName(coordinate.slice(0, coordinate.indexOf('.')));
+    if (isRootField && required === undefined) throw new Error(`${coordinate} has no permission`);
+
+    // An empty list marks a root field as public on purpose.
+    const hasEntry = isRootField || (required !== undefined && required.length > 0);
+    table.set(coordinate, hasEntry ? [...new Set(required)] : undefined);
     return table.get(coordinate);
   }
   return { get };
@@ -71,9 +70,9 @@ export function collectAuthorizedFields(resolvers: readonly ClassType[]): Requir
   return permissions;
 }
 
-function listRootCoordinates(schema: GraphQLSchema): string[] {
-  const rootTypes = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
-  return rootTypes
-    .filter((type) => type != null)
+function listBuiltRootCoordinates(schema: GraphQLSchema): string[] {
+  return listBuiltTypes(schema)
+    .filter(isObjectType)
+    .filter(({ name }) => isRootTypeName(name))
     .flatMap((type) => Object.keys(type.getFields()).map((field) => `${type.name}.${field}`));
 }

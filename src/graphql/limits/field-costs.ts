@@ -4,14 +4,11 @@ import {
   isInterfaceType,
   isObjectType,
   isUnionType,
-  type FieldDefinitionNode,
-  type InputValueDefinitionNode,
   type GraphQLField,
   type GraphQLNamedType,
   type GraphQLSchema,
 } from 'graphql';
 import { memoize } from '../../base/memoize.js';
-import { isDeferred } from '../../records/api/deferred-types.js';
 import { callCost, findMember, createFixedListSize, type FieldCost } from '../../records/api/feature.js';
 
 /**
@@ -49,28 +46,15 @@ const estimateAverageList = (items: readonly unknown[], owners: readonly unknown
   items: createFixedListSize(items.length / owners.length),
 });
 
-/** Returns the arguments of each field of a type. For a deferred type, it reads the definitions instead of building the fields. */
-function listArgumentsByField(schema: GraphQLSchema, type: GraphQLNamedType): (readonly unknown[])[] {
-  if (!('getFields' in type)) return [];
-  if (!isDeferred(schema, type))
-    return Object.values(type.getFields()).map((field) => ('args' in field ? field.args : []));
-
-  const definitions = [type.astNode, ...type.extensionASTNodes];
-  const fields = definitions.flatMap((definition): readonly FieldNode[] => definition?.fields ?? []);
-  return fields.map((field) => ('arguments' in field ? (field.arguments ?? []) : []));
-}
-
-type FieldNode = FieldDefinitionNode | InputValueDefinitionNode;
-
 /** Gives each list of introspection its average size in this schema, so that the total is exact if all types are read. */
 const estimateIntrospectionCosts = memoize((schema: GraphQLSchema): Readonly<Record<string, FieldCost>> => {
   const types = Object.values(schema.getTypeMap());
   const typesWithFields = types.filter((type) => isObjectType(type) || isInterfaceType(type));
   const abstractTypes = types.filter((type) => isInterfaceType(type) || isUnionType(type));
 
-  const fields = typesWithFields.flatMap((type) => listArgumentsByField(schema, type));
-  const fieldArguments = fields.flat();
-  const inputFields = types.filter(isInputObjectType).flatMap((type) => listArgumentsByField(schema, type));
+  const fields = typesWithFields.flatMap((type) => Object.values(type.getFields()));
+  const fieldArguments = fields.flatMap(({ args }) => args);
+  const inputFields = types.filter(isInputObjectType).flatMap((type) => Object.values(type.getFields()));
   const enumValues = types.filter(isEnumType).flatMap((type) => type.getValues());
   const interfaces = typesWithFields.flatMap((type) => type.getInterfaces());
   const possibleTypes = abstractTypes.flatMap((type) => schema.getPossibleTypes(type));

@@ -1,5 +1,6 @@
 import { getNamedType, isEnumType, isInputObjectType, type GraphQLNamedType } from 'graphql';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
+import { findRootField } from '../../records/api/client-view.js';
 import { listInputFields, type NonEmptyFields, type SpaceField } from '../../records/model/space.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
 import type { FileRow } from '../read/row-file.js';
@@ -38,9 +39,7 @@ export function authorizeImport(
   if (isByOperator && !space.hasMutations && !space.isReadOnly) return { forValues: [], forNulls: [] };
 
   const verb = options.upsertKey === null ? 'add' : 'upsert';
-  const mutations = Object.values(schema.getMutationType()?.getFields() ?? {});
-  // `wantedName` is the regular name of a mutation, such as `addEmployee`. The actual name differs if the regular name was taken.
-  const mutation = mutations.find(({ extensions }) => extensions.wantedName === `${verb}${space.names.type}`);
+  const mutation = findRootField(schema.getMutationType(), `${verb}${space.names.type}`);
   const inputType = getNamedType(mutation?.args[0]?.type);
   if (mutation === undefined || inputType === undefined) {
     const setting = space.isReadOnly

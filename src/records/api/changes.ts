@@ -5,7 +5,14 @@ import { computeFilterArgumentCost } from '../query/filter-cost.js';
 import { parseFilter } from '../query/parse-filter.js';
 import { decodeChangesCursor } from '../query/position.js';
 import type { RowChange } from '../store/changes/row-change.js';
-import type { FeatureContext, SpaceFeature, SchemaMember } from './feature.js';
+import {
+  buildSpaceDeprecation,
+  defineRootField,
+  type FeatureContext,
+  type GeneratedType,
+  type SpaceFeature,
+  type SchemaMember,
+} from './feature.js';
 
 interface ChangesArgs {
   readonly after?: string | null;
@@ -14,85 +21,90 @@ interface ChangesArgs {
 
 /** Adds a subscription such as `employeeChanged`, which streams the committed changes of a space. */
 export const changesFeature: SpaceFeature = (space, { spaces, names }) => {
-  const { type, changed, changedRow } = space.names;
+  const { type, changed } = space.names;
   const coordinate = `Subscription.${changed}`;
-  const permissionsAndCost: SchemaMember = {
-    requires: [toReadPermission(space.name)],
-    cost: { filter: (filter) => computeFilterArgumentCost(filter, space, spaces) },
-  };
   // If a custom resolver already serves a subscription with this name, only the permissions and the cost are added.
-  if (names.has(coordinate)) return { typeDefs: '', members: { [coordinate]: permissionsAndCost } };
+  if (names.has(coordinate))
+    return [
+      {
+        members: {
+          [coordinate]: { ...buildPermissionsAndCost(space, spaces), ...buildSpaceDeprecation(space) },
+        },
+      },
+    ];
 
   const changeType = names.allocate(`${type}Change`);
-  const { kindType, shared } = defineChangeKind(names);
-  return {
-    shared,
-    typeDefs: printTypeDefs(space, { changeType, kindType }),
-    members: {
-      [coordinate]: {
-        ...permissionsAndCost,
-        subscribe(_source, { after, filter }: ChangesArgs, { store, resumeAfter, progress }: RecordContext) {
-          // The filter of a subscription cannot use relations, so the parser gets no related spaces.
-          const relatedSpaces = null;
-          const rowFilter = parseFilter(space, filter, relatedSpaces);
-          // `resumeAfter` is set when the subscription continues after a reconnect, or after a change of the spaces in config.yaml.
-          const start = resumeAfter ?? after ?? null;
-          const position = typeof start === 'string' ? decodeChangesCursor(space, start) : start;
-          return store.follow(space, rowFilter, { after: position, progress });
-        },
-        resolve: (change: RowChange) => change,
-      },
-      [`${changeType}.${changedRow}`]: { resolve: ({ row }: RowChange) => row },
-    },
-  };
+  const changeKind = defineChangeKind(names);
+  const subscription = defineRootField(space, { root: 'Subscription', name: changed }, () => ({
+    definition: printSubscription(space, changeType),
+    member: { ...buildPermissionsAndCost(space, spaces), ...buildResolvers(space) },
+  }));
+  return [changeKind, defineChange(space, { changeType, kindType: changeKind.name }), subscription];
 };
 
-/**
- * Returns the name and the definition of the enum `ChangeKind`. All spaces share the enum: calls with the same
- * `meaning` get the same name.
- */
-export function defineChangeKind(names: FeatureContext['names']) {
-  const kindType = names.allocate('ChangeKind', { meaning: 'the kind of a change' });
-  return { kindType, shared: { [kindType]: printKindEnum(kindType) } };
+const buildPermissionsAndCost = (space: Space, spaces: readonly Space[]): SchemaMember => ({
+  requires: [toReadPermission(space.name)],
+  cost: { filter: (filter) => computeFilterArgumentCost(filter, space, spaces) },
+});
+
+const buildResolvers = (space: Space): SchemaMember => ({
+  subscribe(_source, { after, filter }: ChangesArgs, { store, resumeAfter, progress }: RecordContext) {
+    // The filter of a subscription cannot use relations, so the parser gets no related spaces.
+    const relatedSpaces = null;
+    const rowFilter = parseFilter(space, filter, relatedSpaces);
+    // `resumeAfter` is set when the subscription continues after a reconnect, or after a change of the spaces in config.yaml.
+    const start = resumeAfter ?? after ?? null;
+    const position = typeof start === 'string' ? decodeChangesCursor(space, start) : start;
+    return store.follow(space, rowFilter, { after: position, progress });
+  },
+  resolve: (change: RowChange) => change,
+});
+
+/** Defines the enum `ChangeKind`. All spaces share it: calls with the same `meaning` get the same name. */
+export const defineChangeKind = (names: FeatureContext['names']): GeneratedType => ({
+  keyword: 'enum',
+  name: names.allocate('ChangeKind', { meaning: 'the kind of a change' }),
+  generate: () => ({
+    definitions: `
+      "The row was added, or has started to match the filter."
+      ADDED
+      "A field that the client may read has changed."
+      UPDATED
+      "The row was removed, or no longer matches the filter."
+      REMOVED`,
+  }),
+});
+
+function defineChange(
+  { names, hasRules }: Space,
+  { changeType, kindType }: { changeType: string; kindType: string },
+): GeneratedType {
+  const rulesNote = hasRules ? ', and for REMOVED if row-level rules can hide rows from the client' : '';
+  const generate = () => ({
+    definitions: `
+      "Pass it as \`after\` to resume after this change, on any gateway."
+      cursor: String!
+      kind: ${kindType}!
+      "When the change was written, by the leader's clock."
+      at: DateTime!
+      id: ID!
+      "The ${names.one} after the change. Null for REMOVED."
+      ${names.changedRow}: ${names.type}
+      """
+      The ${names.one} before the change. Null for ADDED${rulesNote}. Do not select its \`id\` with a normalized cache, such as that of
+      Apollo Client: the cache would overwrite the current values with the old values. Select the \`id\` of the change instead.
+      """
+      previous: ${names.type}`,
+    members: { [names.changedRow]: { resolve: ({ row }: RowChange) => row } },
+  });
+  const description = `A committed change of one ${names.one}. Related rows are read when the change is sent.`;
+  return { keyword: 'type', name: changeType, description, generate };
 }
 
-const printKindEnum = (name: string): string => `
-enum ${name} {
-  "The row was added, or has started to match the filter."
-  ADDED
-  "A field that the client may read has changed."
-  UPDATED
-  "The row was removed, or no longer matches the filter."
-  REMOVED
-}`;
-
-function printTypeDefs(
-  { names, isSync, shardingKey, hasRules }: Space,
-  { changeType, kindType }: { changeType: string; kindType: string },
-): string {
-  const rulesNote = hasRules ? ', and for REMOVED if row-level rules can hide rows from the client' : '';
+function printSubscription({ names, isSync, shardingKey }: Space, changeType: string): string {
   const shardingNote = shardingKey === null ? '' : ' for each row';
   const asyncNote = isSync ? '' : ' The space is asynchronous: Tarantool 3 does not record its changes.';
-
   return `
-"A committed change of one ${names.one}. Related rows are read when the change is sent."
-type ${changeType} {
-  "Pass it as \`after\` to resume after this change, on any gateway."
-  cursor: String!
-  kind: ${kindType}!
-  "When the change was written, by the leader's clock."
-  at: DateTime!
-  id: ID!
-  "The ${names.one} after the change. Null for REMOVED."
-  ${names.changedRow}: ${names.type}
-  """
-  The ${names.one} before the change. Null for ADDED${rulesNote}. Do not select its \`id\` with a normalized cache, such as that of
-  Apollo Client: the cache would overwrite the current values with the old values. Select the \`id\` of the change instead.
-  """
-  previous: ${names.type}
-}
-
-extend type Subscription {
   """
   Sends every change of ${names.many} once, in commit order${shardingNote}. Continues after a failover. Ends with
   CURSOR_EXPIRED if the changes are no longer available: load the list again.${asyncNote}
@@ -102,6 +114,5 @@ extend type Subscription {
     after: String
     "The same filter as for a list, but without conditions on related rows."
     filter: ${names.type}Filter
-  ): ${changeType}!
-}`;
+  ): ${changeType}!`;
 }

@@ -5,8 +5,6 @@ import {
   type GraphQLObjectType,
   type GraphQLSchema,
 } from 'graphql';
-import { groupBy } from '../../base/group-by.js';
-import { memoize } from '../../base/memoize.js';
 import { findMaskedField } from '../model/derived.js';
 import { listPermissionsToReveal, listPermissionsToSelect, type Permissions } from '../model/permissions.js';
 import type { Space, SpaceField } from '../model/space.js';
@@ -46,13 +44,13 @@ export function createClientView(api: DescribedApi, permissions: Permissions): C
   return { ...api, permissions, allows, canCompare };
 }
 
-const indexByWantedName = memoize((type: GraphQLObjectType) =>
-  groupBy(Object.values(type.getFields()), ({ extensions }) => extensions.wantedName),
-);
-
-/** Looks up a generated query or mutation by its usual name. */
+/** Looks up a generated query or mutation by its usual name. If that name was taken, the field has trailing underscores. */
 export function findRootField(type: GraphQLObjectType | null | undefined, wantedName: string) {
-  return type == null ? undefined : indexByWantedName(type).get(wantedName)?.[0];
+  const fields = type?.getFields() ?? {};
+  for (let name = wantedName; name in fields; name += '_') {
+    if (fields[name]?.extensions.wantedName === wantedName) return fields[name];
+  }
+  return undefined;
 }
 
 /** A generated mutation as one client may use it. If the mutation does not exist, the names are empty and nothing is allowed. */

@@ -1,78 +1,41 @@
-import {
-  GraphQLSchema,
-  isInputObjectType,
-  isObjectType,
-  type GraphQLInputObjectType,
-  type GraphQLNamedType,
-  type GraphQLObjectType,
-  type GraphQLSchemaConfig,
-} from 'graphql';
+import { isEnumType, type GraphQLNamedType, type GraphQLSchema } from 'graphql';
 import type { SlicedWork } from '../../base/slices.js';
 
 /*
- * A space has dozens of generated types, and clients use few of them. So a generated type is deferred: it gets its fields at the first
- * call of `getFields`. Code that reads or changes the fields of all types must use `forEachType`, or it would build them all.
+ * A space has dozens of generated types and root fields, and clients use few of them. So they are deferred: a schema knows only their
+ * names until they are first read. Code that changes the fields of all types must use `forEachType`, or it would build them all. Code
+ * that has to read them all calls `buildDeferredTypes` first.
+ *
+ * In these functions, a root type appears as several parts. Each is an object type with the root type's name and some of its fields.
  */
 
-type DeferrableType = GraphQLObjectType | GraphQLInputObjectType;
-
-export const isDeferrable = (type: GraphQLNamedType): type is DeferrableType =>
-  isObjectType(type) || isInputObjectType(type);
+export const isRootTypeName = (name: string): boolean => ['Query', 'Mutation', 'Subscription'].includes(name);
 
 type VisitType = (type: GraphQLNamedType) => void;
 
-interface Deferrals {
-  /** The types that have no fields yet. */
-  readonly types: Set<GraphQLNamedType>;
-  readonly builtTypes: GraphQLNamedType[];
-  /** What each of these types will undergo, in this order. */
-  readonly visitors: VisitType[];
-}
+/** The state of the deferred types of one schema. */
+export class Deferrals {
+  readonly builtTypes: GraphQLNamedType[] = [];
+  /** What each further type will undergo, in this order. */
+  readonly visitors: VisitType[] = [];
+  isComplete = false;
+  /** Returns the text from which a type is built. Null for a type that is not generated. */
+  readonly printSource: (typeName: string) => string | null;
 
-const deferralsBySchema = new WeakMap<GraphQLSchema, Deferrals>();
-
-/** Creates a schema without building the fields of `deferredTypes`. `config.types` must have every type that those fields refer to. */
-export function createSchemaWithDeferredTypes(
-  config: GraphQLSchemaConfig,
-  deferredTypes: readonly DeferrableType[],
-): GraphQLSchema {
-  // The constructor searches the fields of all types for further types.
-  for (const type of deferredTypes) type.getFields = getNoFields;
-  const schema = new GraphQLSchema(config);
-
-  const types = new Set<GraphQLNamedType>(deferredTypes);
-  const builtTypes = Object.values(schema.getTypeMap()).filter((type) => !types.has(type));
-  const deferrals: Deferrals = { types, builtTypes, visitors: [] };
-  deferralsBySchema.set(schema, deferrals);
-  for (const type of deferredTypes) deferFields(type, deferrals);
-  return schema;
-}
-
-const getNoFields = () => ({});
-
-function deferFields(type: DeferrableType, { types, builtTypes, visitors }: Deferrals): void {
-  function getFieldsAtFirstUse() {
-    // This uncovers the method of the class.
-    Reflect.deleteProperty(type, 'getFields');
-    types.delete(type);
-    builtTypes.push(type);
-    try {
-      for (const visit of visitors) visit(type);
-    } catch (error) {
-      // Fields that have missed a visitor can lack their permission checks, and must never be used.
-      type.getFields = () => {
-        throw error;
-      };
-    }
-    return type.getFields();
+  constructor(printSource: Deferrals['printSource']) {
+    this.printSource = printSource;
   }
-  Object.assign(type, { getFields: getFieldsAtFirstUse });
+
+  /** Call it when a type has got its fields. */
+  complete(type: GraphQLNamedType): void {
+    this.builtTypes.push(type);
+    for (const visit of this.visitors) visit(type);
+  }
 }
 
-export const isDeferred = (schema: GraphQLSchema, type: GraphQLNamedType): boolean =>
-  deferralsBySchema.get(schema)?.types.has(type) === true;
+export const deferralsBySchema = new WeakMap<GraphQLSchema, Deferrals>();
 
-/** Returns the types that are not deferred, or have got their fields. */
+/** Returns the types that have got their fields. */
 export const listBuiltTypes = (schema: GraphQLSchema): readonly GraphQLNamedType[] => [
   ...(deferralsBySchema.get(schema)?.builtTypes ?? Object.values(schema.getTypeMap())),
 ];
@@ -87,12 +50,30 @@ export function* forEachType(schema: GraphQLSchema, visit: VisitType): SlicedWor
   }
 }
 
-/** Builds the fields of all deferred types. */
+/** Builds all deferred types and root fields. */
 export function* buildDeferredTypes(schema: GraphQLSchema): SlicedWork {
-  for (const type of deferralsBySchema.get(schema)?.types ?? []) {
-    if ('getFields' in type) type.getFields();
-    yield;
+  const deferrals = deferralsBySchema.get(schema);
+  if (deferrals === undefined || deferrals.isComplete) return;
+
+  for (const name of Object.keys(schema.getTypeMap())) {
+    const type = schema.getType(name);
+    if (isEnumType(type)) type.getValues();
+    const fields = type !== undefined && 'getFields' in type ? type.getFields() : {};
+    for (const fieldName of Object.keys(fields)) {
+      Reflect.get(fields, fieldName);
+      yield;
+    }
   }
+  deferrals.isComplete = true;
+}
+
+/** True if two schemas generate a type from the same text. */
+export function isGeneratedAlike(
+  typeName: string,
+  schemas: readonly [GraphQLSchema, GraphQLSchema],
+): boolean {
+  const [first, second] = schemas.map((schema) => deferralsBySchema.get(schema)?.printSource(typeName));
+  return first != null && first === second;
 }
 
 /** Returns a view of a schema that lists only these types. It is for functions of graphql-js that would build every type. */

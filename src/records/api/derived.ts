@@ -1,5 +1,6 @@
 import type { RecordContext } from '../context.js';
 import { listOperands } from '../model/derived.js';
+import { listGraphqlNames } from '../model/names.js';
 import { listPermissionsToSelect } from '../model/permissions.js';
 import { readOutputValue, readRowId, Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
@@ -16,14 +17,14 @@ import { printDescription, printLines, printNameAndType } from './sdl.js';
 /** Adds the derived fields of a space to its row type. Filters, orders and groups take them like stored fields. */
 export const derivedFeature: SpaceFeature = (space) => {
   const { derived, names } = space;
-  return {
-    types: derived.map((field) => getFieldType(field).scalar),
-    typeDefs: derived.length === 0 ? '' : `extend type ${names.type} { ${printLines(derived, printField)} }`,
-    members: buildSchemaMembers(derived, (field) => [
-      `${names.type}.${field.graphqlName}`,
-      buildMember(space, field),
-    ]),
-  };
+  const generate = () => ({
+    definitions: printLines(derived, printField),
+    members: buildSchemaMembers(derived, (field) => [field.graphqlName, buildMember(space, field)]),
+  });
+  return [
+    { types: derived.map((field) => getFieldType(field).scalar) },
+    { typeName: names.type, names: listGraphqlNames(derived), generate },
+  ];
 };
 
 const note = 'Computed from the rows that the client can see. Null in a past version of a row.';

@@ -2,7 +2,7 @@ import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import type { RecordContext } from '../context.js';
 import type { Space } from '../model/space.js';
-import type { SchemaAddition } from './feature.js';
+import type { WrittenAddition } from './feature.js';
 import { createAnyRowReader } from './nodes.js';
 
 /*
@@ -25,7 +25,7 @@ interface SubgraphOptions {
 export function defineSubgraphQueries(
   spaces: readonly Space[],
   { requires, printSdl }: SubgraphOptions,
-): SchemaAddition {
+): WrittenAddition {
   const readRow = createAnyRowReader(spaces, 'Query._entities');
 
   let sdl: string | undefined;

@@ -117,19 +117,38 @@ export interface SchemaMember extends Extensions {
   readonly subscribe?: Resolver;
 }
 
-/** Members by coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. */
 export type SchemaMembers = Readonly<Record<string, SchemaMember>>;
 
-/** The definitions and members that a feature adds to a schema. */
-export interface SchemaAddition {
+/** An addition whose whole text exists from the start. A schema gets each such object once, so several spaces can share it. */
+export interface WrittenAddition {
   /** Definitions in the GraphQL schema definition language. */
-  readonly typeDefs: string;
-  /** Definitions that several additions need, by name. The schema gets each name once. */
-  readonly shared?: Readonly<Record<string, string>>;
-  /** Scalars and enums that `typeDefs` refers to. */
+  readonly typeDefs?: string;
+  /** Scalars and enums that definitions refer to. */
   readonly types?: readonly GraphQLNamedType[];
-  readonly members: SchemaMembers;
+  /** By coordinate. */
+  readonly members?: SchemaMembers;
 }
+
+/** Returns the definitions of fields or enum values in the schema definition language, and their members by name. */
+export type GenerateMembers = () => { readonly definitions: string; readonly members?: SchemaMembers };
+
+/** A type that is generated when it is first used. */
+export interface GeneratedType {
+  readonly keyword: 'type' | 'input' | 'enum';
+  readonly name: string;
+  readonly description?: string | undefined;
+  readonly generate: GenerateMembers;
+}
+
+/** Further fields of a type, which are generated when they are first used. */
+export interface GeneratedFields {
+  readonly typeName: string;
+  readonly isInput?: boolean;
+  readonly names: readonly string[];
+  readonly generate: GenerateMembers;
+}
+
+export type SchemaAddition = WrittenAddition | GeneratedType | GeneratedFields;
 
 export interface FeatureContext {
   readonly spaces: readonly Space[];
@@ -137,33 +156,32 @@ export interface FeatureContext {
   readonly names: NameRegistry;
 }
 
-/** Returns what a feature adds for one space: types, resolvers, permissions and costs. */
-export type SpaceFeature = (space: Space, api: FeatureContext) => SchemaAddition | readonly SchemaAddition[];
+/** Returns what a feature adds for one space. This runs for all spaces at each reload, so it should only choose names. */
+export type SpaceFeature = (space: Space, api: FeatureContext) => readonly SchemaAddition[];
 
-/** Returns what a feature adds for all spaces together. A generator lets the gateway serve requests between two additions. */
-export type SchemaFeature = (api: FeatureContext) => SchemaAddition | Iterable<SchemaAddition>;
+/** Returns what a feature adds for all spaces, in portions. The gateway can serve requests between two portions. */
+export type SchemaFeature = (api: FeatureContext) => Iterable<readonly SchemaAddition[]>;
 
 /** Combines features into one that applies them to every space. */
 export function forEachSpace(...features: readonly SpaceFeature[]): SchemaFeature {
   return function* (api) {
     for (const space of api.spaces) {
-      const additions = features.flatMap((feature) => feature(space, api));
-      yield* additions;
-      // A space with `renamedTo` is a generated copy that keeps the former API of a renamed space working.
-      if (space.renamedTo !== null) yield* additions.map((addition) => deprecateRootFields(addition, space));
+      for (const feature of features) yield feature(space, api);
     }
   };
 }
 
-const isRootField = (coordinate: string): boolean => /^(Query|Mutation|Subscription)\./.test(coordinate);
-
-/** Returns a second addition that marks the root fields of the first as deprecated. */
-function deprecateRootFields({ members }: SchemaAddition, space: Space): SchemaAddition {
-  const rootFields = Object.keys(members).filter(isRootField);
-  return {
-    typeDefs: '',
-    members: buildSchemaMembers(rootFields, (coordinate) => [coordinate, buildSpaceDeprecation(space)]),
-  };
+/** Adds a query, a mutation or a subscription of a space. It is deprecated if the space only keeps a former API working. */
+export function defineRootField(
+  space: Space,
+  { root, name }: { readonly root: 'Query' | 'Mutation' | 'Subscription'; readonly name: string },
+  generateField: () => { readonly definition: string; readonly member: SchemaMember },
+): GeneratedFields {
+  function generate() {
+    const { definition, member } = generateField();
+    return { definitions: definition, members: { [name]: { ...member, ...buildSpaceDeprecation(space) } } };
+  }
+  return { typeName: root, names: [name], generate };
 }
 
 /** Returns the metadata that deprecates a member which uses a space by its former name. Empty for a current space. */
@@ -197,17 +215,18 @@ export function findMemberOfType(
   type: GraphQLNamedType | undefined,
   name: string,
 ): { extensions: Extensions } | undefined {
-  if (isEnumType(type)) return type.getValue(name) ?? undefined;
+  // `getValue` would index the values before their aliases are added.
+  if (isEnumType(type)) return type.getValues().find((value) => value.name === name);
   return isObjectType(type) || isInputObjectType(type) ? type.getFields()[name] : undefined;
 }
 
 /** Builds one member for each item. */
 export function buildSchemaMembers<T>(
   items: readonly T[],
-  toEntry: (item: T) => readonly [coordinate: string, member: SchemaMember],
+  toEntry: (item: T) => readonly [key: string, member: SchemaMember],
 ): Record<string, SchemaMember> {
-  // For an object with a prototype, V8 would create a hidden class for each coordinate.
+  // For an object with a prototype, V8 would create a hidden class for each key.
   const members: Record<string, SchemaMember> = Object.create(null);
-  for (const [coordinate, member] of items.map(toEntry)) members[coordinate] = member;
+  for (const [key, member] of items.map(toEntry)) members[key] = member;
   return members;
 }

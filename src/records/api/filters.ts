@@ -1,11 +1,12 @@
 import { listPermissionsToReveal, listRelationPermissions } from '../model/permissions.js';
-import { findSpace, type Space, type SpaceField } from '../model/space.js';
+import { findSpace, listReadableFields, type Space, type SpaceField } from '../model/space.js';
 import { listGraphqlFilterKeys, hasIdType, getKeyAsIdField, type FilterKey } from '../query/filter-keys.js';
 import { namedOperators, listFieldOperators } from '../query/filter.js';
 import { getFieldType } from '../values/field-types.js';
 import {
   buildFieldDeprecation,
   buildSchemaMembers,
+  type GeneratedType,
   type SpaceFeature,
   type SchemaMember,
 } from './feature.js';
@@ -19,23 +20,18 @@ const allMustMatch = 'All conditions must match. Null is ignored.';
  * `not`. Fields of one type share an input with the operators, such as `IntFilter`.
  */
 export const filtersFeature: SpaceFeature = (space, { spaces }) => {
-  const filterType = `${space.names.type}Filter`;
-  const keys = listGraphqlFilterKeys(space);
-  const keyDefinitions = printLines(keys, (key) => printFilterKey(key, space, spaces));
+  const fields = listReadableFields(space).filter((field) => getFieldType(field).operators.length > 0);
+  const operatorInputs = [getKeyAsIdField(space), ...fields].map(defineOperatorInput);
 
-  const fields = keys.filter((key) => key.kind === 'field').map((key) => key.field);
-  const operatorInputs: Record<string, string> = {};
-  for (const field of [getKeyAsIdField(space), ...fields])
-    operatorInputs[nameOperatorInput(field)] = printOperatorInput(field);
-
-  return {
-    shared: operatorInputs,
-    typeDefs: `${printDescription(allMustMatch)} input ${filterType} { ${keyDefinitions} }`,
-    members: buildSchemaMembers(keys, (key) => [
-      `${filterType}.${key.name}`,
-      buildKeyMetadata(key, space, spaces),
-    ]),
-  };
+  function generate() {
+    const keys = listGraphqlFilterKeys(space);
+    return {
+      definitions: printLines(keys, (key) => printFilterKey(key, space, spaces)),
+      members: buildSchemaMembers(keys, (key) => [key.name, buildKeyMetadata(key, space, spaces)]),
+    };
+  }
+  const name = `${space.names.type}Filter`;
+  return [...operatorInputs, { keyword: 'input', name, description: allMustMatch, generate }];
 };
 
 /** Returns the permissions and the deprecation of a filter key. A filter reveals the values of the fields that it tests. */
@@ -53,9 +49,18 @@ function nameOperatorInput(field: SpaceField): string {
   return `${prefix}${getFieldType(field).scalar.name}Filter`;
 }
 
-/** Prints the input type that has the operators for a field, such as `eq` and `in`. */
-function printOperatorInput(field: SpaceField): string {
-  const { scalar, operators: operatorGroups } = getFieldType(field);
+/** Defines the input type that has the operators for a field, such as `eq` and `in`. */
+function defineOperatorInput(field: SpaceField): GeneratedType {
+  let description = allMustMatch;
+  if (getFieldType(field).operators.includes('text'))
+    description += ' Case-sensitive, unless the field has a collation.';
+  if (hasIdType(field)) description += ' Ranges require an id that is a single number, string or time.';
+  const generate = () => ({ definitions: printOperators(field) });
+  return { keyword: 'input', name: nameOperatorInput(field), description, generate };
+}
+
+function printOperators(field: SpaceField): string {
+  const { scalar } = getFieldType(field);
   const fieldOperators = listFieldOperators(field);
   // All ids share one input, so that input has the range operators even if this id does not support them.
   const isId = hasIdType(field);
@@ -64,17 +69,11 @@ function printOperatorInput(field: SpaceField): string {
   );
 
   const operandTypes = { value: scalar.name, list: `[${scalar.name}!]`, flag: 'Boolean' };
-  const definitions = printLines(
+  return printLines(
     operators,
     ({ description, graphqlName, operand }) =>
       `${printDescription(description)} ${graphqlName}: ${operandTypes[operand]}`,
   );
-  const inputDescription = printDescription(
-    allMustMatch,
-    operatorGroups.includes('text') ? 'Case-sensitive, unless the field has a collation.' : null,
-    isId ? 'Ranges require an id that is a single number, string or time.' : null,
-  );
-  return `${inputDescription} input ${nameOperatorInput(field)} { ${definitions} }`;
 }
 
 function printFilterKey(key: FilterKey, { names, search }: Space, spaces: readonly Space[]): string {

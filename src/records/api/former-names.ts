@@ -5,7 +5,6 @@ import {
   isInputObjectType,
   isObjectType,
   isRequiredInputField,
-  type GraphQLEnumType,
   type GraphQLField,
   type GraphQLEnumValue,
   type GraphQLInputFieldMap,
@@ -16,10 +15,9 @@ import {
 import { asObject } from '../../base/json.js';
 import type { SlicedWork } from '../../base/slices.js';
 import { createBothNamesError } from '../model/former-names.js';
+import type { Space } from '../model/space.js';
 import type { Input } from '../query/inputs.js';
-import { forEachType, listBuiltTypes } from './deferred-types.js';
-import type { SchemaAddition } from './feature.js';
-import type { SchemaDraft } from './schema-draft.js';
+import { forEachType } from './deferred-types.js';
 
 /*
  * Keeps old clients working after a field is renamed in config.yaml. A member of the schema (a field, an input field or
@@ -28,7 +26,7 @@ import type { SchemaDraft } from './schema-draft.js';
  * Resolvers see only the present names.
  */
 
-/** An output field or an input field. */
+/** An output field, an input field or an enum value. */
 interface AnyField {
   readonly name: string;
   readonly extensions: Readonly<Record<string, unknown>>;
@@ -36,17 +34,14 @@ interface AnyField {
 
 const describeReplacement = (presentName: string): string => `Use \`${presentName}\`.`;
 
-/** Builds the schema of a complete draft with the aliases, and turns each extension `deprecation` into `@deprecated`. */
-export function* buildWithFormerNames(draft: SchemaDraft): SlicedWork<GraphQLSchema> {
-  const schema = yield* buildWithEnumAliases(draft);
-  // A type with a renamed member is never deferred.
-  const inputTypes = listBuiltTypes(schema).filter(isInputObjectType);
-  const hasRenamedInputs = inputTypes.some((type) => hasRenamedField(type.getFields()));
-
+/** Adds the aliases to a schema, and turns each extension `deprecation` into `@deprecated`. */
+export function* addFormerNames(schema: GraphQLSchema, spaces: readonly Space[]): SlicedWork {
+  const hasRenamedFields = spaces.some(({ fields }) =>
+    fields.some(({ renamedFrom }) => renamedFrom !== null),
+  );
   // Resolvers are wrapped first, so that the aliases of output fields get the wrapped resolvers too.
-  if (hasRenamedInputs) yield* forEachType(schema, wrapFieldsOfType);
+  if (hasRenamedFields) yield* forEachType(schema, wrapFieldsOfType);
   yield* forEachType(schema, addAliasesToType);
-  return schema;
 }
 
 function wrapFieldsOfType(type: GraphQLNamedType): void {
@@ -57,43 +52,14 @@ function wrapFieldsOfType(type: GraphQLNamedType): void {
 function addAliasesToType(type: GraphQLNamedType): void {
   if (isInputObjectType(type)) addInputAliases(type.getFields());
   if (isObjectType(type)) addOutputAliases(type.getFields());
-  if (!isEnumType(type)) return;
-  for (const value of type.getValues()) applyEnumExtensions(value);
+  if (isEnumType(type)) addEnumAliases(type.getValues());
 }
 
-const hasRenamedField = (fields: GraphQLInputFieldMap): boolean =>
-  Object.values(fields).some(({ extensions }) => extensions['formerName'] !== undefined);
-
-function* buildWithEnumAliases(draft: SchemaDraft): SlicedWork<GraphQLSchema> {
-  const schema = yield* draft.build();
-  const additions = Object.values(schema.getTypeMap()).filter(isEnumType).flatMap(defineEnumAliases);
-  if (additions.length === 0) return schema;
-  return yield* draft.add(additions).build();
-}
-
-function defineEnumAliases(type: GraphQLEnumType): readonly SchemaAddition[] {
-  const additions: SchemaAddition[] = [];
-  const takenNames = new Set(type.getValues().map(({ name }) => name));
-  for (const value of type.getValues()) {
-    if (value.extensions['formerName'] === undefined) continue;
-    const { formerName, ...extensions } = value.extensions;
-    if (typeof formerName !== 'string' || takenNames.has(formerName)) continue;
-    takenNames.add(formerName);
-
-    const alias = { ...extensions, presentName: value.name, deprecation: describeReplacement(value.name) };
-    additions.push({
-      typeDefs: `extend enum ${type.name} { ${formerName} }`,
-      members: { [`${type.name}.${formerName}`]: alias },
-    });
-  }
-  return additions;
-}
-
-/** Sets the deprecation reason of an enum value, and makes an alias reach resolvers as the present name. */
-function applyEnumExtensions(enumValue: GraphQLEnumValue): void {
-  applyDeprecation(enumValue);
-  const { presentName } = enumValue.extensions;
-  if (presentName !== undefined) enumValue.value = presentName;
+function addEnumAliases(values: readonly GraphQLEnumValue[]): void {
+  const valuesByName = Object.fromEntries(values.map((value) => [value.name, value]));
+  addOutputAliases(valuesByName);
+  // An alias keeps the `value` of the original, so resolvers get the present name.
+  Object.assign(values, Object.values(valuesByName));
 }
 
 function addInputAliases(fields: GraphQLInputFieldMap): void {
@@ -119,7 +85,7 @@ function addOutputAliases(fields: Record<string, AnyField>): void {
   }
 }
 
-function applyDeprecation(member: AnyField | GraphQLEnumValue): void {
+function applyDeprecation(member: AnyField): void {
   const { deprecation } = member.extensions;
   if (deprecation !== undefined) Object.assign(member, { deprecationReason: deprecation });
 }

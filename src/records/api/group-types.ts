@@ -20,6 +20,8 @@ import {
   isDerived,
 } from '../model/space.js';
 import {
+  listAggregatableFields,
+  listGroupKeys,
   nameGroupKey,
   listFieldsForTotal,
   totalKinds,
@@ -34,6 +36,7 @@ import { bigIntScalar, decimalScalar } from '../values/scalars.js';
 import {
   buildFieldDeprecation,
   buildSchemaMembers,
+  type GeneratedType,
   type SchemaAddition,
   type FeatureContext,
   type SchemaMember,
@@ -73,7 +76,9 @@ interface TypeSpec {
   /** The end of the type's name: `Sums` for `EmployeeSums`. */
   readonly suffix: string;
   readonly description: string;
-  readonly members: readonly MemberSpec[];
+  /** The fields of the space from which the members are made. Without any, the type does not exist. */
+  readonly fields: readonly SpaceField[];
+  readonly listMembers: () => readonly MemberSpec[];
 }
 
 /** Adds a type to the schema and returns its name. Returns null instead if the type would have no members. */
@@ -83,96 +88,115 @@ type DefineType = (spec: TypeSpec) => string | null;
 type TypeNamesByKind = Readonly<Record<'by' | TotalKind, string | null>>;
 
 /** Returns the schema additions, and the type names that the field `groups` needs. `keyEnum` is null without any key. */
-export function defineGroupTypes(space: Space, keys: readonly NamedGroupKey[], api: FeatureContext) {
-  const additions: SchemaAddition[] = [];
+export function defineGroupTypes(space: Space, api: FeatureContext) {
+  const { names } = api;
+  const fields: FieldsByUse = {
+    keys: listAggregatableFields(space),
+    numbers: listFieldsForTotal(space, 'sum'),
+    ordered: listFieldsForTotal(space, 'min'),
+  };
+  const totalScalars = fields.numbers.flatMap((field) => [
+    chooseSumScalar(field),
+    chooseAverageScalar(field),
+  ]);
+  // A scalar is not added if the schema already has a type with its name, such as a project's custom scalar.
+  const additions: SchemaAddition[] = [{ types: totalScalars.filter((scalar) => !names.has(scalar.name)) }];
   const defineType: DefineType = (spec) => {
-    if (spec.members.length === 0) return null;
-    const name = api.names.allocate(space.names.type + spec.suffix);
-    additions.push(buildAddition(name, spec, api));
+    if (spec.fields.length === 0) return null;
+    const name = names.allocate(space.names.type + spec.suffix);
+    additions.push(toGeneratedType(name, spec));
     return name;
   };
 
-  const enums = defineArgumentEnums(space, keys, defineType);
-  const keyFields = keys.flatMap((key) => buildKeyFields(key, keys, api));
-  const resultTypes = defineResultTypes(space, keyFields, defineType);
+  const enums = defineArgumentEnums(space, fields, defineType);
+  const listKeyFields = () => listGroupKeys(space).flatMap((key, _, keys) => buildKeyFields(key, keys, api));
+  const resultTypes = defineResultTypes(fields, listKeyFields, defineType);
   const groupType = defineType({
     keyword: 'type',
     suffix: 'Group',
     description: `A group of ${space.names.many} with equal values in the fields of \`by\`, and its aggregates.`,
-    members: buildGroupFields(resultTypes),
+    fields: space.fields,
+    listMembers: () => buildGroupFields(resultTypes),
   });
-
-  // This input refers to itself, so its name must be known before its fields are built.
-  const orderInput = api.names.allocate(`${space.names.type}GroupOrder`);
-  const description = 'Set exactly one value to order by. Null is the smallest value.';
-  const members = buildOrderFields(orderInput, enums);
-  additions.push(buildAddition(orderInput, { keyword: 'input', description, members }, api));
-
+  const orderInput: string | null = defineType({
+    keyword: 'input',
+    suffix: 'GroupOrder',
+    description: 'Set exactly one value to order by. Null is the smallest value.',
+    fields: space.fields,
+    listMembers: () => buildOrderFields(String(orderInput), enums),
+  });
   return { additions, groupType, keyEnum: enums.by, orderInput };
 }
+
+/** The fields by which rows can be grouped, those with a sum, and those with a minimum. */
+type FieldsByUse = Readonly<Record<'keys' | 'numbers' | 'ordered', readonly SpaceField[]>>;
 
 /** Defines the enums with which the arguments `by` and `orderBy` name keys and fields. */
 function defineArgumentEnums(
   space: Space,
-  keys: readonly NamedGroupKey[],
+  { keys, numbers, ordered }: FieldsByUse,
   defineType: DefineType,
 ): TypeNamesByKind {
   const keyEnum = defineType({
     keyword: 'enum',
     suffix: 'GroupField',
     description: 'A value to group by.',
-    members: keys.map(buildKeyEnumValue),
+    fields: keys,
+    listMembers: () => listGroupKeys(space).map(buildKeyEnumValue),
   });
   const numberEnum = defineType({
     keyword: 'enum',
     suffix: 'NumberField',
     description: 'A numeric field, which has a sum and an average.',
-    members: listFieldsForTotal(space, 'sum').map(buildFieldEnumValue),
+    fields: numbers,
+    listMembers: () => numbers.map(buildFieldEnumValue),
   });
   const orderedEnum = defineType({
     keyword: 'enum',
     suffix: 'OrderedField',
     description: 'A field that has a minimum and a maximum.',
-    members: listFieldsForTotal(space, 'min').map(buildFieldEnumValue),
+    fields: ordered,
+    listMembers: () => ordered.map(buildFieldEnumValue),
   });
   return { by: keyEnum, sum: numberEnum, average: numberEnum, min: orderedEnum, max: orderedEnum };
 }
 
 /** Defines the object types that hold the keys and the totals of a group. */
 function defineResultTypes(
-  space: Space,
-  keyFields: readonly MemberSpec[],
+  { keys, numbers, ordered }: FieldsByUse,
+  listKeyFields: () => readonly MemberSpec[],
   defineType: DefineType,
 ): TypeNamesByKind {
-  const numberFields = listFieldsForTotal(space, 'sum');
   const nullNote = 'Null values are ignored. An aggregate is null if all of its values are null.';
 
   const extremes = defineType({
     keyword: 'type',
     suffix: 'Extremes',
     description: nullNote,
-    members: listFieldsForTotal(space, 'min').map((field) =>
-      buildTotalField(field, getFieldType(field).scalar),
-    ),
+    fields: ordered,
+    listMembers: () => ordered.map((field) => buildTotalField(field, getFieldType(field).scalar)),
   });
   const by = defineType({
     keyword: 'type',
     suffix: 'GroupKey',
     description:
       'The values that the rows of the group share. Only fields that are listed in the argument `by` can be selected.',
-    members: keyFields,
+    fields: keys,
+    listMembers: listKeyFields,
   });
   const sum = defineType({
     keyword: 'type',
     suffix: 'Sums',
     description: `Exact, except for floats. ${nullNote}`,
-    members: numberFields.map((field) => buildTotalField(field, chooseSumScalar(field))),
+    fields: numbers,
+    listMembers: () => numbers.map((field) => buildTotalField(field, chooseSumScalar(field))),
   });
   const average = defineType({
     keyword: 'type',
     suffix: 'Averages',
     description: nullNote,
-    members: numberFields.map((field) => buildTotalField(field, chooseAverageScalar(field))),
+    fields: numbers,
+    listMembers: () => numbers.map((field) => buildTotalField(field, chooseAverageScalar(field))),
   });
   return { by, sum, average, min: extremes, max: extremes };
 }
@@ -208,23 +232,18 @@ function buildOrderFields(orderInput: string, enums: TypeNamesByKind): readonly 
   ];
 }
 
-/** Converts the specification of a type into its definition, its resolvers, and the scalars that it needs. */
-function buildAddition(
-  typeName: string,
-  spec: Omit<TypeSpec, 'suffix'>,
-  { names }: FeatureContext,
-): SchemaAddition {
-  const scalars = spec.members.map(({ type }) => type).filter((type) => typeof type === 'object');
-  const definitions = printLines(spec.members, printMember);
-  return {
-    // A scalar is not added if the schema already has a type with its name, such as a project's custom scalar.
-    types: scalars.filter((scalar) => !names.has(scalar.name)),
-    typeDefs: `${printDescription(spec.description)} ${spec.keyword} ${typeName} { ${definitions} }`,
-    members: buildSchemaMembers(
-      spec.members,
-      ({ name, type: _type, description: _description, ...member }) => [`${typeName}.${name}`, member],
-    ),
-  };
+function toGeneratedType(typeName: string, { keyword, description, listMembers }: TypeSpec): GeneratedType {
+  function generate() {
+    const specs = listMembers();
+    return {
+      definitions: printLines(specs, printMember),
+      members: buildSchemaMembers(specs, ({ name, type: _type, description: _description, ...member }) => [
+        name,
+        member,
+      ]),
+    };
+  }
+  return { keyword, name: typeName, description, generate };
 }
 
 function printMember({ name, type, description }: MemberSpec): string {

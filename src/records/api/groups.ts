@@ -3,7 +3,7 @@ import { toFormerField } from '../model/former-names.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { listGroupKeys, maxGroupKeys, listFieldsForTotal, type TotalKind } from '../query/grouping.js';
 import type { RowConnection } from './connection.js';
-import type { FieldCost, SpaceFeature } from './feature.js';
+import type { FieldCost, SchemaMember, SpaceFeature } from './feature.js';
 import { cacheByArguments } from './field-cache.js';
 import {
   maxReturnedGroups,
@@ -23,36 +23,40 @@ import { collectSubfieldNodes } from './selections.js';
 export const groupsFeature: SpaceFeature = (space, api) => {
   const connection = `${space.names.type}Connection`;
   const field = api.names.allocate('groups', { needs: (name) => [`${connection}.${name}`] });
-  const keys = listGroupKeys(space);
-  const { additions, groupType, keyEnum, orderInput } = defineGroupTypes(space, keys, api);
+  const { additions, groupType, keyEnum, orderInput } = defineGroupTypes(space, api);
 
-  const byArgument = `"Up to ${maxGroupKeys} values to group by. If omitted, all rows form one group." by: [${keyEnum}!]`;
-  const timeZoneArgument =
-    '"The time zone for grouping by hours, days and longer periods: a name such as Europe/Berlin, or an offset such as +05:30. The default is UTC." timeZone: String';
-  const hasTimes = keys.some(({ period }) => period === 'day');
-  const typeDefs = `
-extend type ${connection} {
-  "Aggregates the items that match the filter, across all pages. Computed after the page is read."
-  ${field}(
-    ${keyEnum === null ? '' : byArgument}
-    ${hasTimes ? timeZoneArgument : ''}
-    "By default, and to break ties, groups are ordered by the values of \`by\`, ascending."
-    orderBy: ${orderInput}
-    "Number of groups: 1 to ${maxReturnedGroups}. If omitted, all groups are returned, and the field fails if there are more than ${maxReturnedGroups}."
-    first: Int
-    "Number of groups to skip."
-    offset: Int
-  ): [${groupType}!]!
-}`;
+  function generate() {
+    const byArgument = `"Up to ${maxGroupKeys} values to group by. If omitted, all rows form one group." by: [${keyEnum}!]`;
+    const timeZoneArgument =
+      '"The time zone for grouping by hours, days and longer periods: a name such as Europe/Berlin, or an offset such as +05:30. The default is UTC." timeZone: String';
+    const hasTimes = listGroupKeys(space).some(({ period }) => period === 'day');
+    const definitions = `
+      "Aggregates the items that match the filter, across all pages. Computed after the page is read."
+      ${field}(
+        ${keyEnum === null ? '' : byArgument}
+        ${hasTimes ? timeZoneArgument : ''}
+        "By default, and to break ties, groups are ordered by the values of \`by\`, ascending."
+        orderBy: ${orderInput}
+        "Number of groups: 1 to ${maxReturnedGroups}. If omitted, all groups are returned, and the field fails if there are more than ${maxReturnedGroups}."
+        first: Int
+        "Number of groups to skip."
+        offset: Int
+      ): [${groupType}!]!`;
+    return { definitions, members: { [field]: buildGroupsMember(space) } };
+  }
+  return [...additions, { typeName: connection, names: [field], generate }];
+};
 
-  const cost: FieldCost = {
-    work: countCost,
-    items: { by: ['first'], max: maxReturnedGroups, otherwise: maxReturnedGroups, singleWithout: 'by' },
-  };
+const cost: FieldCost = {
+  work: countCost,
+  items: { by: ['first'], max: maxReturnedGroups, otherwise: maxReturnedGroups, singleWithout: 'by' },
+};
+
+function buildGroupsMember(space: Space): SchemaMember {
   const getRequest = cacheByArguments((args: GroupsArgs, info) =>
     parseGroupsRequest(args, {
       space,
-      keys,
+      keys: listGroupKeys(space),
       listSelectedFields: (kind) => listSelectedFields(space, kind, info),
     }),
   );
@@ -62,8 +66,8 @@ extend type ${connection} {
       ? request.then((loaded) => readGroups(page, loaded))
       : readGroups(page, request);
   };
-  return [...additions, { typeDefs, members: { [`${connection}.${field}`]: { cost, resolve } } }];
-};
+  return { cost, resolve };
+}
 
 function readGroups(page: RowConnection, request: GroupsRequest): Promise<readonly GroupSource[]> {
   const { grouping, offset, first } = request;

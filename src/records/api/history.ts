@@ -9,7 +9,7 @@ import { decodeList, encodeList } from '../query/cursor.js';
 import type { HistoryCursor } from '../query/history.js';
 import type { VisiblePastChange } from '../store/changes/history.js';
 import { defineChangeKind } from './changes.js';
-import type { ListSizeEstimate, SpaceFeature } from './feature.js';
+import { defineRootField, type GeneratedType, type ListSizeEstimate, type SpaceFeature } from './feature.js';
 
 interface HistoryArgs {
   readonly id?: string | null;
@@ -25,6 +25,8 @@ const maxPageSize = 200;
 /** A page can take several calls, which scan the change log. */
 const historyCost = 100;
 
+const pageSize: ListSizeEstimate = { by: ['first'], otherwise: defaultPageSize, max: maxPageSize };
+
 const nameHistoryQuery = ({ names }: Space): string => `${names.one}History`;
 
 /** Adds a query such as `employeeHistory`, which pages through the change log of a space. */
@@ -33,70 +35,68 @@ export const historyFeature: SpaceFeature = (space, { names }) => {
   const queryName = names.allocate(wantedName, { needs: (name) => [`Query.${name}`] });
   const pageType = names.allocate(`${space.names.type}History`);
   const entryType = names.allocate(`${space.names.type}HistoryEntry`);
-  const { kindType, shared } = defineChangeKind(names);
-  const pageSize: ListSizeEstimate = { by: ['first'], otherwise: defaultPageSize, max: maxPageSize };
+  const changeKind = defineChangeKind(names);
 
-  return {
-    shared,
-    typeDefs: printTypeDefs(space, { queryName, pageType, entryType, kindType }),
-    members: {
-      [`Query.${queryName}`]: {
-        wantedName,
-        requires: [toReadPermission(space.name), historyPermission],
-        cost: { work: historyCost, nestedListSizes: { nodes: pageSize } },
-        notLive: `subscribe to ${space.names.changed}`,
-        resolve: (_source, args: HistoryArgs, context: RecordContext) =>
-          readHistoryPage(space, args, context),
-      },
-      [`${entryType}.before`]: { resolve: ({ previous }: VisiblePastChange) => previous },
-      [`${entryType}.after`]: { resolve: ({ row }: VisiblePastChange) => row },
-      [`${entryType}.subject`]: { resolve: ({ author }: VisiblePastChange) => author?.subject },
-      [`${entryType}.operation`]: { resolve: ({ author }: VisiblePastChange) => author?.operation },
+  const query = defineRootField(space, { root: 'Query', name: queryName }, () => ({
+    definition: `
+      "Returns the past changes of one ${space.names.one}, or of the whole space. Requires the permission ${historyPermission}."
+      ${queryName}(id: ID, since: DateTime, until: DateTime, subject: String, first: Int, after: String): ${pageType}!`,
+    member: {
+      wantedName,
+      requires: [toReadPermission(space.name), historyPermission],
+      cost: { work: historyCost, nestedListSizes: { nodes: pageSize } },
+      notLive: `subscribe to ${space.names.changed}`,
+      resolve: (_source, args: HistoryArgs, context: RecordContext) => readHistoryPage(space, args, context),
     },
-  };
+  }));
+  const entry = defineEntry(space, { entryType, kindType: changeKind.name });
+  return [changeKind, entry, definePage({ pageType, entryType }), query];
 };
 
-interface HistoryNames {
-  readonly queryName: string;
-  readonly pageType: string;
-  readonly entryType: string;
-  readonly kindType: string;
-}
+const defineEntry = (
+  { names: { type, one } }: Space,
+  { entryType, kindType }: { entryType: string; kindType: string },
+): GeneratedType => ({
+  keyword: 'type',
+  name: entryType,
+  description: `A past change of one ${one}. Related rows have their current values.`,
+  generate: () => ({
+    definitions: `
+      kind: ${kindType}!
+      at: DateTime!
+      id: ID!
+      "The row before the change. Null for ADDED. With a normalized cache, do not select \`id\` in \`before\` or \`after\`."
+      before: ${type}
+      "The row after the change. Null for REMOVED."
+      after: ${type}
+      "The author of the change, such as the \`sub\` claim of a token. Null if the change was not made through a gateway."
+      subject: String
+      "The name of the mutation, \`@transaction\`, \`import\` or \`undo\`."
+      operation: String
+      "Identifies the transaction. All of its changes have the same value, in every space."
+      transaction: String!`,
+    members: {
+      before: { resolve: ({ previous }: VisiblePastChange) => previous },
+      after: { resolve: ({ row }: VisiblePastChange) => row },
+      subject: { resolve: ({ author }: VisiblePastChange) => author?.subject },
+      operation: { resolve: ({ author }: VisiblePastChange) => author?.operation },
+    },
+  }),
+});
 
-function printTypeDefs(space: Space, { queryName, pageType, entryType, kindType }: HistoryNames): string {
-  const { type, one } = space.names;
-  return `
-"A past change of one ${one}. Related rows have their current values."
-type ${entryType} {
-  kind: ${kindType}!
-  at: DateTime!
-  id: ID!
-  "The row before the change. Null for ADDED. With a normalized cache, do not select \`id\` in \`before\` or \`after\`."
-  before: ${type}
-  "The row after the change. Null for REMOVED."
-  after: ${type}
-  "The author of the change, such as the \`sub\` claim of a token. Null if the change was not made through a gateway."
-  subject: String
-  "The name of the mutation, \`@transaction\`, \`import\` or \`undo\`."
-  operation: String
-  "Identifies the transaction. All of its changes have the same value, in every space."
-  transaction: String!
-}
-
-type ${pageType} {
-  "The changes, newest first."
-  nodes: [${entryType}!]!
-  "Pass it as \`after\` to get older changes, which can exist even if this page is not full. Null on the last page."
-  nextCursor: String
-  "The change log is complete after this time."
-  reachesBackTo: DateTime!
-}
-
-extend type Query {
-  "Returns the past changes of one ${one}, or of the whole space. Requires the permission ${historyPermission}."
-  ${queryName}(id: ID, since: DateTime, until: DateTime, subject: String, first: Int, after: String): ${pageType}!
-}`;
-}
+const definePage = ({ pageType, entryType }: { pageType: string; entryType: string }): GeneratedType => ({
+  keyword: 'type',
+  name: pageType,
+  generate: () => ({
+    definitions: `
+      "The changes, newest first."
+      nodes: [${entryType}!]!
+      "Pass it as \`after\` to get older changes, which can exist even if this page is not full. Null on the last page."
+      nextCursor: String
+      "The change log is complete after this time."
+      reachesBackTo: DateTime!`,
+  }),
+});
 
 async function readHistoryPage(
   space: Space,

@@ -3,7 +3,17 @@ import { toReadPermission } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
 import { computeFilterArgumentCost } from '../query/filter-cost.js';
 import { resolveConnection } from './connection.js';
-import { callCost, type SpaceFeature, type FieldCost, type ListSizeEstimate } from './feature.js';
+import {
+  callCost,
+  defineRootField,
+  type GeneratedFields,
+  type GeneratedType,
+  type SchemaMember,
+  type WrittenAddition,
+  type SpaceFeature,
+  type FieldCost,
+  type ListSizeEstimate,
+} from './feature.js';
 import { cacheByArguments, cacheBySelection } from './field-cache.js';
 import {
   createPageRequest,
@@ -22,7 +32,7 @@ import { parseConnectionSelection } from './selections.js';
  */
 export const countCost = 50;
 
-const pageInfo = /* GraphQL */ `
+const pageInfoTypeDefs = /* GraphQL */ `
   type PageInfo {
     "True if more items follow this page. If \`first\` and \`before\` are given, the list ends at that cursor."
     hasNextPage: Boolean!
@@ -33,53 +43,74 @@ const pageInfo = /* GraphQL */ `
   }
 `;
 
-/** Adds the paginated query of a space, such as `employees(first, after, filter, orderBy)`, and its Relay connection types. */
-export const listsFeature: SpaceFeature = (space, { spaces }) => {
-  const { many, type } = space.names;
-  const parseListField = createListFieldParser(space, spaces);
-  return {
-    shared: { pageInfo },
-    typeDefs: `
-"One page of ${many}, in the requested order."
-type ${type}Connection {
-  edges: [${type}Edge!]!
-  nodes: [${type}!]!
-  pageInfo: PageInfo!
-  "Number of items that match the filter, across all pages. Counted after the page is read, so the count can include later writes."
-  totalCount: Int!
-  "The node that returned this page. Null if no node was queried, because the filter cannot match any row."
-  answeredBy: String
-  "Pass it as \`after\` of \`${space.names.changed}\` to get every change since this page was read. Null if no node was queried, or if changes are not recorded."
-  changesCursor: String
-}
-
-type ${type}Edge {
-  node: ${type}!
-  "Pass it as \`after\` or \`before\`, with the same order and filter. Stays valid if the item is removed."
-  cursor: String!
-}
-
-extend type Query {
-  ${printDescription(`Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items.`, ...listReadCaveats(space))}
-  ${many}(read: ReadOptions, ${printPageArguments(type)}): ${type}Connection!
-}`,
-    members: {
-      [`Query.${many}`]: {
-        requires: [toReadPermission(space.name)],
-        cost: buildListCost(space, spaces),
-        resolve(_source, args: PageArgs & ReadArgs, context: RecordContext, info) {
-          const { list, selection } = parseListField(args, info);
-          const request = createPageRequest(list, { store: context.store });
-          const mode = recordRootReadMode(args, context, info);
-          return resolveConnection(request, { store: context.store, mode, selection });
-        },
-      },
-      [`${type}Connection.totalCount`]: { cost: { work: countCost } },
-      'PageInfo.hasNextPage': { cost: { work: callCost } },
-      'PageInfo.hasPreviousPage': { cost: { work: callCost } },
-    },
-  };
+const pageInfo: WrittenAddition = {
+  typeDefs: pageInfoTypeDefs,
+  members: {
+    'PageInfo.hasNextPage': { cost: { work: callCost } },
+    'PageInfo.hasPreviousPage': { cost: { work: callCost } },
+  },
 };
+
+/** Adds the paginated query of a space, such as `employees(first, after, filter, orderBy)`, and its Relay connection types. */
+export const listsFeature: SpaceFeature = (space, { spaces }) => [
+  pageInfo,
+  defineConnection(space),
+  defineEdge(space),
+  defineListQuery(space, spaces),
+];
+
+const defineConnection = ({ names: { type, many, changed } }: Space): GeneratedType => ({
+  keyword: 'type',
+  name: `${type}Connection`,
+  description: `One page of ${many}, in the requested order.`,
+  generate: () => ({
+    definitions: `
+      edges: [${type}Edge!]!
+      nodes: [${type}!]!
+      pageInfo: PageInfo!
+      "Number of items that match the filter, across all pages. Counted after the page is read, so the count can include later writes."
+      totalCount: Int!
+      "The node that returned this page. Null if no node was queried, because the filter cannot match any row."
+      answeredBy: String
+      "Pass it as \`after\` of \`${changed}\` to get every change since this page was read. Null if no node was queried, or if changes are not recorded."
+      changesCursor: String`,
+    members: { totalCount: { cost: { work: countCost } } },
+  }),
+});
+
+const defineEdge = ({ names: { type } }: Space): GeneratedType => ({
+  keyword: 'type',
+  name: `${type}Edge`,
+  generate: () => ({
+    definitions: `
+      node: ${type}!
+      "Pass it as \`after\` or \`before\`, with the same order and filter. Stays valid if the item is removed."
+      cursor: String!`,
+  }),
+});
+
+function defineListQuery(space: Space, spaces: readonly Space[]): GeneratedFields {
+  const { many, type } = space.names;
+  return defineRootField(space, { root: 'Query', name: many }, () => {
+    const description = printDescription(
+      `Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items.`,
+      ...listReadCaveats(space),
+    );
+    const definition = `${description} ${many}(read: ReadOptions, ${printPageArguments(type)}): ${type}Connection!`;
+    const parseListField = createListFieldParser(space, spaces);
+    const member: SchemaMember = {
+      requires: [toReadPermission(space.name)],
+      cost: buildListCost(space, spaces),
+      resolve(_source, args: PageArgs & ReadArgs, context: RecordContext, info) {
+        const { list, selection } = parseListField(args, info);
+        const request = createPageRequest(list, { store: context.store });
+        const mode = recordRootReadMode(args, context, info);
+        return resolveConnection(request, { store: context.store, mode, selection });
+      },
+    };
+    return { definition, member };
+  });
+}
 
 /** Creates the function that parses the arguments and the selection of a paginated field, once for all its parent rows. */
 export function createListFieldParser(space: Space, spaces: readonly Space[]) {

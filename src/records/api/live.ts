@@ -5,10 +5,11 @@ import type { SchemaFeature } from './feature.js';
  * Adds the two forms of a live query to the schema: `subscription { live { … } }` and `query @live { … }`. The code in
  * graphql/live executes both, so the resolver only supplies an empty root for the nested query.
  */
-export const liveFeature: SchemaFeature = ({ names }) => {
+export const liveFeature: SchemaFeature = function* ({ names }) {
   const field = names.allocate('live', { needs: (name) => [`Subscription.${name}`] });
-  return {
-    typeDefs: `
+  yield [
+    {
+      typeDefs: `
 "Sends the result of the query immediately, and again whenever the result changes. Requires a WebSocket or an event stream."
 directive @${liveDirective} on QUERY
 
@@ -16,6 +17,7 @@ extend type Subscription {
   "Sends the result of a query immediately, and again whenever the result changes. Continues after a failover."
   ${field}: Query!
 }`,
-    members: { [`Subscription.${field}`]: { requires: [], isLive: true, resolve: () => ({}) } },
-  };
+      members: { [`Subscription.${field}`]: { requires: [], isLive: true, resolve: () => ({}) } },
+    },
+  ];
 };

@@ -18,7 +18,7 @@ const globalIdPattern = /^(\w+):(.*)$/s;
  * Adds the interface `Node`, the field `nodeId` and the query `node`, with which Relay can fetch a row of any space:
  * https://graphql.org/learn/global-object-identification/
  */
-export const relayNodeFeature: SchemaFeature = ({ spaces, names }) => {
+export const relayNodeFeature: SchemaFeature = function* ({ spaces, names }) {
   const rowTypes = spaces.map((space) => space.names.type);
   const interfaceName = names.allocate('Node');
   const queryName = names.allocate('node', { needs: (name) => [`Query.${name}`] });
@@ -31,8 +31,9 @@ export const relayNodeFeature: SchemaFeature = ({ spaces, names }) => {
   ]);
   const readRow = createAnyRowReader(spaces, `Query.${queryName}`);
 
-  return {
-    typeDefs: `
+  yield [
+    {
+      typeDefs: `
 "A row of any space."
 interface ${interfaceName} { ${idDefinition} }
 ${printLines(rowTypes, (type) => `extend type ${type} implements ${interfaceName} { ${idDefinition} }`)}
@@ -40,19 +41,20 @@ extend type Query {
   "Returns the row with this \`${idField}\`, or null. Requires the permission to read its space."
   ${queryName}(${idField}: ID!): ${interfaceName}
 }`,
-    members: {
-      ...idResolvers,
-      [`Query.${queryName}`]: {
-        requires: [],
-        resolve(_source, args: Readonly<Record<string, string>>, context: RecordContext) {
-          const [, typeName, id] = globalIdPattern.exec(args[idField] ?? '') ?? [];
-          const pendingRow = readRow({ typeName, id, path: idField }, context);
-          if (pendingRow === null) throw new BadInputError(idField, `must be the ${idField} of a row`);
-          return pendingRow;
+      members: {
+        ...idResolvers,
+        [`Query.${queryName}`]: {
+          requires: [],
+          resolve(_source, args: Readonly<Record<string, string>>, context: RecordContext) {
+            const [, typeName, id] = globalIdPattern.exec(args[idField] ?? '') ?? [];
+            const pendingRow = readRow({ typeName, id, path: idField }, context);
+            if (pendingRow === null) throw new BadInputError(idField, `must be the ${idField} of a row`);
+            return pendingRow;
+          },
         },
       },
     },
-  };
+  ];
 };
 
 /** The type and id of a row as a client has sent them, not validated yet. */

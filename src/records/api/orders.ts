@@ -13,17 +13,20 @@ import {
   buildSchemaMembers,
   type SchemaMember,
   type SpaceFeature,
+  type WrittenAddition,
 } from './feature.js';
 import { printLines, printDescription } from './sdl.js';
 
-const direction = /* GraphQL */ `
-  enum OrderDirection {
-    "Smallest first."
-    ASC
-    "Largest first."
-    DESC
-  }
-`;
+const direction: WrittenAddition = {
+  typeDefs: /* GraphQL */ `
+    enum OrderDirection {
+      "Smallest first."
+      ASC
+      "Largest first."
+      DESC
+    }
+  `,
+};
 
 /**
  * Adds the input for sorting the rows of a space, such as `EmployeeOrder`, and the enum of its sortable fields. The "variants" of an enum
@@ -31,26 +34,32 @@ const direction = /* GraphQL */ `
  */
 export const ordersFeature: SpaceFeature = (space) => {
   const { type } = space.names;
-  const variantsByName = [...getOrdersByName(space)];
-  return {
-    shared: { direction },
-    typeDefs: `
-input ${type}Order {
-  field: ${type}OrderField!
-  direction: OrderDirection! = ASC
-  "Breaks ties between rows with equal values. An order can have up to ${maxOrderFields} fields."
-  thenBy: ${type}Order
-}
+  const generateOrder = () => ({
+    definitions: `
+      field: ${type}OrderField!
+      direction: OrderDirection! = ASC
+      "Breaks ties between rows with equal values. An order can have up to ${maxOrderFields} fields."
+      thenBy: ${type}Order`,
+  });
 
-"The field to order by. Strings are compared by their collation, or by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
-enum ${type}OrderField {
-  ${printLines(variantsByName, ([name, variants]) => `${describeOrder(variants)} ${name}`)}
-}`,
-    members: buildSchemaMembers(variantsByName, ([name, variants]) => [
-      `${type}OrderField.${name}`,
-      buildOrderMetadata(name, variants),
-    ]),
-  };
+  function generateFields() {
+    const variantsByName = [...getOrdersByName(space)];
+    return {
+      definitions: printLines(variantsByName, ([name, variants]) => `${describeOrder(variants)} ${name}`),
+      members: buildSchemaMembers(variantsByName, ([name, variants]) => [
+        name,
+        buildOrderMetadata(name, variants),
+      ]),
+    };
+  }
+
+  const description =
+    'The field to order by. Strings are compared by their collation, or by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value.';
+  return [
+    direction,
+    { keyword: 'input', name: `${type}Order`, generate: generateOrder },
+    { keyword: 'enum', name: `${type}OrderField`, description, generate: generateFields },
+  ];
 };
 
 /** Returns the permissions and the deprecation of an enum value. */

@@ -1,6 +1,7 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from '../context.js';
 import { leaderMode, parseReadMode, type ReadMode, type ReadModeArgument } from '../query/read-mode.js';
+import type { WrittenAddition } from './feature.js';
 
 /*
  * The argument `read` of a root query field selects the node and the consistency of a read. The parsed value, the read mode, also applies
@@ -11,7 +12,7 @@ export interface ReadArgs {
   readonly read?: ReadModeArgument | null;
 }
 
-export const readOptionsTypeDefs = /* GraphQL */ `
+const typeDefs = /* GraphQL */ `
   "Which node serves a read, and how fresh it must be."
   enum Consistency {
     """
@@ -42,6 +43,8 @@ export const readOptionsTypeDefs = /* GraphQL */ `
     bookmark: String
   }
 `;
+
+export const readOptions: WrittenAddition = { typeDefs };
 
 /** Parses the read mode of a root field, and stores it for the relations below that field. */
 export function recordRootReadMode(

@@ -4,7 +4,7 @@ import type { Id } from '../model/ids.js';
 import { listRelationPermissions, toReadPermission, listPermissionsToSelect } from '../model/permissions.js';
 import { Row } from '../model/row.js';
 import { alwaysHasTarget, findSpace, type Space } from '../model/space.js';
-import { listFilterKeys, type RelationKey } from '../query/filter-keys.js';
+import { listRelationKeys, type RelationKey } from '../query/filter-keys.js';
 import {
   createCompoundFilter,
   createIdFilter,
@@ -38,17 +38,15 @@ import { parseRowSelection } from './selections.js';
  * the list of referring rows, as in `Department.employees`. The store batches the reads.
  */
 export const relationsFeature: SpaceFeature = (space, { spaces }) => {
-  const { type } = space.names;
-  const relations = listFilterKeys(space).filter((key) => key.kind === 'relation');
-  const definitions = printLines(relations, (relation) => printRelation(space, relation, spaces));
-
-  return {
-    typeDefs: relations.length === 0 ? '' : `extend type ${type} { ${definitions} }`,
+  const relations = listRelationKeys(space);
+  const generate = () => ({
+    definitions: printLines(relations, (relation) => printRelation(space, relation, spaces)),
     members: buildSchemaMembers(relations, (relation) => {
       const member = buildMember(space, relation, spaces);
-      return [`${type}.${relation.name}`, { ...member, ...buildRelationDeprecation(relation, spaces) }];
+      return [relation.name, { ...member, ...buildRelationDeprecation(relation, spaces) }];
     }),
-  };
+  });
+  return [{ typeName: space.names.type, names: relations.map(({ name }) => name), generate }];
 };
 
 function buildMember(space: Space, relation: RelationKey, spaces: readonly Space[]): SchemaMember {

@@ -3,6 +3,7 @@ import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
 import { parseId } from '../model/ids.js';
+import { listGraphqlNames } from '../model/names.js';
 import { toReadPermission, listPermissionsToSelect } from '../model/permissions.js';
 import { findOverflowError, isSentAsStored, readOutputValue, Row } from '../model/row.js';
 import { flattenRule } from '../model/rule.js';
@@ -12,67 +13,82 @@ import { getFieldType } from '../values/field-types.js';
 import {
   buildFieldDeprecation,
   buildSchemaMembers,
+  defineRootField,
+  type GeneratedFields,
+  type WrittenAddition,
   type SpaceFeature,
   type SchemaMember,
 } from './feature.js';
-import { readOptionsTypeDefs, getRootReadMode, recordRootReadMode, type ReadArgs } from './read-options.js';
+import { readOptions, getRootReadMode, recordRootReadMode, type ReadArgs } from './read-options.js';
 import { createRowByIdReader } from './row-by-id.js';
 import { printLines, printDescription, printNameAndType, listReadCaveats } from './sdl.js';
 
-export const semanticNonNull = /* GraphQL */ `
-  "The field is null only if the response has an error for it. Unlike with \`!\`, the null does not propagate to the parent."
-  directive @semanticNonNull(levels: [Int!]! = [0]) on FIELD_DEFINITION
-`;
+export const semanticNonNull: WrittenAddition = {
+  typeDefs: /* GraphQL */ `
+    "The field is null only if the response has an error for it. Unlike with \`!\`, the null does not propagate to the parent."
+    directive @semanticNonNull(levels: [Int!]! = [0]) on FIELD_DEFINITION
+  `,
+};
 
 /**
  * Adds the fields of a row type such as `Employee`, and the query `employee(id)`, for a space. The type itself already exists, without
  * fields: see model/row.ts.
  */
 export const rowsFeature: SpaceFeature = (space) => {
-  const { one, type } = space.names;
-  // `id` is defined separately, because every row has an id, even without a declared field of that name.
-  const fields = space.fields.filter((field) => !isId(field));
   const hasEnumField = space.fields.some(({ values }) => values !== null);
   // `@semanticNonNull` marks enum fields, and the relations (relations.ts) between this space and spaces that refer to it.
   const needsDirective = space.referrers.length > 0 || hasEnumField;
-  const readRow = createRowByIdReader(space);
+  return [
+    readOptions,
+    ...(needsDirective ? [semanticNonNull] : []),
+    { types: space.fields.map((field) => getFieldType(field).scalar) },
+    defineStoredFields(space),
+    defineRowQuery(space),
+  ];
+};
 
-  return {
-    shared: needsDirective ? { readOptionsTypeDefs, semanticNonNull } : { readOptionsTypeDefs },
-    types: space.fields.map((field) => getFieldType(field).scalar),
-    typeDefs: `
-extend type ${type} {
-  ${printDescription(space.fields.find(isId)?.description ?? describeId(space))}
-  id: ID!
-  ${printLines(fields, printOutputField)}
+function defineStoredFields(space: Space): GeneratedFields {
+  // `id` is defined separately, because every row has an id, even without a declared field of that name.
+  const fields = space.fields.filter((field) => !isId(field));
+  const generate = () => ({
+    definitions: `
+      ${printDescription(space.fields.find(isId)?.description ?? describeId(space))}
+      id: ID!
+      ${printLines(fields, printOutputField)}`,
+    members: {
+      id: { usesFields: space.key, resolve: ({ id }: Row) => id },
+      ...buildSchemaMembers(space.fields, (field) => [field.graphqlName, buildStoredMember(space, field)]),
+    },
+  });
+  return { typeName: space.names.type, names: ['id', ...listGraphqlNames(fields)], generate };
 }
 
-extend type Query {
-  ${printDescription(`Returns the ${one} with this id, or null.`, ...listReadCaveats(space))}
-  ${one}(id: ID!, read: ReadOptions): ${type}
-}`,
-    members: {
-      [`${type}.id`]: { usesFields: space.key, resolve: ({ id }: Row) => id },
-      ...buildSchemaMembers(space.fields, (field) => [
-        `${type}.${field.graphqlName}`,
-        {
-          requires: listPermissionsToSelect(field),
-          usesFields: [field],
-          ...guardWithReadRule(space, field, createFieldResolver(space, field)),
-          ...buildFieldDeprecation(field),
-        },
-      ]),
-      [`Query.${one}`]: {
-        requires: [toReadPermission(space.name)],
-        resolve(_source, args: ReadArgs & { id: string }, context: RecordContext, info) {
-          const id = parseId(space, args.id, 'id');
-          const mode = recordRootReadMode(args, context, info);
-          return readRow(context.store, { id, mode, info });
-        },
+const buildStoredMember = (space: Space, field: SpaceField): SchemaMember => ({
+  requires: listPermissionsToSelect(field),
+  usesFields: [field],
+  ...guardWithReadRule(space, field, createFieldResolver(space, field)),
+  ...buildFieldDeprecation(field),
+});
+
+function defineRowQuery(space: Space): GeneratedFields {
+  const { one, type } = space.names;
+  return defineRootField(space, { root: 'Query', name: one }, () => {
+    const description = printDescription(
+      `Returns the ${one} with this id, or null.`,
+      ...listReadCaveats(space),
+    );
+    const readRow = createRowByIdReader(space);
+    const member: SchemaMember = {
+      requires: [toReadPermission(space.name)],
+      resolve(_source, args: ReadArgs & { id: string }, context: RecordContext, info) {
+        const id = parseId(space, args.id, 'id');
+        const mode = recordRootReadMode(args, context, info);
+        return readRow(context.store, { id, mode, info });
       },
-    },
-  };
-};
+    };
+    return { definition: `${description} ${one}(id: ID!, read: ReadOptions): ${type}`, member };
+  });
+}
 
 type RowResolver = (
   row: MaskedRow,

@@ -1,201 +1,203 @@
 import {
-  GraphQLSchema,
+  isEnumType,
   isObjectType,
   isTypeDefinitionNode,
+  isTypeExtensionNode,
   Kind,
-  parse,
+  specifiedScalarTypes,
   type DefinitionNode,
+  type DirectiveDefinitionNode,
   type GraphQLNamedType,
+  type GraphQLSchema,
 } from 'graphql';
-import { extendSchemaImpl } from 'graphql/utilities/extendSchema.js';
-import { LRUCache } from 'lru-cache';
-import { memoize } from '../../base/memoize.js';
-import { runAtOnce, type SlicedWork } from '../../base/slices.js';
+import { groupBy } from '../../base/group-by.js';
+import type { SlicedWork } from '../../base/slices.js';
 import { NameRegistry } from '../model/names.js';
 import type { Space } from '../model/space.js';
-import { createSchemaWithDeferredTypes, forEachType, isDeferrable } from './deferred-types.js';
-import { findMemberOfType, type SchemaAddition, type SchemaFeature, type SchemaMember } from './feature.js';
+import {
+  buildSchemaMembers,
+  type GeneratedFields,
+  type GeneratedType,
+  type SchemaAddition,
+  type SchemaFeature,
+  type WrittenAddition,
+} from './feature.js';
+import { createOutlinedSchema } from './outlined-schema.js';
+import {
+  createWrittenSection,
+  GeneratedSection,
+  isTypeHead,
+  keywordsByKind,
+  parseTypeDefs,
+  type Section,
+  type TypeHead,
+  type TypeOutline,
+} from './type-outlines.js';
 
 /**
- * Collects additions to a schema, and applies all of them in one step. graphql-js copies every type whenever it extends a schema, which
- * is slow. The types that features generate are deferred: deferred-types.ts.
+ * Collects additions to a schema. Of generated types and fields it records only the names: deferred-types.ts. The types of the base
+ * become part of the new schema, so the base must not be used otherwise.
  */
 export class SchemaDraft {
   readonly #base: GraphQLSchema;
-  readonly #types = new Set<GraphQLNamedType>();
-  readonly #definitions: DefinitionNode[] = [];
-  readonly #membersByType = new Map<string, MemberEntry[]>();
-  /** The names that `add` has defined, and the types that have a renamed member. These types are not deferred. */
-  readonly #eagerNames = new Set<string>();
-  /** The names of types, the names of directives with their `@`, and the coordinates of the fields of object types. */
-  readonly #takenNames: Set<string>;
+  readonly #types = new Map<string, TypeOutline>();
+  readonly #directives: DirectiveDefinitionNode[] = [];
+  readonly #writtenAdditions = new Set<WrittenAddition>();
+  /** The types to which the project has contributed. They are built at once, so that their mistakes are found at the start. */
+  readonly #projectTypes = new Set<string>();
+  /** The names of directives with their `@`, and the coordinates of fields. Those in a generated type's own definition are missing. */
+  readonly #takenNames = new Set<string>();
 
   constructor(base: GraphQLSchema) {
     this.#base = base;
-    const typeNames = Object.values(base.getTypeMap()).flatMap(listNamesOfType);
-    const directiveNames = base.getDirectives().map(({ name }) => `@${name}`);
-    this.#takenNames = new Set([...typeNames, ...directiveNames]);
+    for (const { name } of base.getDirectives()) this.#takenNames.add(`@${name}`);
+    for (const type of Object.values(base.getTypeMap())) {
+      this.#addBuiltType(type);
+      const fieldNames = isObjectType(type) ? Object.keys(type.getFields()) : [];
+      for (const name of fieldNames) this.#takenNames.add(`${type.name}.${name}`);
+
+      const isEmptyRowType = isObjectType(type) && fieldNames.length === 0;
+      if (!isEmptyRowType) this.#projectTypes.add(type.name);
+    }
+    for (const scalar of specifiedScalarTypes) this.#addBuiltType(scalar);
   }
 
   /** True if the draft has this type (`Employee`), directive (`@live`) or field (`Query.employees`). */
   has(name: string): boolean {
-    return this.#takenNames.has(name);
+    return this.#types.get(name)?.origin != null || this.#takenNames.has(name);
   }
 
   /** Returns the names that `typeDefs` would define for the second time. */
   findRedefinedNames(typeDefs: string): string[] {
-    return parseTypeDefs(typeDefs).names.filter((name) => this.has(name));
+    const names = parseTypeDefs(typeDefs).flatMap(listNamesOfDefinition);
+    return names.filter((name) => this.has(name));
   }
 
   /** Adds what the features generate for the spaces. Without any space, nothing is added. */
   *addFeatures(spaces: readonly Space[], features: readonly SchemaFeature[]): SlicedWork {
     if (spaces.length === 0) return;
-    const outputs = getFeatureOutputs(spaces);
-    let output = outputs.get(features);
-    if (output === undefined || !this.#canReuse(output)) {
-      output = yield* this.#runFeatures(spaces, features);
-      outputs.set(features, output);
+    const names = new NameRegistry(this);
+    for (const feature of features) {
+      for (const additions of feature({ spaces, names })) {
+        for (const addition of additions) this.#addAny(addition);
+        yield;
+      }
     }
-    yield* this.#addAll(output.additions);
   }
 
-  /** Adds definitions without validating them, which is slow with many spaces. */
-  add(additions: readonly SchemaAddition[]): this {
-    runAtOnce(this.#addAll(additions));
-    const names = additions.flatMap(({ typeDefs }) => parseTypeDefs(typeDefs).names);
-    for (const name of names) this.#eagerNames.add(name);
+  add(additions: readonly WrittenAddition[]): this {
+    for (const addition of additions) {
+      this.#addWritten(addition);
+      const definitions = parseTypeDefs(addition.typeDefs ?? '');
+      for (const { name } of definitions.filter(isOfType)) this.#projectTypes.add(name.value);
+    }
     return this;
   }
 
   /** Returns the base schema with all additions. @throws Error if a member is not in the schema; for a deferred type, at its first use */
   *build(): SlicedWork<GraphQLSchema> {
-    const base = this.#base.toConfig();
-    const withTypes = new GraphQLSchema({ ...base, types: [...base.types, ...this.#types] }).toConfig();
-    const document = { kind: Kind.DOCUMENT, definitions: this.#definitions } as const;
-    yield;
-    // Unlike `extendSchema`, this function does not build the fields of the types.
-    const config = extendSchemaImpl(withTypes, document);
-    yield;
-    const deferredTypes = config.types.filter(isDeferrable).filter((type) => !this.#isEager(type));
-    for (const type of config.types) {
-      if (isObjectType(type) && this.#isEager(type)) type.getFields();
+    const schema = yield* createOutlinedSchema({
+      base: this.#base,
+      types: this.#types,
+      directives: this.#directives,
+    });
+    for (const name of this.#projectTypes) {
+      const type = schema.getType(name);
+      if (isEnumType(type)) type.getValues();
+      if (type !== undefined && 'getFields' in type) type.getFields();
       yield;
     }
-    const schema = createSchemaWithDeferredTypes(config, deferredTypes);
-    yield;
-
-    const membersByType = this.#membersByType;
-    for (const typeName of membersByType.keys()) {
-      if (schema.getType(typeName) === undefined) throw new Error(`${typeName} is not in the schema`);
-    }
-    yield* forEachType(schema, createMemberAttacher(membersByType));
     return schema;
   }
 
-  #isEager({ name }: GraphQLNamedType): boolean {
-    return this.#base.getType(name) !== undefined || this.#eagerNames.has(name);
+  #addAny(addition: SchemaAddition): void {
+    if ('keyword' in addition) this.#addGeneratedType(addition);
+    else if ('typeName' in addition) this.#addGeneratedFields(addition);
+    else this.#addWritten(addition);
   }
 
-  *#addAll(additions: readonly SchemaAddition[]): SlicedWork {
-    const sharedTypeDefs = new Map(additions.flatMap(({ shared = {} }) => Object.entries(shared)));
-    for (const typeDefs of sharedTypeDefs.values()) {
-      this.#addTypeDefs(typeDefs);
-      yield;
+  #getOutline(name: string): TypeOutline {
+    const known = this.#types.get(name);
+    if (known !== undefined) return known;
+
+    const outline: TypeOutline = { name, origin: null, extensions: [], relatedTypes: [] };
+    this.#types.set(name, outline);
+    return outline;
+  }
+
+  /** @throws Error if another type has the name */
+  #addBuiltType(type: GraphQLNamedType): void {
+    const outline = this.#getOutline(type.name);
+    if (outline.origin !== null && outline.origin !== type) throw createDuplicateError(type.name);
+    outline.origin = type;
+  }
+
+  /** Several spaces can define the same type, such as `IntFilter`. @throws Error if a class has the name */
+  #defineType(name: string, head: TypeHead): void {
+    const outline = this.#getOutline(name);
+    if (outline.origin !== null && !isTypeHead(outline.origin)) throw createDuplicateError(name);
+    outline.origin = head;
+  }
+
+  #extendType(typeName: string, section: Section): void {
+    this.#getOutline(typeName).extensions.push(section);
+    for (const name of section.names) this.#takenNames.add(`${typeName}.${name}`);
+  }
+
+  #addGeneratedType({ keyword, name, description, generate }: GeneratedType): void {
+    const section = new GeneratedSection({ keyword, typeName: name, names: [], generate });
+    this.#defineType(name, { keyword, description, section });
+  }
+
+  #addGeneratedFields(fields: GeneratedFields): void {
+    if (fields.names.length === 0) return;
+    const keyword = fields.isInput === true ? 'input' : 'type';
+    this.#extendType(fields.typeName, new GeneratedSection({ ...fields, keyword }));
+  }
+
+  #addWritten(addition: WrittenAddition): void {
+    if (this.#writtenAdditions.has(addition)) return;
+    this.#writtenAdditions.add(addition);
+
+    const { typeDefs = '', types = [], members = {} } = addition;
+    for (const type of types) this.#addBuiltType(type);
+    for (const definition of parseTypeDefs(typeDefs)) this.#addDefinition(definition, typeDefs);
+
+    const entriesByType = groupBy(Object.entries(members), ([coordinate]) => getTypeName(coordinate));
+    for (const [typeName, entries] of entriesByType) {
+      const membersByName = buildSchemaMembers(entries, ([coordinate, member]) => [
+        coordinate.slice(typeName.length + 1),
+        member,
+      ]);
+      this.#extendType(typeName, createWrittenSection({ node: null, members: membersByName, typeDefs }));
     }
-
-    for (const { typeDefs, types = [], members } of additions) {
-      for (const type of types) this.#addType(type);
-      this.#addTypeDefs(typeDefs);
-      for (const entry of Object.entries(members)) this.#addMember(entry);
-      yield;
-    }
   }
 
-  *#runFeatures(spaces: readonly Space[], features: readonly SchemaFeature[]): SlicedWork<FeatureOutput> {
-    const testedNames = new Map<string, boolean>();
-    const names = new NameRegistry({
-      has: (name) => {
-        const isTaken = this.has(name);
-        testedNames.set(name, isTaken);
-        return isTaken;
-      },
-    });
+  #addDefinition(node: DefinitionNode, typeDefs: string): void {
+    if (node.kind === Kind.DIRECTIVE_DEFINITION) this.#directives.push(node);
+    for (const name of listNamesOfDefinition(node)) this.#takenNames.add(name);
+    if (!isOfType(node)) return;
 
-    const additions: SchemaAddition[] = [];
-    for (const feature of features) {
-      const output = feature({ spaces, names });
-      for (const addition of 'typeDefs' in output ? [output] : output) {
-        additions.push(addition);
-        yield;
-      }
-    }
-    return { additions, testedNames };
-  }
+    const typeName = node.name.value;
+    const section = createWrittenSection({ node, members: {}, typeDefs });
+    const keyword = keywordsByKind[node.kind];
+    const description = 'description' in node ? node.description?.value : undefined;
+    if (keyword === undefined) this.#extendType(typeName, section);
+    else this.#defineType(typeName, { keyword, description, section });
 
-  /** True if the features would choose the same names in this draft. */
-  #canReuse({ testedNames }: FeatureOutput): boolean {
-    return [...testedNames].every(([name, wasTaken]) => this.has(name) === wasTaken);
-  }
-
-  #addType(type: GraphQLNamedType): void {
-    this.#types.add(type);
-    this.#takenNames.add(type.name);
-  }
-
-  #addMember(entry: MemberEntry): void {
-    const [coordinate, { formerName }] = entry;
-    const typeName = coordinate.slice(0, coordinate.indexOf('.'));
-    if (formerName !== undefined) this.#eagerNames.add(typeName);
-
-    const entries = this.#membersByType.get(typeName);
-    if (entries === undefined) this.#membersByType.set(typeName, [entry]);
-    else entries.push(entry);
-  }
-
-  #addTypeDefs(typeDefs: string): void {
-    const { definitions, names } = parseTypeDefs(typeDefs);
-    this.#definitions.push(...definitions);
-    for (const name of names) this.#takenNames.add(name);
+    const interfaces = 'interfaces' in node ? (node.interfaces ?? []) : [];
+    const unionTypes = 'types' in node ? (node.types ?? []) : [];
+    for (const { name } of [...interfaces, ...unionTypes])
+      this.#getOutline(typeName).relatedTypes.push(name.value);
   }
 }
 
-type MemberEntry = readonly [coordinate: string, member: SchemaMember];
+const createDuplicateError = (name: string): Error =>
+  new Error(`The schema has two types named ${name}: give the class of type-graphql another name`);
 
-interface FeatureOutput {
-  readonly additions: readonly SchemaAddition[];
-  /** The names that the features have asked for, and whether the draft had each name. */
-  readonly testedNames: ReadonlyMap<string, boolean>;
-}
+const getTypeName = (coordinate: string): string => coordinate.slice(0, coordinate.indexOf('.'));
 
-/** The latest output of each list of features. A reload that changes only the project's code has the same spaces. */
-const getFeatureOutputs = memoize(
-  (_spaces: readonly Space[]) => new WeakMap<readonly SchemaFeature[], FeatureOutput>(),
-);
-
-interface ParsedTypeDefs {
-  readonly definitions: readonly DefinitionNode[];
-  readonly names: readonly string[];
-}
-
-/** A reload changes few definitions. The limit, in characters, holds the definitions of the largest declaration. */
-const parsedTypeDefs = new LRUCache<string, ParsedTypeDefs>({
-  maxSize: 16_000_000,
-  sizeCalculation: (_parsed, typeDefs) => typeDefs.length,
-  memoMethod: (typeDefs) => {
-    const { definitions } = parse(typeDefs, { noLocation: true });
-    return { definitions, names: definitions.flatMap(listNamesOfDefinition) };
-  },
-});
-
-function parseTypeDefs(typeDefs: string): ParsedTypeDefs {
-  if (typeDefs.trim() === '') return { definitions: [], names: [] };
-  return parsedTypeDefs.memo(typeDefs);
-}
-
-function listNamesOfType(type: GraphQLNamedType): string[] {
-  const fieldNames = isObjectType(type) ? Object.keys(type.getFields()) : [];
-  return [type.name, ...fieldNames.map((field) => `${type.name}.${field}`)];
-}
+const isOfType = (node: DefinitionNode) => isTypeDefinitionNode(node) || isTypeExtensionNode(node);
 
 function listNamesOfDefinition(definition: DefinitionNode): string[] {
   if (definition.kind === Kind.DIRECTIVE_DEFINITION) return [`@${definition.name.value}`];
@@ -205,22 +207,4 @@ function listNamesOfDefinition(definition: DefinitionNode): string[] {
     for (const field of definition.fields ?? []) names.push(`${definition.name.value}.${field.name.value}`);
   }
   return names;
-}
-
-/** The schema keeps the returned function, which must not keep the whole draft in memory. */
-function createMemberAttacher(membersByType: ReadonlyMap<string, readonly MemberEntry[]>) {
-  return (type: GraphQLNamedType): void => {
-    for (const entry of membersByType.get(type.name) ?? []) attachMember(type, entry);
-  };
-}
-
-/** Sets the resolvers of a member, and merges the metadata into its extensions. */
-function attachMember(type: GraphQLNamedType, [coordinate, member]: MemberEntry): void {
-  const target = findMemberOfType(type, coordinate.slice(type.name.length + 1));
-  if (target === undefined) throw new Error(`${coordinate} is not in the schema`);
-
-  const { resolve, subscribe, ...extensions } = member;
-  if (resolve) Object.assign(target, { resolve });
-  if (subscribe) Object.assign(target, { subscribe });
-  target.extensions = { ...target.extensions, ...extensions };
 }

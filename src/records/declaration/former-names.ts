@@ -82,6 +82,8 @@ function checkFormerFieldNames({ space, removed }: ParsedSpace, report: ReportPr
  * kept its API by setting `singular` and `plural`.
  */
 export function addFormerSpaces(spaces: readonly Space[], declaration: DeclaredMap): readonly Space[] {
+  if (spaces.every(({ renamedFrom }) => renamedFrom === null)) return spaces;
+
   const takenNames = new Set(listFixedNames(spaces));
   const hasNameConflict = ({ names }: Space) =>
     listSpaceGraphqlNames(names).some((name) => takenNames.has(name));

@@ -52,8 +52,19 @@ function isHashed(key: string, item: unknown, collection: unknown): boolean {
 /** Encodes a map or list, independently of the order in which its keys were written. */
 function encodeCollection(collection: unknown, digest: Digest): string {
   const entries = listEntries(collection).filter(([key, item]) => isHashed(key, item, collection));
-  const entryHashes = entries.map(([key, item]) => digest(encode(key, digest) + encode(item, digest)));
-  return `{${entryHashes.toSorted().join('')}}`;
+  return joinEntries(entries.map(([key, item]) => digest(encode(key, digest) + encode(item, digest))));
+}
+
+const joinEntries = (entryHashes: readonly string[]): string => `{${entryHashes.toSorted().join('')}}`;
+
+/** The YAML of a space that a saved file has not changed is the same object as before. */
+const encodedSpaces = new WeakMap<object, string>();
+
+function encodeSpace(space: unknown, digest: Digest): string {
+  const entry = typeof space === 'object' && space !== null ? space : {};
+  const encoded = encodedSpaces.get(entry) ?? encode(clearUnhashedKeys(entry), digest);
+  encodedSpaces.set(entry, encoded);
+  return encoded;
 }
 
 /** Clears the keys that must not affect the hash: seed `rows` matter only to a new space, and `label` only to web pages. */
@@ -68,11 +79,12 @@ export function hashDeclaration(
   access?: unknown,
   removedSpaces: readonly string[] = [],
 ): string {
-  const spaces = listEntries(declaration).map(([name, space]) => [name, clearUnhashedKeys(space)]);
   const digest = createDigest();
-  const encodedSpaces = encode(Object.fromEntries(spaces), digest);
+  const spaceHashes = listEntries(declaration).map(([name, space]) =>
+    digest(encode(name, digest) + encodeSpace(space, digest)),
+  );
   const hasAccess = typeof access === 'object' && access !== null;
   const encodedAccess = hasAccess ? encode(access, digest) : '';
   const encodedRemovals = removedSpaces.length > 0 ? `removed${encode(removedSpaces, digest)}` : '';
-  return hash('sha1', encodedSpaces + encodedAccess + encodedRemovals).slice(0, hashLength);
+  return hash('sha1', joinEntries(spaceHashes) + encodedAccess + encodedRemovals).slice(0, hashLength);
 }

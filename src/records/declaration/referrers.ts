@@ -8,7 +8,7 @@ import {
   NameRegistry,
   snakeCase,
 } from '../model/names.js';
-import { getRelationName, type Referrer, type Space, type SpaceField } from '../model/space.js';
+import { getRelationName, lookUpSpace, type Referrer, type Space, type SpaceField } from '../model/space.js';
 import { listDerivedNames } from './declared-derived.js';
 import type { DeclaredMap, ReportProblem } from './declared-entries.js';
 import { hintAtName } from './hints.js';
@@ -116,7 +116,8 @@ function registerReferences(space: Space, context: LinkContext): void {
     if (target === null) continue;
     const path = formatFieldPath(space, field);
     const referrers = context.referrersByTarget.get(target);
-    const hasCompositeKey = context.spaces.some(({ name, key }) => name === target && key.length > 1);
+    const targetSpace = lookUpSpace(target, context.spaces);
+    const hasCompositeKey = targetSpace !== undefined && targetSpace.key.length > 1;
 
     if (referrers === undefined) {
       const spaceNames = context.spaces.map(({ name }) => name);

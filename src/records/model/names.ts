@@ -168,7 +168,9 @@ export const listBuiltInNamesForFields = (
   fields: readonly { readonly type: TypeName }[],
 ): readonly string[] => [
   ...builtInNames,
-  ...fields.flatMap(({ type }) => listScalarTypeNames(fieldTypes[type].scalar)),
+  ...[...new Set(fields.map(({ type }) => type))].flatMap((type) =>
+    listScalarTypeNames(fieldTypes[type].scalar),
+  ),
 ];
 
 interface NamedSpace {

@@ -1,6 +1,6 @@
 import 'reflect-metadata';
 import { GraphQLID, GraphQLInt } from 'graphql';
-import { ObjectType } from 'type-graphql';
+import { getMetadataStorage, ObjectType } from 'type-graphql';
 import { asObject, isObject } from '../../base/json.js';
 import { getFieldType, fieldTypes } from '../values/field-types.js';
 import { jsonScalar, parseStoredJson } from '../values/json.js';
@@ -279,12 +279,28 @@ export function getRowClass(space: Space): typeof Row {
   return created;
 }
 
+/**
+ * Registers the row classes as types of type-graphql, without fields. Its metadata is global, and would keep the `replaced` spaces in
+ * memory.
+ */
+export function registerRowTypes(
+  spaces: readonly Space[],
+  { replaced }: { replaced: readonly Space[] },
+): void {
+  const storage = getMetadataStorage();
+  const replacedClasses = new Set<unknown>(replaced.map(getRowClass));
+  storage.objectTypes = storage.objectTypes.filter(({ target }) => !replacedClasses.has(target));
+
+  for (const space of spaces) {
+    const { names, description } = space;
+    const registerObjectType = ObjectType(names.type, description === null ? {} : { description });
+    registerObjectType(getRowClass(space));
+  }
+}
+
 function createRowClass(space: Space): typeof Row {
-  const { names, description, fields } = space;
+  const { names, fields } = space;
   const SpaceRow = class extends Row {};
-  // Applies the decorator of type-graphql. The GraphQL fields of the type are added later.
-  const registerObjectType = ObjectType(names.type, description === null ? {} : { description });
-  registerObjectType(SpaceRow);
 
   const defineGetter = (name: string, read: (row: Row) => unknown) =>
     Object.defineProperty(SpaceRow.prototype, name, {

@@ -1,3 +1,4 @@
+import { memoize } from '../../base/memoize.js';
 import { BadInputError } from '../../base/errors.js';
 import { getFormerNameMap, toFormerField } from '../model/former-names.js';
 import { avoidTakenNames, capitalize, NameRegistry } from '../model/names.js';
@@ -88,8 +89,8 @@ export const nameGroupKey = ({ field, period }: RowGroupKey): NamedGroupKey => (
 const laterPeriods: ReadonlySet<Period> = new Set(['hour', 'week', 'quarter']);
 
 /** Returns all keys by which a space can be grouped: its fields, and then the periods of its dates and times. */
-export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
-  const fields = listReadableFields(space).filter(canAggregate);
+export const listGroupKeys = memoize((space: Space): readonly NamedGroupKey[] => {
+  const fields = listAggregatableFields(space);
   const keys = fields.map((field) => nameGroupKey({ field, period: null }));
 
   // If a field or relation already has the name of a period's key, that key gets a suffix.
@@ -107,14 +108,17 @@ export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
     }
   }
   return keys;
-}
+});
+
+export const listAggregatableFields = (space: Space): readonly SpaceField[] =>
+  listReadableFields(space).filter(canAggregate);
 
 /** True if the GraphQL type of a field has an order. False for ids and foreign keys. */
 const isOrdered = (field: SpaceField): boolean => getFieldType(field).operators.includes('range');
 
 /** Returns the fields for which this kind of total can be computed. */
 export function listFieldsForTotal(space: Space, kind: TotalKind): readonly SpaceField[] {
-  const orderedFields = listReadableFields(space).filter((field) => canAggregate(field) && isOrdered(field));
+  const orderedFields = listAggregatableFields(space).filter(isOrdered);
   if (kind === 'min' || kind === 'max') return orderedFields;
   return orderedFields.filter(isNumeric);
 }

@@ -2,17 +2,25 @@ import {
   assertObjectType,
   assertValidSchema,
   buildSchema,
+  getOperationAST,
   GraphQLSchema,
+  isObjectType,
+  parse,
   printSchema,
+  validate,
   validateSchema,
 } from 'graphql';
-import { expect, test } from 'vitest';
+import { getMetadataStorage } from 'type-graphql';
+import { assert, expect, test } from 'vitest';
 import { findSchemaBreaks } from '../../../src/admin/release/breaks.js';
 import { runAtOnce, runInSlices, type SlicedWork } from '../../../src/base/slices.js';
+import { createOperationAuthorizer } from '../../../src/graphql/authorization/operation-authorization.js';
+import { buildPermissionTable } from '../../../src/graphql/authorization/permission-table.js';
 import { buildServedSchema } from '../../../src/graphql/served-schema.js';
 import { forEachType, listBuiltTypes } from '../../../src/records/api/deferred-types.js';
 import { SchemaDraft } from '../../../src/records/api/schema-draft.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { identityWith } from '../../support/fakes/identities.js';
 
 const id = { name: 'id', type: 'unsigned' };
 const salary = { name: 'salary', type: 'unsigned', permission: 'salaries:read' };
@@ -21,13 +29,49 @@ const declare = (...fields: object[]) =>
 
 const buildEmployees = () => runAtOnce(buildServedSchema({ spaces: declare(salary) }));
 const listBuiltNames = (schema: GraphQLSchema) => listBuiltTypes(schema).map(({ name }) => name);
+const listBuiltFieldNames = (schema: GraphQLSchema, typeName: string) =>
+  listBuiltTypes(schema)
+    .filter(isObjectType)
+    .filter(({ name }) => name === typeName)
+    .flatMap((part) => Object.keys(part.getFields()));
 
-test('serving a schema does not build the inputs and aggregates of its spaces', () => {
+test('serving a schema builds no type or root field of its spaces', () => {
   const { schema } = buildEmployees();
   assertValidSchema(schema);
-  expect(listBuiltNames(schema)).toContain('Employee');
-  expect(listBuiltNames(schema)).not.toContain('EmployeeFilter');
-  expect(listBuiltNames(schema)).not.toContain('EmployeeSums');
+  expect(listBuiltNames(schema).filter((name) => /Employee/.test(name))).toEqual([]);
+  expect(listBuiltFieldNames(schema, 'Mutation')).toEqual(['transferLeadership']);
+});
+
+test('validating a request builds only the types and root fields that it uses', () => {
+  const { schema } = buildEmployees();
+  const request = 'mutation ($input: AddEmployeeInput!) { addEmployee(input: $input) { employee { id } } }';
+
+  expect(validate(schema, parse(request))).toEqual([]);
+
+  const builtNames = listBuiltNames(schema).filter((name) => /Employee|Note/.test(name));
+  expect(builtNames).toEqual(['AddEmployeePayload', 'Employee']);
+  expect(listBuiltFieldNames(schema, 'Mutation')).toEqual(['transferLeadership', 'addEmployee']);
+});
+
+test('a root field that is built late has its permissions', () => {
+  const { permissions } = buildEmployees();
+  expect(permissions.get('Mutation.removeEmployees')).toEqual(['employees:write']);
+});
+
+test('a root field that is built late without permissions is not public', () => {
+  const generate = () => ({ definitions: 'secret: ID' });
+  const draft = new SchemaDraft(buildSchema('type Query'));
+  runAtOnce(draft.addFeatures(declare(), [() => [[{ typeName: 'Query', names: ['secret'], generate }]]]));
+  const permissions = buildPermissionTable(runAtOnce(draft.build()), {});
+
+  expect(() => permissions.get('Query.secret')).toThrow('Query.secret has no permission');
+});
+
+test('a new schema releases the row types of the former one', () => {
+  buildEmployees();
+  const typeCount = getMetadataStorage().objectTypes.length;
+  buildEmployees();
+  expect(getMetadataStorage().objectTypes).toHaveLength(typeCount);
 });
 
 test('a type that is built late has its permissions', () => {
@@ -81,4 +125,30 @@ test('sliced work lets the event loop turn', async () => {
     return 'done';
   }
   expect(await runInSlices(workUntilTurn())).toBe('done');
+});
+
+test('a filter that can reach hundreds of spaces is checked by its value, without building their inputs', () => {
+  const chain = Array.from({ length: 150 }, (_, index) => {
+    const reference = {
+      name: 'source_id',
+      type: 'unsigned',
+      references: `part${Math.max(0, index - 1)}_items`,
+    };
+    return [`part${index}_items`, { fields: [id, salary, reference] }];
+  });
+  const { spaces } = parseDeclaration(Object.fromEntries(chain));
+  const { schema, permissions } = runAtOnce(buildServedSchema({ spaces }));
+  const document = parse('query ($filter: Part0ItemFilter) { part0Items(filter: $filter) { totalCount } }');
+  const operation = getOperationAST(document);
+  assert(operation);
+  const identity = identityWith(...spaces.map(({ name }) => `${name}:read`));
+  const authorize = (filter: object) =>
+    createOperationAuthorizer(schema, permissions)(
+      { document, operation, variables: { filter } },
+      identity,
+    );
+
+  expect(authorize({ id: { eq: '1' } })).toBeNull();
+  expect(authorize({ salary: { eq: 1 } })?.message).toContain('salaries:read');
+  expect(listBuiltNames(schema)).not.toContain('Part149ItemFilter');
 });

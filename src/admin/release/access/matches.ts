@@ -82,8 +82,9 @@ export function matchSpaces(
   layouts: readonly StoredSpaceLayout[],
 ): DeclarationMatches {
   const runningSpaces = listDeclaredSpaces(running);
+  const layoutsByName = new Map(layouts.map((layout) => [layout.name, layout]));
   const spaces = listDeclaredSpaces(next).map((space): SpaceMatch => {
-    const layout = layouts.find(({ name }) => name === space.name);
+    const layout = layoutsByName.get(space.name);
     const before = findPredecessor(runningSpaces, space, layout?.stored_name);
     const fields = space.fields.map((field) => matchField(field, before, layout));
     return { space, before, fields, isStored: fields.some(({ isStored }) => isStored) };

@@ -1,5 +1,5 @@
 import type { Rule } from '../../../records/model/rule.js';
-import type { Space, SpaceField } from '../../../records/model/space.js';
+import { lookUpSpace, type Space, type SpaceField } from '../../../records/model/space.js';
 import type { DeclarationMatches } from './matches.js';
 
 /*
@@ -60,12 +60,14 @@ export function buildPermissionFormula(permission: string): RuleFormula {
 
 /** Converts the rules of both declarations to formulas. */
 export class RuleFormulas {
-  readonly #matches: DeclarationMatches;
+  readonly #runningSpaces: readonly Space[];
+  readonly #newSpaces: readonly Space[];
   /** The identity of each space and field of both declarations: its name in the running declaration, or else `new NAME`. */
   readonly #identities = new Map<Space | SpaceField, string>();
 
   constructor(matches: DeclarationMatches) {
-    this.#matches = matches;
+    this.#runningSpaces = matches.before;
+    this.#newSpaces = matches.spaces.map(({ space }) => space);
     for (const space of matches.before) {
       this.#identities.set(space, space.name);
       for (const field of space.fields) this.#identities.set(field, `${space.name}.${field.name}`);
@@ -89,8 +91,8 @@ export class RuleFormulas {
   }
 
   buildFromRule(space: Space, rule: Rule): RuleFormula {
-    const { before, spaces } = this.#matches;
-    const declaration = before.includes(space) ? before : spaces.map((match) => match.space);
+    const isRunning = lookUpSpace(space.name, this.#runningSpaces) === space;
+    const declaration = isRunning ? this.#runningSpaces : this.#newSpaces;
     return this.#convert(rule, space, declaration);
   }
 
@@ -101,7 +103,7 @@ export class RuleFormulas {
   /** Returns a key with all that decides which rows a test of the field matches: identity, type, collation and referenced space. */
   #buildFieldKey(fieldName: string, space: Space, declaration: readonly Space[]): string {
     const field = space.fields.find(({ name }) => name === fieldName);
-    const target = declaration.find(({ name }) => name === field?.references);
+    const target = field?.references == null ? undefined : lookUpSpace(field.references, declaration);
     return JSON.stringify([this.#identify(field), field?.type, field?.collation, this.#identify(target)]);
   }
 
@@ -116,9 +118,7 @@ export class RuleFormulas {
 
     if (rule.kind === 'relation') {
       // A rule can use the former name of a renamed space.
-      const relatedSpace =
-        declaration.find(({ name, renamedFrom }) => name === rule.space || renamedFrom === rule.space) ??
-        space;
+      const relatedSpace = lookUpSpace(rule.space, declaration) ?? space;
       // `by` is the field with the reference. It is in the related space for a relation to a list, and in this space otherwise.
       const referringSpace = rule.isList ? relatedSpace : space;
       const referenceKey = this.#buildFieldKey(rule.by, referringSpace, declaration);

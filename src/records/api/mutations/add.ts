@@ -42,13 +42,13 @@ export const addRowFeature: SpaceFeature = (space, api) => {
     },
     parse: (input) => parseNewRows(space, input[many], `input.${many}`),
   };
-  return [single, bulk].map((spec) => defineMutation(space, spec, withFixedNames(api)));
+  return [single, bulk].flatMap((spec) => defineMutation(space, spec, withFixedNames(api)));
 };
 
 /** Returns the input fields and permissions that all mutations which take a new row have in common. */
 export const buildNewRowSpec = memoize((space: Space) => ({
   kind: 'add' as const,
-  fields: printLines(listInputFields(space), (field) => printNewRowField(space, field)),
+  printFields: () => printLines(listInputFields(space), (field) => printNewRowField(space, field)),
   // An error such as EMPLOYEE_EXISTS reveals the values of a whole unique key, even of fields that the input omits.
   requires: listPermissionsToReveal(space.unique.flat()),
   listFieldPermissions: listNewValuePermissions,

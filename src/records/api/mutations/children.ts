@@ -6,7 +6,7 @@ import { listChildRelations, type ChildRelation } from '../../query/children.js'
 import { printNewRowField, buildNewRowSpec, listNewValuePermissions } from './add.js';
 import {
   buildSpaceDeprecation,
-  buildSchemaMembers,
+  type GeneratedFields,
   type SchemaAddition,
   type FeatureContext,
   type SchemaMember,
@@ -33,7 +33,7 @@ export const childrenFeature: SpaceFeature = (space, api) => {
   for (const childList of listWritableChildLists(space, api)) {
     additions.push(...defineNewChildInput(childList, api));
     for (const input of addInputs) additions.push(defineNewChildrenField(input, childList, api));
-    if (updateInputs.length > 0) additions.push(defineChildChanges(childList, updateInputs, api));
+    if (updateInputs.length > 0) additions.push(...defineChildChanges(childList, updateInputs, api));
   }
   return additions;
 };
@@ -73,29 +73,32 @@ function defineNewChildrenField(
   parentInput: string,
   childList: ChildRelation,
   api: FeatureContext,
-): SchemaAddition {
+): GeneratedFields {
+  const { name, space } = childList;
   const childInput = allocateNewChildType(childList, api);
-  const member = { requires: listNewChildPermissions(childList), ...buildSpaceDeprecation(childList.space) };
-  return {
-    typeDefs: `extend input ${parentInput} { "Up to 100 child rows, which are added in the same transaction." ${childList.name}: [${childInput}!] }`,
-    members: { [`${parentInput}.${childList.name}`]: member },
-  };
+  const generate = () => ({
+    definitions: `"Up to 100 child rows, which are added in the same transaction." ${name}: [${childInput}!]`,
+    members: { [name]: { requires: listNewChildPermissions(childList), ...buildSpaceDeprecation(space) } },
+  });
+  return { typeName: parentInput, isInput: true, names: [name], generate };
 }
 
 /** Defines the input of one new child: its fields without the reference to the parent, and its own children. */
 function defineNewChildInput(childList: ChildRelation, api: FeatureContext): readonly SchemaAddition[] {
   const { space, field: reference } = childList;
   const input = allocateNewChildType(childList, api);
-  const fields = listInputFields(space).filter((field) => field !== reference);
-  const definition = {
-    typeDefs: `input ${input} { ${printLines(fields, (field) => printNewRowField(space, field, reference))} }`,
-    members: buildInputMembers(input, { space, fields }, buildNewRowSpec(space)),
-  };
+  function generate() {
+    const fields = listInputFields(space).filter((field) => field !== reference);
+    return {
+      definitions: printLines(fields, (field) => printNewRowField(space, field, reference)),
+      members: buildInputMembers({ space, fields }, buildNewRowSpec(space)),
+    };
+  }
 
   const grandchildFields = listWritableChildLists(space, api).map((grandchildren) =>
     defineNewChildrenField(input, grandchildren, api),
   );
-  return [definition, ...grandchildFields];
+  return [{ keyword: 'input', name: input, generate }, ...grandchildFields];
 }
 
 /** Defines the input `{ add, update, remove }` for the children of a stored row, and adds it to the parent's update inputs. */
@@ -103,34 +106,48 @@ function defineChildChanges(
   childList: ChildRelation,
   parentInputs: readonly string[],
   api: FeatureContext,
-): SchemaAddition {
-  const { space, field: reference, name } = childList;
+): readonly SchemaAddition[] {
+  const { space, name } = childList;
   const changesType = allocateChangesType(childList, api);
   const newChildType = allocateNewChildType(childList, api);
   const updateField = hasUpdateMutation(space)
     ? `update: [${allocateItemType(space, 'update', api.names)}!]`
     : '';
-  const typeDefs = `
-"Each list has up to 100 items. The lists are applied in the order remove, update, add. Any ${space.names.many} that belong to another row count as not found."
-input ${changesType} {
-  add: [${newChildType}!]
-  ${updateField}
-  remove: [${allocateItemType(space, 'remove', api.names)}!]
-}
-${printLines(parentInputs, (input) => `extend input ${input} { "Changes to the child rows, which are applied in the same transaction." ${name}: ${changesType} }`)}`;
+  const removeItemType = allocateItemType(space, 'remove', api.names);
 
+  const description = `Each list has up to 100 items. The lists are applied in the order remove, update, add. Any ${space.names.many} that belong to another row count as not found.`;
+  const generateChanges = () => ({
+    definitions: `add: [${newChildType}!] ${updateField} remove: [${removeItemType}!]`,
+    members: buildChangeMembers(childList),
+  });
+  const generateParentField = () => ({
+    definitions: `"Changes to the child rows, which are applied in the same transaction." ${name}: ${changesType}`,
+    members: { [name]: buildSpaceDeprecation(space) },
+  });
+  return [
+    { keyword: 'input', name: changesType, description, generate: generateChanges },
+    ...parentInputs.map((typeName) => ({
+      typeName,
+      isInput: true,
+      names: [name],
+      generate: generateParentField,
+    })),
+  ];
+}
+
+function buildChangeMembers(childList: ChildRelation): Record<string, SchemaMember> {
+  const { space, field: reference } = childList;
   // An update or a removal fails if the child belongs to another parent. That tells the client whether the child refers to this
   // parent, so the client must be allowed to read the reference.
   const referencePermissions = listPermissionsToReveal([reference]);
   const removePermissions = listMutationPermissions(space, buildRemoveSpec(space));
   const members: Record<string, SchemaMember> = {
-    ...buildSchemaMembers(parentInputs, (input) => [`${input}.${name}`, buildSpaceDeprecation(space)]),
-    [`${changesType}.add`]: { requires: listNewChildPermissions(childList) },
-    [`${changesType}.remove`]: { requires: [...removePermissions, ...referencePermissions] },
+    add: { requires: listNewChildPermissions(childList) },
+    remove: { requires: [...removePermissions, ...referencePermissions] },
   };
   if (hasUpdateMutation(space)) {
     const updatePermissions = listMutationPermissions(space, buildUpdateSpec(space));
-    members[`${changesType}.update`] = { requires: [...updatePermissions, ...referencePermissions] };
+    members['update'] = { requires: [...updatePermissions, ...referencePermissions] };
   }
-  return { typeDefs, members };
+  return members;
 }

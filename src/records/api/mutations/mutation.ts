@@ -32,6 +32,8 @@ import {
   createFixedListSize,
   buildFieldDeprecation,
   buildSchemaMembers,
+  defineRootField,
+  type GeneratedType,
   type SchemaAddition,
   type FeatureContext,
   type SchemaMember,
@@ -115,8 +117,8 @@ export interface MutationSpec {
   readonly name: string;
   /** The descriptions of the mutation, of its input, and of the rows in its payload. */
   readonly descriptions: { readonly mutation: string; readonly input?: string; readonly rows: string };
-  /** The definitions of the input fields of one row. */
-  readonly fields: string;
+  /** Prints the definitions of the input fields of one row. */
+  readonly printFields: () => string;
   /** The definitions of input fields that apply to all rows. */
   readonly options?: string;
   /** Set for a bulk mutation: the name of the input type of one row, and the description of the list. */
@@ -155,58 +157,68 @@ const bulkListCost: SchemaMember = { cost: { items: createFixedListSize(maxSteps
 /** Returns the name of the payload field that tells whether an upsert has added a row. */
 const nameWasAddedField = ({ names }: Space): string => avoidTakenNames('wasAdded', [names.one, names.many]);
 
-interface MutationNames {
-  readonly name: string;
-  readonly inputType: string;
-  readonly payloadType: string;
-  /** The input type with the fields of one row. It differs from `inputType` only in a bulk mutation. */
-  readonly rowInputType: string;
-}
-
-/** Returns the type definitions, resolver, permissions and costs of a mutation. */
+/** Returns the types, resolver, permissions and costs of a mutation. */
 export function defineMutation(
   space: Space,
   spec: MutationSpec,
   { spaces, names }: FeatureContext,
-): SchemaAddition {
+): readonly SchemaAddition[] {
   const name = names.allocate(spec.name, { needs: (candidate) => [`Mutation.${candidate}`] });
   const inputType = names.allocate(`${capitalize(spec.name)}Input`);
   const payloadType = names.allocate(`${capitalize(spec.name)}Payload`);
-  const rowInputType = spec.bulk ? allocateSharedType(spec.bulk.itemType, names) : inputType;
 
-  const valueFields = spec.kind === 'update' ? listChangeableFields(space) : listInputFields(space);
-  const members = buildInputMembers(rowInputType, { space, fields: valueFields }, spec);
-  members[`Mutation.${name}`] = { ...buildMutationField(space, spec, spaces), wantedName: spec.name };
-  if (spec.bulk) {
-    members[`${payloadType}.${space.names.many}`] = bulkListCost;
-    if (spec.kind === 'upsert') members[`${payloadType}.${nameWasAddedField(space)}`] = bulkListCost;
-  }
-
-  return { typeDefs: printTypeDefs(space, spec, { name, inputType, payloadType, rowInputType }), members };
+  const mutation = defineRootField(space, { root: 'Mutation', name }, () => ({
+    definition: `${describeMutation(space, spec)} ${name}(input: ${inputType}!): ${payloadType}`,
+    member: { ...buildMutationField(space, spec, spaces), wantedName: spec.name },
+  }));
+  const inputs = defineInputs(space, spec, { inputType, names });
+  return [mutation, ...inputs, definePayload(space, spec, payloadType)];
 }
 
-function printTypeDefs(
-  space: Space,
-  spec: MutationSpec,
-  { name, inputType, payloadType, rowInputType }: MutationNames,
-): string {
-  const { descriptions, fields, options = '', bulk } = spec;
-  const description = printDescription(
+const describeMutation = (space: Space, { descriptions, bulk }: MutationSpec): string =>
+  printDescription(
     descriptions.mutation,
     bulk && space.shardingKey !== null ? oneShardNote : null,
     space.isSync ? null : asynchronousNote,
   );
-  const inputFields = bulk
-    ? `${printDescription(bulk.description)} ${space.names.many}: [${rowInputType}!]!`
-    : fields;
-  const itemDefinition = bulk ? `input ${rowInputType} { ${fields} }` : '';
 
-  return `
-extend type Mutation { ${description} ${name}(input: ${inputType}!): ${payloadType} }
-${printDescription(descriptions.input ?? null)}
-input ${inputType} { ${options} ${inputFields} ${idempotencyKeyField} }
-${itemDefinition}
-type ${payloadType} { ${printPayloadFields(space, spec)} ${bookmarkField} }`;
+/** Defines the input of a mutation, and for a bulk mutation also the input of one row. */
+function defineInputs(
+  space: Space,
+  spec: MutationSpec,
+  { inputType, names }: { readonly inputType: string; readonly names: NameRegistry },
+): readonly GeneratedType[] {
+  const { descriptions, options = '', bulk } = spec;
+  const defineInput = (generateContent: GeneratedType['generate']): GeneratedType => ({
+    keyword: 'input',
+    name: inputType,
+    description: descriptions.input,
+    generate() {
+      const content = generateContent();
+      return { ...content, definitions: `${options} ${content.definitions} ${idempotencyKeyField}` };
+    },
+  });
+  function generateRow() {
+    const fields = spec.kind === 'update' ? listChangeableFields(space) : listInputFields(space);
+    return { definitions: spec.printFields(), members: buildInputMembers({ space, fields }, spec) };
+  }
+  if (bulk === undefined) return [defineInput(generateRow)];
+
+  const itemType = allocateSharedType(bulk.itemType, names);
+  const generateList = () => ({
+    definitions: `${printDescription(bulk.description)} ${space.names.many}: [${itemType}!]!`,
+  });
+  return [defineInput(generateList), { keyword: 'input', name: itemType, generate: generateRow }];
+}
+
+function definePayload(space: Space, spec: MutationSpec, name: string): GeneratedType {
+  function generate() {
+    const members: Record<string, SchemaMember> = {};
+    if (spec.bulk) members[space.names.many] = bulkListCost;
+    if (spec.bulk && spec.kind === 'upsert') members[nameWasAddedField(space)] = bulkListCost;
+    return { definitions: `${printPayloadFields(space, spec)} ${bookmarkField}`, members };
+  }
+  return { keyword: 'type', name, generate };
 }
 
 function printPayloadFields(space: Space, { kind, bulk, descriptions }: MutationSpec): string {
@@ -234,7 +246,6 @@ export function listMutationPermissions(
 
 /** Returns the permissions and deprecations for the fields of an input type that takes the values of a row. */
 export function buildInputMembers(
-  inputType: string,
   { space, fields }: { readonly space: Space; readonly fields: readonly SpaceField[] },
   { kind, listFieldPermissions }: Pick<MutationSpec, 'kind' | 'listFieldPermissions'>,
 ): Record<string, SchemaMember> {
@@ -251,7 +262,7 @@ export function buildInputMembers(
       nullRequires: nullHasEffect ? [...rulePermissions, ...constraintPermissions] : [],
       ...buildFieldDeprecation(field),
     };
-    return [`${inputType}.${field.graphqlName}`, member];
+    return [field.graphqlName, member];
   });
 }
 
@@ -260,7 +271,7 @@ export function buildBulkSpec(
   space: Space,
   verb: 'update' | 'remove',
   parseItem: ParseStep,
-): Omit<MutationSpec, 'fields'> {
+): Omit<MutationSpec, 'printFields'> {
   const { many, type, types } = space.names;
   return {
     kind: verb,

@@ -42,7 +42,7 @@ export function buildRemoveSpec(space: Space): MutationSpec {
       mutation: `Removes one ${one}${cascadeNote}. Fails with ${code}_NOT_FOUND if it does not exist${inUseNote}.`,
       rows: `The removed ${one}.`,
     },
-    fields: `id: ID! ${expectedField}`,
+    printFields: () => `id: ID! ${expectedField}`,
     // An error such as DEPARTMENT_IN_USE reveals the values of the fields that refer to this space.
     requires: listPermissionsToReveal(space.referrers.map(({ field }) => field)),
     parse: (input) => [parseRemoval(space, input, 'input')],

@@ -11,14 +11,15 @@ import { addMissingReferenceErrors } from './missing-references.js';
 export const transactionDirective = 'transaction';
 
 /** Adds the directive for `mutation @transaction`, if the schema has any generated mutation. */
-export const transactionsFeature: SchemaFeature = ({ spaces }) => {
-  if (!spaces.some(({ hasMutations }) => hasMutations)) return [];
-  return {
-    typeDefs: `
+export const transactionsFeature: SchemaFeature = function* ({ spaces }) {
+  if (!spaces.some(({ hasMutations }) => hasMutations)) return;
+  yield [
+    {
+      typeDefs: `
 "Applies the mutations of the operation in order, in one transaction. Only generated mutations are allowed, and they share one idempotency key."
 directive @${transactionDirective} on MUTATION`,
-    members: {},
-  };
+    },
+  ];
 };
 
 /** Results by response key: either the payloads of all mutations, or the errors of only the failed mutations. */

@@ -15,7 +15,7 @@ import { listNewValuePermissions } from './add.js';
 import {
   buildFieldDeprecation,
   buildSchemaMembers,
-  type SchemaAddition,
+  type GeneratedType,
   type SpaceFeature,
 } from '../feature.js';
 import {
@@ -34,7 +34,7 @@ export const hasUpdateMutation = (space: Space): boolean =>
 /** Adds a mutation such as `updateEmployee`, and the input type of `expected`, for optimistic locking. */
 export const updateRowFeature: SpaceFeature = (space, api) => {
   if (!hasUpdateMutation(space)) return [];
-  return [defineMutation(space, buildUpdateSpec(space), withFixedNames(api)), defineExpectedInput(space)];
+  return [...defineMutation(space, buildUpdateSpec(space), withFixedNames(api)), defineExpectedInput(space)];
 };
 
 /** Adds a bulk mutation such as `updateEmployees`, and the input field `increment` of both update mutations. */
@@ -46,20 +46,23 @@ export const updateManyFeature: SpaceFeature = (space, api) => {
   const { type, code } = space.names;
   const incrementType = api.names.allocate(`Increment${type}Input`);
   const incrementField = `"Adds to the stored values. Fails with ${code}_OUT_OF_RANGE if a result is outside the limits of its field." ${space.incrementName}: ${incrementType}`;
+  const printFields = () => `${bulkSpec.printFields()} ${incrementField}`;
   return [
-    defineMutation(space, { ...bulkSpec, fields: `${bulkSpec.fields} ${incrementField}` }, api),
+    ...defineMutation(space, { ...bulkSpec, printFields }, api),
     defineIncrementInput(space, incrementType),
-    { typeDefs: `extend input Update${type}Input { ${incrementField} }`, members: {} },
+    {
+      typeName: `Update${type}Input`,
+      isInput: true,
+      names: [space.incrementName],
+      generate: () => ({ definitions: incrementField }),
+    },
   ];
 };
 
-function defineIncrementInput(space: Space, inputType: string): SchemaAddition {
-  const fields = listIncrementableFields(space);
-  return {
-    typeDefs: `
-"The amounts to add, which can be negative. A stored null counts as 0."
-input ${inputType} { ${printLines(fields, printNameAndType)} }`,
-    members: buildSchemaMembers(fields, (field) => {
+function defineIncrementInput(space: Space, name: string): GeneratedType {
+  function generate() {
+    const fields = listIncrementableFields(space);
+    const members = buildSchemaMembers(fields, (field) => {
       // An out-of-range error reveals something about the stored value, so the client must also be allowed to read the field.
       const requires = [
         ...listPermissionsToReveal([field]),
@@ -67,9 +70,12 @@ input ${inputType} { ${printLines(fields, printNameAndType)} }`,
         ...listConstraintPermissions(space, field, 'stored'),
         ...listFieldRulePaths(field, 'update').flatMap(toSomeRowsPermissions),
       ];
-      return [`${inputType}.${field.graphqlName}`, { requires, ...buildFieldDeprecation(field) }];
-    }),
-  };
+      return [field.graphqlName, { requires, ...buildFieldDeprecation(field) }];
+    });
+    return { definitions: printLines(fields, printNameAndType), members };
+  }
+  const description = 'The amounts to add, which can be negative. A stored null counts as 0.';
+  return { keyword: 'input', name, description, generate };
 }
 
 /**
@@ -92,28 +98,27 @@ export const buildUpdateSpec = memoize((space: Space): MutationSpec => {
       input: 'Must have at least one field to change.',
       rows: `The ${one} after the update.`,
     },
-    fields: `id: ID! ${printLines(listChangeableFields(space), (field) => printChangeableField(space, field))} ${printExpectedField(space, 'update')}`,
+    printFields: () =>
+      `id: ID! ${printLines(listChangeableFields(space), (field) => printChangeableField(space, field))} ${printExpectedField(space, 'update')}`,
     listFieldPermissions: (field) => listChangePermissions(space, field),
     parse: (input) => [parseUpdate(space, input, 'input')],
   };
 });
 
-function defineExpectedInput(space: Space): SchemaAddition {
-  const input = `Expected${space.names.type}Input`;
-  const fields = listComparableFields(space);
-  return {
-    typeDefs: `
-"For optimistic locking: the values that the row must still have. If a value differs, nothing is changed. Omitted fields are not compared."
-input ${input} { ${printLines(fields, printComparableField)} }`,
-    members: buildSchemaMembers(fields, (field) => {
+function defineExpectedInput(space: Space): GeneratedType {
+  function generate() {
+    const fields = listComparableFields(space);
+    const members = buildSchemaMembers(fields, (field) => {
       // A comparison reveals the stored value. For a nullable field, so does a comparison with null.
       const requires = listPermissionsToReveal([field]);
-      return [
-        `${input}.${field.graphqlName}`,
-        { requires, nullRequires: field.isNullable ? requires : [], ...buildFieldDeprecation(field) },
-      ];
-    }),
-  };
+      const nullRequires = field.isNullable ? requires : [];
+      return [field.graphqlName, { requires, nullRequires, ...buildFieldDeprecation(field) }];
+    });
+    return { definitions: printLines(fields, printComparableField), members };
+  }
+  const description =
+    'For optimistic locking: the values that the row must still have. If a value differs, nothing is changed. Omitted fields are not compared.';
+  return { keyword: 'input', name: `Expected${space.names.type}Input`, description, generate };
 }
 
 /** Prints the input field `expected` of an update or a removal. */

@@ -1,3 +1,4 @@
+import { memoize } from '../../../base/memoize.js';
 import { listPermissionsToReveal, toReadPermission } from '../../model/permissions.js';
 import { avoidTakenNames, NameRegistry } from '../../model/names.js';
 import { toFormerField } from '../../model/former-names.js';
@@ -5,7 +6,7 @@ import { getOrderName, type NonEmptyFields, type Space, type SpaceField } from '
 import { parseNewRow, parseNewRows, type Input } from '../../query/inputs.js';
 import { parseUpserts, listUpsertKeys } from '../../query/upserts.js';
 import { buildNewRowSpec } from './add.js';
-import { buildSchemaMembers, type SchemaMember, type SchemaAddition, type SpaceFeature } from '../feature.js';
+import { buildSchemaMembers, type SchemaMember, type GeneratedType, type SpaceFeature } from '../feature.js';
 import { defineMutation, type MutationSpec } from './mutation.js';
 import { listChangePermissions } from './update.js';
 
@@ -13,7 +14,7 @@ import { listChangePermissions } from './update.js';
 const nameUniqueKey = (key: readonly SpaceField[]): string => key.map(getOrderName).join('_AND_');
 
 /** Returns the keys by which an upsert can find a row, by their enum values. `ID` is the primary key. */
-function collectKeysByName(space: Space): ReadonlyMap<string, NonEmptyFields> {
+const getKeysByName = memoize((space: Space): ReadonlyMap<string, NonEmptyFields> => {
   const names = new NameRegistry();
   const keysByName = new Map<string, NonEmptyFields>();
   for (const key of listUpsertKeys(space)) {
@@ -21,7 +22,7 @@ function collectKeysByName(space: Space): ReadonlyMap<string, NonEmptyFields> {
     keysByName.set(names.allocate(wantedName), key);
   }
   return keysByName;
-}
+});
 
 /**
  * Adds the mutations that insert or update rows of a space, such as `upsertEmployee` and `upsertEmployees`. Their input field `by`
@@ -30,11 +31,10 @@ function collectKeysByName(space: Space): ReadonlyMap<string, NonEmptyFields> {
 export const upsertFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
   const { one, many, type, types } = space.names;
-  const keysByName = collectKeysByName(space);
   const keyEnum = api.names.allocate(`${type}UniqueKey`);
   const fieldNames = space.fields.map(({ graphqlName }) => graphqlName);
   const byField = avoidTakenNames('by', [many, ...fieldNames]);
-  const getSelectedKey = (input: Input) => keysByName.get(String(input[byField])) ?? space.key;
+  const getSelectedKey = (input: Input) => getKeysByName(space).get(String(input[byField])) ?? space.key;
 
   const common = {
     ...buildNewRowSpec(space),
@@ -71,26 +71,24 @@ export const upsertFeature: SpaceFeature = (space, api) => {
   };
 
   return [
-    defineMutation(space, single, api),
-    defineMutation(space, bulk, api),
-    defineKeyEnum(space, keyEnum, keysByName),
+    ...defineMutation(space, single, api),
+    ...defineMutation(space, bulk, api),
+    defineKeyEnum(space, keyEnum),
   ];
 };
 
-function defineKeyEnum(
-  space: Space,
-  keyEnum: string,
-  keysByName: ReadonlyMap<string, NonEmptyFields>,
-): SchemaAddition {
-  const enumValues = [...keysByName.keys()].join(' ');
-  return {
-    typeDefs: `"The unique keys of ${space.names.many}. ID is the primary key." enum ${keyEnum} { ${enumValues} }`,
-    members: buildSchemaMembers([...keysByName], ([name, key]) => {
+function defineKeyEnum(space: Space, keyEnum: string): GeneratedType {
+  function generate() {
+    const keysByName = getKeysByName(space);
+    const members = buildSchemaMembers([...keysByName], ([name, key]) => {
       const member: SchemaMember = { requires: listPermissionsToReveal(key) };
       const hasRenamedField = key.some(({ renamedFrom }) => renamedFrom !== null);
       // The primary key is always named `ID`, so a rename does not affect its enum value.
       if (key !== space.key && hasRenamedField) member.formerName = nameUniqueKey(key.map(toFormerField));
-      return [`${keyEnum}.${name}`, member];
-    }),
-  };
+      return [name, member];
+    });
+    return { definitions: [...keysByName.keys()].join(' '), members };
+  }
+  const description = `The unique keys of ${space.names.many}. ID is the primary key.`;
+  return { keyword: 'enum', name: keyEnum, description, generate };
 }

@@ -1,0 +1,112 @@
+import { Kind, parse, type DefinitionNode, type GraphQLNamedType } from 'graphql';
+import { LRUCache } from 'lru-cache';
+import type { GenerateMembers, SchemaMembers } from './feature.js';
+import { listMemberNodes } from './member-configs.js';
+
+/** The keyword with which the schema definition language begins the definition of a type. */
+export type TypeKeyword = 'type' | 'interface' | 'input' | 'enum' | 'union' | 'scalar';
+
+/** Some fields or enum values of one type. */
+export interface Section {
+  /** The names of the fields, if the section extends a type. */
+  readonly names: readonly string[];
+  /** False for a section that a feature generates on demand. */
+  readonly isWrittenOut: boolean;
+  /** Returns a definition or an extension of the type, and the members by their names. */
+  load(): { readonly node: DefinitionNode | null; readonly members: SchemaMembers };
+  /** Returns a text that has the definitions of the section. */
+  print(): string;
+}
+
+/** What is known of a type before it is built. */
+export interface TypeOutline {
+  readonly name: string;
+  /** A type of graphql-js that gets further fields, or what is needed to create the type. Null while there are only extensions. */
+  origin: GraphQLNamedType | TypeHead | null;
+  readonly extensions: Section[];
+  /** The names of the interfaces that the type implements, or of the types in a union. */
+  readonly relatedTypes: string[];
+}
+
+export interface TypeHead {
+  readonly keyword: TypeKeyword;
+  readonly description: string | undefined;
+  readonly section: Section;
+}
+
+export const isTypeHead = (origin: TypeOutline['origin']): origin is TypeHead =>
+  origin !== null && 'keyword' in origin;
+
+export const listSections = ({ origin, extensions }: TypeOutline): readonly Section[] =>
+  isTypeHead(origin) ? [origin.section, ...extensions] : extensions;
+
+export const keywordsByKind: Partial<Record<Kind, TypeKeyword>> = {
+  [Kind.OBJECT_TYPE_DEFINITION]: 'type',
+  [Kind.INTERFACE_TYPE_DEFINITION]: 'interface',
+  [Kind.INPUT_OBJECT_TYPE_DEFINITION]: 'input',
+  [Kind.ENUM_TYPE_DEFINITION]: 'enum',
+  [Kind.UNION_TYPE_DEFINITION]: 'union',
+  [Kind.SCALAR_TYPE_DEFINITION]: 'scalar',
+};
+
+/** A reload changes few definitions. The limit, in characters, holds the definitions of the largest declaration. */
+const parsedTypeDefs = new LRUCache<string, readonly DefinitionNode[]>({
+  maxSize: 16_000_000,
+  sizeCalculation: (_definitions, typeDefs) => typeDefs.length,
+  memoMethod: (typeDefs) => parse(typeDefs, { noLocation: true }).definitions,
+});
+
+export const parseTypeDefs = (typeDefs: string): readonly DefinitionNode[] =>
+  typeDefs.trim() === '' ? [] : parsedTypeDefs.memo(typeDefs);
+
+interface SectionSource {
+  readonly keyword: TypeKeyword;
+  readonly typeName: string;
+  readonly names: readonly string[];
+  readonly generate: GenerateMembers;
+}
+
+/** A class, because a large schema has tens of thousands of sections. */
+export class GeneratedSection implements Section {
+  readonly #source: SectionSource;
+
+  constructor(source: SectionSource) {
+    this.#source = source;
+  }
+
+  get names(): readonly string[] {
+    return this.#source.names;
+  }
+
+  get isWrittenOut(): boolean {
+    return false;
+  }
+
+  load() {
+    const { definitions, members = {} } = this.#source.generate();
+    const [node = null] = parseTypeDefs(this.#wrap(definitions));
+    return { node, members };
+  }
+
+  print(): string {
+    return this.#wrap(this.#source.generate().definitions);
+  }
+
+  #wrap(definitions: string): string {
+    return `${this.#source.keyword} ${this.#source.typeName} { ${definitions} }`;
+  }
+}
+
+interface WrittenSource {
+  readonly node: DefinitionNode | null;
+  readonly members: SchemaMembers;
+  /** The text that has the node. */
+  readonly typeDefs: string;
+}
+
+export const createWrittenSection = ({ node, members, typeDefs }: WrittenSource): Section => ({
+  names: listMemberNodes(node).map(({ name }) => name.value),
+  isWrittenOut: true,
+  load: () => ({ node, members }),
+  print: () => typeDefs,
+});
