@@ -8,13 +8,13 @@ import { parseConstraints } from './declared-constraints.js';
 import { addDerivedFields, addImplicitFields } from './declared-derived.js';
 import { asDeclaredList, isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { addParsedRules } from './declared-rules.js';
-import { parseSpace } from './declared-space.js';
 import { nameEnums } from './declared-values.js';
 import { checkDerivedShards } from './derived-shards.js';
 import { checkFirstRows } from './first-rows.js';
 import { addFormerSpaces, checkFormerNames } from './former-names.js';
 import { checkLowercaseClaims } from './lowercase-claims.js';
 import { addReferrers } from './referrers.js';
+import { parseOrReuseSpace } from './reused-spaces.js';
 import { checkTreeShards } from './tree-shards.js';
 
 /*
@@ -49,7 +49,7 @@ export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<Pars
   const spaceNames = Object.keys(declaration).toSorted();
   const parsedSpaces = (yield* mapInSlices(
     spaceNames,
-    (name) => parseSpace(name, declaration, report) ?? [],
+    (name) => parseOrReuseSpace(name, declaration, report) ?? [],
   )).flat();
   const declaredSpaces = parsedSpaces.map(({ space }) => space);
   checkTotalFieldCount(declaredSpaces, report);

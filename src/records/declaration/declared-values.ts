@@ -90,7 +90,8 @@ export function nameEnums(spaces: readonly Space[]): readonly Space[] {
     // A GraphQL type cannot have two names, so the enum of a renamed field keeps its former name.
     const wantedName = space.names.type + pascalCase(field.renamedFrom ?? field.name);
     const enumName = names.allocate(wantedName, { needs: (name) => listScalarTypeNames({ name }) });
-    return { ...field, enumName };
+    // enum-type.ts keeps one GraphQL type for each list, and a reused field can get another name.
+    return { ...field, enumName, values: [...field.values] };
   };
   return spaces.map((space) => mapFields(space, (field) => addEnumName(space, field)));
 }

@@ -59,9 +59,9 @@ test('a root field that is built late has its permissions', () => {
 });
 
 test('a root field that is built late without permissions is not public', () => {
-  const generate = () => ({ definitions: 'secret: ID' });
+  const secret = { typeName: 'Query', names: ['secret'], generate: () => ({ definitions: 'secret: ID' }) };
   const draft = new SchemaDraft(buildSchema('type Query'));
-  runAtOnce(draft.addFeatures(declare(), [() => [[{ typeName: 'Query', names: ['secret'], generate }]]]));
+  runAtOnce(draft.addFeatures(declare(), [() => [[secret]]]));
   const permissions = buildPermissionTable(runAtOnce(draft.build()), {});
 
   expect(() => permissions.get('Query.secret')).toThrow('Query.secret has no permission');
@@ -143,10 +143,7 @@ test('a filter that can reach hundreds of spaces is checked by its value, withou
   assert(operation);
   const identity = identityWith(...spaces.map(({ name }) => `${name}:read`));
   const authorize = (filter: object) =>
-    createOperationAuthorizer(schema, permissions)(
-      { document, operation, variables: { filter } },
-      identity,
-    );
+    createOperationAuthorizer(schema, permissions)({ document, operation, variables: { filter } }, identity);
 
   expect(authorize({ id: { eq: '1' } })).toBeNull();
   expect(authorize({ salary: { eq: 1 } })?.message).toContain('salaries:read');

@@ -160,6 +160,16 @@ function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePai
     return;
   }
 
+  // Nothing can be widened in a field that had no restriction of its own.
+  const restrictions = [
+    before.permission,
+    before.readRule,
+    before.writeRule,
+    before.updateRule,
+    before.preset,
+  ];
+  if (!before.isSetOnUpdate && restrictions.every((restriction) => restriction === null)) return;
+
   const { formulas } = spaces;
   const newReaders = combineReadRules(field, spaces.space, formulas);
   const formerReaders = combineReadRules(before, spaces.before, formulas);
