@@ -29,6 +29,7 @@ import { getTokenState } from '../token-store.js';
 import { ViewAs } from '../view-as.js';
 import { findFocusedEditor, hintSelector } from './monaco.js';
 import { endWithTab, noteTabs, stopOutdatedRun, type Tabs } from './tab-runs.js';
+import { noteIntrospection, repairWorkerSchema } from './worker-schema.js';
 
 const url = toGatewayUrl('graphql').href;
 
@@ -106,10 +107,10 @@ const fetcher: Fetcher = async (params, options) => {
     return endWithTab(client.iterate(request), delivery);
   }
 
-  const results = await sendOverHttpOrSocket(
-    { ...params, operationName },
-    { ...options, documentAST: document },
-  );
+  const response = sendOverHttpOrSocket({ ...params, operationName }, { ...options, documentAST: document });
+  // GraphiQL passes a document with each operation of a tab, but not with its own request for the schema.
+  const loadsSchema = params.operationName === 'IntrospectionQuery' && options?.documentAST === undefined;
+  const results = await (loadsSchema ? noteIntrospection(response) : response);
   // Only the schema, which belongs to no tab, arrives as a plain result.
   return isAsyncIterable(results) ? endWithTab(results, delivery) : results;
 };
@@ -192,6 +193,7 @@ if (root !== null) {
 
   const defaultTabs = examples.map(({ query, variables = null }) => ({ query, variables }));
   const logo = createElement(GraphiQL.Logo, null, createElement(PageLinks));
+  repairWorkerSchema();
   createRoot(root).render(createElement(GraphiQL, { fetcher, defaultTabs, onTabChange }, logo));
   repairKeys({ hintSelector, findFocusedEditor, stopOutdatedRun });
 

@@ -21,6 +21,7 @@ interface MonacoEditor {
 
 interface Monaco {
   readonly editor: { getEditors(): readonly MonacoEditor[] };
+  readonly languages: { readonly graphql: { readonly api: { setSchemaConfig(configs: object[]): void } } };
   readonly Range: { fromPositions(start: object, end: object): object };
 }
 
@@ -33,6 +34,16 @@ declare global {
 export const hintSelector = '.suggest-widget.visible .label-name';
 
 const getMonaco = (): Monaco | undefined => window['__MONACO'];
+
+/** Calls `listener` as soon as GraphiQL has loaded Monaco and its GraphQL mode, and before it renders with them. */
+export function onMonacoLoad(listener: (monaco: Monaco) => void): void {
+  function publish(monaco: Monaco): void {
+    Object.defineProperty(window, '__MONACO', { value: monaco, writable: true });
+    // GraphiQL adds the GraphQL mode directly after this assignment.
+    queueMicrotask(() => listener(monaco));
+  }
+  Object.defineProperty(window, '__MONACO', { set: publish, configurable: true });
+}
 
 function listWritableEditors(): readonly MonacoEditor[] {
   const editors = getMonaco()?.editor.getEditors() ?? [];

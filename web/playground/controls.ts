@@ -5,6 +5,7 @@ import { type FocusedEditor, repairKeys } from '../editor-keys.js';
 import { dispatch, type DocsSubject, intercept } from './library.js';
 import { formatCurl, parseHeaders, parseRequest, toErrorResult } from './request.js';
 import { showResult, stopOutdatedRun } from './runs.js';
+import { repairSchemaTab } from './schema-tab.js';
 import { fetchIntrospection } from './schema.js';
 import { getGlobalHeaders } from './settings.js';
 
@@ -15,6 +16,7 @@ export function repairControls(): void {
   repairKeys({ hintSelector: '.CodeMirror-hint', findFocusedEditor, stopOutdatedRun });
   removeClosedHints();
   limitHints();
+  onChildrenChange(repairSchemaTab);
   closeHintsOfVariables();
   underlineUnexpectedEnd();
   scrollToNewResults();
