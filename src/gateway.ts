@@ -38,7 +38,7 @@ import type { Tracing } from './observability/tracing.js';
 import { ImportedFiles } from './extensions/imported-files.js';
 import { loadProject } from './extensions/load.js';
 import { createNodeOpener } from './select-only/select-only-node.js';
-import { listRecordErrorCodes } from './records/model/errors.js';
+import { listPresetErrorCodes } from './records/model/errors.js';
 import { buildPollArguments } from './records/protocol/declaration.js';
 import { ReleaseFollower } from './admin/release/follower.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
@@ -193,7 +193,7 @@ export async function createGateway(
     const nextExtensions = await loadExtensions(next);
     await server.api.replace({ spaces: next.spaces, access: next.access, ...nextExtensions }, reloadNodes);
     tasks.serve({ ...next, tasks: nextExtensions.tasks });
-    metrics?.operations.addErrorCodes(next.spaces.flatMap(listRecordErrorCodes));
+    metrics?.operations.addErrorCodes(listPresetErrorCodes(next.spaces));
   }
 
   /** Serves a new version of the project without reloading the nodes, and logs its warnings. */
@@ -227,7 +227,7 @@ export async function createGateway(
 
   async function start(): Promise<{ readonly url: string }> {
     const warnings = [...accessWarnings, ...warnOfUnservedVisitors(cluster), ...operationWarnings];
-    for (const warning of warnings) logger.warn(warning);
+    for (const warning of mergeRepeatedWarnings(warnings, cluster.spaces)) logger.warn(warning);
 
     // Cleanups run in reverse order, so the server finishes its requests before the connections to the nodes close.
     if (tracing !== null) cleanups.push(() => tracing.stop());
@@ -340,7 +340,7 @@ async function loadMetrics(
   { cluster, logOutput, tasks }: GatewayMetricsOptions,
 ): Promise<Metrics> {
   const source = createClusterSource(shards);
-  const allErrorCodes = [...Object.keys(errorCodes), ...cluster.spaces.flatMap(listRecordErrorCodes)];
+  const allErrorCodes = [...Object.keys(errorCodes), ...listPresetErrorCodes(cluster.spaces)];
   const { createMetrics } = await import('./observability/metrics.js');
   return createMetrics(source, { clock: systemClock, logOutput, errorCodes: allErrorCodes, tasks });
 }

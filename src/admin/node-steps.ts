@@ -5,10 +5,10 @@ import { OperatorError } from '../base/errors.js';
 import { explainNotWritable } from '../replicaset/view.js';
 import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
-import { NodeError, type NodeErrorCode } from '../tarantool/errors.js';
+import { hasExceededSlice, NodeError, type NodeErrorCode } from '../tarantool/errors.js';
 import { getNodeVersion, hasFeature, type NodeFeature, nodeFeatures } from '../tarantool/node-features.js';
 import type { NodeStatus } from '../tarantool/node-status.js';
-import { hasExceededSlice, prepareStepCall, StepRefusedError, type StepCall } from './steps/step-protocol.js';
+import { prepareStepCall, StepRefusedError, type StepCall } from './steps/step-protocol.js';
 import {
   featuresByStep,
   type NodeStepArguments,

@@ -6,7 +6,7 @@ interface NamedSpace {
   readonly names: { readonly one: string; readonly many: string; readonly type: string };
 }
 
-/** The same warning about fewer spaces stays separate, with its lines in config.yaml. */
+/** Warnings are merged from this many spaces on. Fewer stay separate, because each then names its line in config.yaml. */
 const minSpaceCount = 4;
 
 const wordPattern = /\w+/g;

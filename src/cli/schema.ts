@@ -7,12 +7,11 @@ import { exitCodes } from './exit-codes.js';
 /** `employee-gateway schema`: prints the GraphQL schema, with the project's custom operations. */
 export async function runSchemaCommand(args: CommandArguments): Promise<number> {
   const configuration = await readCommandConfiguration(args.environmentFile);
-  printWarnings(configuration);
-
   const { cluster, settings } = configuration;
-  const { operations, tasks } = await loadProject(cluster, {
-    warn: (text) => process.stderr.write(`${text}\n`),
-  });
+  const warnings = [...configuration.warnings];
+  const { operations, tasks } = await loadProject(cluster, { warn: (text) => warnings.push(text) }).finally(
+    () => printWarnings({ ...configuration, warnings }),
+  );
   // `undefined` selects the default resolver classes.
   const schema = buildGatewaySchema(cluster.spaces, undefined, operations, { tasks });
   const schemaText = settings.federation ? printSubgraph(schema, cluster.spaces) : printGatewaySchema(schema);

@@ -100,7 +100,7 @@ function registerMetrics(registry: Registry) {
   });
   const errors = new Counter({
     name: `${metricPrefix}errors_total`,
-    help: 'Errors in responses to clients, by code',
+    help: 'Errors in responses to clients, by code. With more than 50 spaces, the code of a space appears with its first error',
     labelNames: ['code'],
     registers: [registry],
   });
@@ -168,6 +168,8 @@ function registerExaminedRowsCounter(registry: Registry): (space: string, rows: 
   addCounter(registry, description, readSamples);
 
   return (space, rows) => {
+    // `start` reads every space once, which must not give each empty space a series.
+    if (rows === 0) return;
     const earlierRows = rowsBySpace.get(space) ?? 0;
     rowsBySpace.set(space, earlierRows + rows);
   };

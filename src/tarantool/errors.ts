@@ -110,3 +110,9 @@ const errorClasses: ReadonlyMap<number, ErrorClass> = new Map<number, ErrorClass
 export function classifyTarantoolError(errorNumber: number): ErrorClass {
   return errorClasses.get(errorNumber) ?? { code: 'NODE_FAILURE', outcome: 'unknown' };
 }
+
+/**
+ * True if Tarantool has ended a fiber that did not yield for a second. A busy machine can cause that, and a repetition finds warm caches.
+ * The text counts, because the error can arise outside of the step, where it gets no code.
+ */
+export const hasExceededSlice = (message: string): boolean => message.includes('fiber slice is exceeded');

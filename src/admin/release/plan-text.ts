@@ -128,9 +128,9 @@ export function renderPlan(
     ...renderSection(paint('bold', 'Rebuilds'), merge(describeRebuilds(plan.steps))),
     ...renderSection(paint('bold', 'Derived fields'), plan.derivedChanges),
     ...renderSection(paint('yellow', 'More users can read or write'), merge(plan.widenings)),
-    ...renderSection(paint('yellow', 'Permissions'), plan.grantChanges),
+    ...renderSection(paint('yellow', 'Permissions'), merge(plan.grantChanges)),
     ...renderSection(paint('yellow', 'Order'), merge(describeOrder(plan))),
-    ...renderSection(paint('yellow', 'Breaks in the GraphQL schema'), breaks),
+    ...renderSection(paint('yellow', 'Breaks in the GraphQL schema'), merge(breaks)),
     ...renderSection(paint('yellow', 'Warnings'), merge(plan.warnings)),
   ].join('\n');
 }

@@ -31,12 +31,6 @@ type StepRefusalCode = (typeof stepRefusalCodes)[number];
 /** A line break between two problems. After a colon, the same problem continues on the next line. */
 const problemSeparator = /(?<!:)\n\s*/;
 
-/**
- * True if Tarantool has ended a fiber that did not yield for a second. A busy machine can cause that, and a repetition finds warm caches.
- * The text counts, because the error can arise outside of the step, where it gets no code.
- */
-export const hasExceededSlice = (message: string): boolean => message.includes('fiber slice is exceeded');
-
 /** A node has replied that a step has failed. */
 export class StepRefusedError extends OperatorError {
   readonly code: StepRefusalCode;

@@ -79,6 +79,13 @@ export const recordErrorKinds = {
 export const listRecordErrorCodes = ({ names }: Space): readonly string[] =>
   Object.keys(recordErrorKinds).map((suffix) => names.code + suffix);
 
+/** Each space has six error codes. With 400 spaces, their unused series would be nine tenths of each scrape. */
+const maxSpacesWithPresetCodes = 50;
+
+/** Returns the error codes of spaces whose counters begin at 0. In a larger project, a counter appears with its first error. */
+export const listPresetErrorCodes = (spaces: readonly Space[]): readonly string[] =>
+  spaces.length <= maxSpacesWithPresetCodes ? spaces.flatMap(listRecordErrorCodes) : [];
+
 /** A node stores only a hash of the first request, so it cannot tell these causes apart. */
 const keyReusedMessage =
   'This idempotency key was used for another request, or before a release changed the mutation or its rules. If this is a retry, its first attempt may have been applied: check that before you use a new key';
