@@ -1,12 +1,4 @@
-import {
-  assertObjectType,
-  Kind,
-  lexicographicSortSchema,
-  parse,
-  printSchema,
-  printType,
-  type GraphQLSchema,
-} from 'graphql';
+import type { GraphQLSchema } from 'graphql';
 import {
   buildSchemaSync,
   getMetadataStorage,
@@ -16,7 +8,7 @@ import {
   type PubSub,
 } from 'type-graphql';
 import { subgraphPermission } from '../auth/field-permissions.js';
-import { runAtOnce, type SlicedWork } from '../base/slices.js';
+import { runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { printArchiveTypes } from '../leadership/archive.type.js';
 import { printHealthTypes } from '../leadership/health.type.js';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
@@ -36,6 +28,7 @@ import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import { addTrackedTasks } from '../tasks/tracked/schema.js';
 import type { FieldAuthContext } from './authorization/field-authorization.js';
 import { resolvers as defaultResolvers } from './resolvers.js';
+import { printSdl } from './sdl.js';
 
 // type-graphql requires a PubSub as soon as there is a subscription, even if each subscription has its own source of events.
 const noPubSub: PubSub = {
@@ -116,8 +109,8 @@ export function* assembleGatewaySchema(source: SchemaSource): SlicedWork<GraphQL
 
   // A subgraph serves the text of its schema, which needs a permission unless the schema is public.
   const requires = introspection ? [] : [subgraphPermission];
-  const printSdl = () => printSubgraph(schema, spaces);
-  const federationFeature = () => defineSubgraphQueries(spaces, { requires, printSdl });
+  const printText = async () => addSubgraphDirectives(await runInSlices(printSdl(schema)), spaces);
+  const federationFeature = () => defineSubgraphQueries(spaces, { requires, printSdl: printText });
   // A draft copies all types of its base.
   yield* buildDeferredTypes(schema);
   const subgraphDraft = new SchemaDraft(schema);
@@ -158,44 +151,7 @@ function renameTopologiesQuery(name: string): void {
 }
 
 /** Returns the text of schema.graphql, which does not depend on the order of declarations. */
-export function printGatewaySchema(schema: GraphQLSchema): string {
-  const text = `${printSorted(schema)}\n`;
-
-  // `printSchema` omits the directives of fields, but code generators need `@semanticNonNull`.
-  let annotated = '';
-  let copiedUntil = 0;
-  for (const fieldEnd of findSemanticNonNullEnds(schema, text)) {
-    annotated += `${text.slice(copiedUntil, fieldEnd)} @semanticNonNull`;
-    copiedUntil = fieldEnd;
-  }
-  return annotated + text.slice(copiedUntil);
-}
-
-/** Matches a whole `enum Name { … }`, and captures the name. */
-const enumDefinitionPattern = /^enum (\w+) \{[^}]*\}/gm;
-
-/** Prints the schema alphabetically, except the values of enums with `keepsOrder`: forms show them in their declared order. */
-function printSorted(schema: GraphQLSchema): string {
-  const sortedText = printSchema(lexicographicSortSchema(schema));
-  return sortedText.replace(enumDefinitionPattern, (sortedEnum, name: string) => {
-    const type = schema.getType(name);
-    return type?.extensions['keepsOrder'] === true ? printType(type) : sortedEnum;
-  });
-}
-
-/** Yields the offset in `schemaText` of the end of each field that has `@semanticNonNull` in the schema. */
-function* findSemanticNonNullEnds(schema: GraphQLSchema, schemaText: string): Generator<number> {
-  for (const definition of parse(schemaText).definitions) {
-    if (definition.kind !== Kind.OBJECT_TYPE_DEFINITION) continue;
-
-    const fields = assertObjectType(schema.getType(definition.name.value)).getFields();
-    for (const printedField of definition.fields ?? []) {
-      const directives = fields[printedField.name.value]?.astNode?.directives ?? [];
-      const hasDirective = directives.some(({ name }) => name.value === 'semanticNonNull');
-      if (hasDirective && printedField.loc !== undefined) yield printedField.loc.end;
-    }
-  }
-}
+export const printGatewaySchema = (schema: GraphQLSchema): string => runAtOnce(printSdl(schema));
 
 /** Returns the schema text that an Apollo Federation router composes. `schema` must be built without `federation`. */
 export const printSubgraph = (schema: GraphQLSchema, spaces: readonly Space[]): string =>

@@ -10,6 +10,7 @@ import type { PreparedOperation } from './prepare-operation.js';
 
 /** Executes a query, a mutation, or one event of a subscription. */
 export function executePrepared(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
+  if (operation.introspect !== null) return operation.introspect();
   return operation.budget === null
     ? executeAndLimitSize(operation)
     : executeWithCostMeter(operation, operation.budget);

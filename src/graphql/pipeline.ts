@@ -131,7 +131,7 @@ export class Pipeline {
     const operation = { tracker, identity, document: prepared.document, variables: prepared.variableValues };
     const executed = await executePrepared(prepared);
     const result = this.formatResult(executed, operation);
-    // Without data nothing was executed: the variables are invalid.
+    // Without data nothing was executed: the variables are invalid, or an introspection is refused.
     return { status: result.data === undefined ? 400 : 200, headers: [], result };
   }
 

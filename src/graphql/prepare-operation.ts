@@ -2,6 +2,7 @@ import {
   getOperationAST,
   GraphQLError,
   type ExecutionArgs,
+  type ExecutionResult,
   OperationTypeNode,
   type GraphQLSchema,
 } from 'graphql';
@@ -21,6 +22,7 @@ import type { ErrorHandler } from './errors/error-handler.js';
 import { GraphQLHttpError } from './errors/http-error.js';
 import { collectFields, indexFragments } from './execution/collect-fields.js';
 import { createPlanner, type OperationPlan } from './execution/plan.js';
+import { Introspector, isIntrospection } from './introspection/introspector.js';
 import { createCostCheck } from './limits/cost-check.js';
 import type { CostBudget } from './limits/cost-meter.js';
 import { createRateLimitError, type RateLimiter } from './limits/rate-limiter.js';
@@ -46,6 +48,8 @@ export interface PreparedOperation extends ExecutionArgs {
   readonly plan: OperationPlan | null;
   /** The cost limit to enforce during execution. Null if the estimated cost is within the limit. */
   readonly budget: CostBudget | null;
+  /** Checks the cost of an introspection query, and executes it. Null for other operations. */
+  readonly introspect: (() => Promise<ExecutionResult>) | null;
   /** The details of a live query, whose result is sent again whenever it changes. Null for other operations. */
   readonly live: LiveOperation | null;
 }
@@ -91,8 +95,12 @@ export function createOperationPreparer(
   const { trustedDocuments, permissions, handleErrors } = options;
   const persistedQueries = new PersistedQueries(trustedDocuments);
   const prepareDocument = createDocumentCache(schema, options);
-  const plan = createPlanner(schema);
-  const checkCost = createCostCheck(schema, { max: options.limits.cost, plan });
+  const planOperation = createPlanner(schema);
+  const checkCost = createCostCheck(schema, { max: options.limits.cost });
+  const introspector = new Introspector(schema, {
+    alwaysAllowedSize: options.limits.cost,
+    sharesResponses: options.hasPlugins !== true,
+  });
   const authorize = createOperationAuthorizer(schema, permissions);
   const inspectLive = createLiveInspector(schema, {
     spaces: options.spaces,
@@ -126,14 +134,17 @@ export function createOperationPreparer(
   function checkAndSetUp(
     valid: ValidOperation,
     { context, charge }: PendingRequest,
-  ): Pick<PreparedOperation, 'budget' | 'live'> | GraphQLError {
+  ): Pick<PreparedOperation, 'plan' | 'introspect' | 'budget' | 'live'> | GraphQLError {
     const transportError = checkOperationType(valid.operation, context);
     if (transportError !== null) return transportError;
 
     const live = inspectLive(valid);
     if (live instanceof GraphQLError) return live;
 
-    const budget = checkCost(valid, charge);
+    const plan = planOperation(valid.document, valid.operation);
+    const introspect =
+      plan !== null && isIntrospection(plan) ? () => introspector.execute(plan, charge) : null;
+    const budget = introspect === null ? checkCost(valid, charge) : null;
     if (budget instanceof GraphQLError) return budget;
 
     const permissionError = authorize(valid, context.identity);
@@ -149,7 +160,7 @@ export function createOperationPreparer(
     const transactionError = beginTransaction(schema, valid, context);
     if (transactionError !== null) return transactionError;
 
-    return { budget, live };
+    return { plan, introspect, budget, live };
   }
 
   return (request, context) => {
@@ -196,7 +207,8 @@ export function createOperationPreparer(
       contextValue: resumeAfter === null ? context : { ...context, resumeAfter },
       // A subscription copies this object for each event, and sets `rootValue`. V8 copies faster if that property exists already.
       rootValue: undefined,
-      plan: plan(document, operation),
+      plan: checked.plan,
+      introspect: checked.introspect,
       budget: checked.budget,
       live: checked.live,
     };

@@ -3,6 +3,7 @@ import { getOperationKind } from '../base/operation-kind.js';
 import { asError } from '../base/errors.js';
 import { executePrepared } from './execute-prepared.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
+import { stringifyIntrospection } from './introspection/introspector.js';
 import type { OperationTracker } from './operation-tracker.js';
 import type { Pipeline } from './pipeline.js';
 import { isPrepared, type PreparedOperation } from './prepare-operation.js';
@@ -39,7 +40,8 @@ export async function runOperation(
       for await (const json of result) await next(json);
     } else {
       const formatted = pipeline.formatResult(result, operation);
-      await next(JSON.stringify(formatted));
+      const isIntrospection = prepared.introspect !== null;
+      await next(isIntrospection ? await stringifyIntrospection(formatted) : JSON.stringify(formatted));
     }
   } catch (error) {
     // Thrown by the event source of a subscription, not by graphql-js.

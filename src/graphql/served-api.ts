@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
+import { encodeInSlices } from '../base/sliced-json.js';
 import { runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { RouteTable } from '../extensions/routes/route-table.js';
 import type { Route } from '../extensions/routes/route.js';
 import { Apollo, type ApolloOptions } from './apollo.js';
-import { printGatewaySchema } from './build-schema.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
 import { checkPlugins, disablesSuggestions, plugins as repositoryPlugins, type Plugin } from './plugins.js';
+import { printSdlParts } from './sdl.js';
 import { buildServedSchema } from './served-schema.js';
 
 interface ApiOptions
@@ -31,7 +32,8 @@ interface Api {
   readonly routes: RouteTable;
   /** Null if operations are executed without Apollo Server. */
   readonly apollo: Apollo | null;
-  readonly printSchema: () => string;
+  /** Resolves to the text of schema.graphql, which is printed once. */
+  readonly printSchema: () => Promise<Buffer>;
 }
 
 /**
@@ -98,9 +100,11 @@ function* createApi(options: ApiOptions): SlicedWork<Api> {
   const pluginOptions = { hasPlugins: plugins.length > 0, disablesSuggestions: disablesSuggestions(plugins) };
   const pipeline = new Pipeline({ ...options, ...pluginOptions }, servedSchema);
 
-  let schemaText: string | undefined;
-  const printSchema = (): string => {
-    schemaText ??= printGatewaySchema(pipeline.schema);
+  let schemaText: Promise<Buffer> | undefined;
+  const printSchema = (): Promise<Buffer> => {
+    schemaText ??= runInSlices(printSdlParts(pipeline.schema)).then((parts) =>
+      runInSlices(encodeInSlices(parts)),
+    );
     return schemaText;
   };
 

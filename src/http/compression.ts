@@ -8,24 +8,51 @@ import Negotiator from 'negotiator';
 const minLengthToCompress = 8 * 1024;
 const gzipLevel = 3;
 
+/** The buffers that may be compressed, each with its compressed form as soon as a client has asked for that. */
+const compressedBuffers = new WeakMap<Buffer, Promise<Buffer | null> | null>();
+
+/** Marks a buffer as text that may be compressed. It is compressed once, however often it is sent, and so must never change. */
+export function allowCompression(text: Buffer): Buffer {
+  if (!compressedBuffers.has(text)) compressedBuffers.set(text, null);
+  return text;
+}
+
 /**
- * Compresses large responses for clients that accept gzip, in the thread pool. Only string payloads are compressed, so
+ * Compresses large responses for clients that accept gzip, in the thread pool. Only strings and marked buffers are compressed, so
  * event streams and files pass unchanged.
  */
 export function addCompression(app: FastifyInstance): void {
   app.addHook('onSend', ({ headers }, reply, payload, done) => {
-    if (typeof payload !== 'string' || payload.length < minLengthToCompress) return done();
+    if (!isText(payload) || payload.length < minLengthToCompress) return done();
     addVary(reply, 'accept-encoding');
     if (!acceptsGzip(headers)) return done();
 
-    gzip(payload, { level: gzipLevel }, (error, compressed) => {
+    const send = (compressed: Buffer | null): void => {
       // If compression fails, send the uncompressed payload: the result of a mutation must not be lost.
-      if (error !== null) return done();
+      if (compressed === null) return done();
       void reply.header('content-encoding', 'gzip');
       done(null, compressed);
-    });
+    };
+    void compressOnce(payload).then(send);
   });
 }
+
+const isText = (payload: unknown): payload is string | Buffer =>
+  typeof payload === 'string' || (Buffer.isBuffer(payload) && compressedBuffers.has(payload));
+
+function compressOnce(text: string | Buffer): Promise<Buffer | null> {
+  if (typeof text === 'string') return compress(text);
+
+  const compressing = compressedBuffers.get(text) ?? compress(text);
+  compressedBuffers.set(text, compressing);
+  return compressing;
+}
+
+/** Resolves to null if compression fails. */
+const compress = (text: string | Buffer): Promise<Buffer | null> =>
+  new Promise((resolve) => {
+    gzip(text, { level: gzipLevel }, (error, compressed) => resolve(error === null ? compressed : null));
+  });
 
 export const acceptsGzip = (headers: IncomingHttpHeaders): boolean =>
   new Negotiator({ headers }).encoding(['gzip', 'identity']) === 'gzip';

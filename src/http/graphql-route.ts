@@ -1,11 +1,12 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { serializeIntrospection } from '../graphql/introspection/introspector.js';
 import { eventStream, negotiateMediaType, adaptStatusToMediaType } from '../graphql/media-type.js';
 import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { HttpResult } from '../graphql/pipeline.js';
 import type { ServedApi } from '../graphql/served-api.js';
 import { addWarning } from '../graphql/warnings.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
-import { addVary } from './compression.js';
+import { addVary, allowCompression } from './compression.js';
 import type { PageOrigins } from './cross-origin.js';
 import {
   getQueryString,
@@ -50,9 +51,11 @@ export function serveGraphQL(
 
   // The content type is set first, so that error responses have it too.
   void reply.header('content-type', mediaType);
-  return executeRequest(request, reply, api).then((response) => {
+  return executeRequest(request, reply, api).then<string | Buffer>((response) => {
     setStatusAndHeaders(reply, response, mediaType);
-    return serializeResult(addWarning(response.result, request.identity));
+    const result = addWarning(response.result, request.identity);
+    const hasSchema = result.data?.['__schema'] !== undefined;
+    return hasSchema ? serializeIntrospection(result).then(allowCompression) : serializeResult(result);
   });
 }
 

@@ -2,25 +2,20 @@ import { OperationTypeNode, type GraphQLError, type GraphQLSchema } from 'graphq
 import { getOperationKind } from '../../base/operation-kind.js';
 import { countCost } from '../../records/api/lists.js';
 import type { ValidOperation } from '../documents.js';
-import type { createPlanner } from '../execution/plan.js';
 import type { CostBudget } from './cost-meter.js';
 import { createCostEstimator, createCostItemizer } from './cost.js';
-import { createIntrospectionMeter } from './introspection-size.js';
 import { createLimitError } from './limits.js';
 
 // The rate limit is a token bucket, from which each operation takes one token. A large operation takes a further token
 // for each 1 to 2 ms of CPU time, which is about this much cost.
 const costPerToken = 1_000;
-// Introspection is charged less, so that reading a schema with 100 spaces fits into one second of the default rate limit.
-const introspectionValuesPerToken = 5_000;
 
 /** Takes tokens from the rate limit of the caller. */
-type Charge = (tokens: number) => void;
+export type Charge = (tokens: number) => void;
 
 interface CostCheckOptions {
   /** The highest cost that an operation may have. The cost is about the number of values in the response. */
   readonly max: number;
-  readonly plan: ReturnType<typeof createPlanner>;
 }
 
 /**
@@ -31,15 +26,10 @@ interface CostCheckOptions {
  */
 export function createCostCheck(
   schema: GraphQLSchema,
-  { max, plan }: CostCheckOptions,
+  { max }: CostCheckOptions,
 ): (operation: ValidOperation, charge: Charge) => GraphQLError | CostBudget | null {
   const estimateCost = createCostEstimator(schema);
   const itemizeCost = createCostItemizer(schema);
-  const measureIntrospection = createIntrospectionMeter(schema, {
-    plan,
-    estimateCost,
-    alwaysAllowedSize: max,
-  });
 
   /**
    * Returns the budget for an operation whose estimate is above the limit, but whose lists without `first` may have fewer
@@ -73,15 +63,6 @@ export function createCostCheck(
   }
 
   return (valid, charge) => {
-    const introspection = measureIntrospection(valid);
-    if (introspection !== null) {
-      const { size, max: maxSize } = introspection;
-      // A refused operation is charged too, because measuring it was work.
-      const chargedSize = Math.min(size, maxSize);
-      charge(Math.floor(chargedSize / introspectionValuesPerToken));
-      return size <= maxSize ? null : createCostError(valid, size, maxSize);
-    }
-
     const estimate = estimateCost(valid);
     if (estimate <= max) {
       charge(Math.floor(estimate / costPerToken));
@@ -91,7 +72,12 @@ export function createCostCheck(
   };
 }
 
-function createCostError({ operation }: ValidOperation, actual: number, max: number): GraphQLError {
+/** Creates the error for an operation whose cost is above the limit. */
+export function createCostError(
+  { operation }: Pick<ValidOperation, 'operation'>,
+  actual: number,
+  max: number,
+): GraphQLError {
   const rule = `An operation may have a cost of ${max} at most`;
   const nodes = [operation];
   // The size of an introspection is Infinity if counting stopped at the limit. The error then omits the size.

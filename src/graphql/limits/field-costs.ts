@@ -1,16 +1,11 @@
 import {
-  isEnumType,
+  isAbstractType,
   isInputObjectType,
-  isInterfaceType,
-  isObjectType,
-  isUnionType,
-  type FieldDefinitionNode,
-  type InputValueDefinitionNode,
   type GraphQLField,
   type GraphQLNamedType,
   type GraphQLSchema,
 } from 'graphql';
-import { memoize } from '../../base/memoize.js';
+import { runAtOnce, type SlicedWork } from '../../base/slices.js';
 import { isDeferred } from '../../records/api/deferred-types.js';
 import { callCost, findMember, createFixedListSize, type FieldCost } from '../../records/api/feature.js';
 
@@ -39,56 +34,84 @@ export const findDeclaredCost = (
 /** Looks up the costs of the cluster's fields, of introspection, and of all fields that have `extensions.cost`. */
 export const collectFieldCosts = (schema: GraphQLSchema): FieldCosts => ({
   get(coordinate) {
-    if (coordinate.startsWith('__')) return estimateIntrospectionCosts(schema)[coordinate];
+    if (coordinate.startsWith('__')) return runAtOnce(estimateIntrospectionCosts(schema))[coordinate];
     return findMember(schema, coordinate)?.extensions.cost ?? clusterFieldCosts[coordinate];
   },
 });
 
-/** Returns the cost of a list of average size: for example, all fields of the schema (`items`) divided by all types (`owners`). */
-const estimateAverageList = (items: readonly unknown[], owners: readonly unknown[]): FieldCost => ({
-  items: createFixedListSize(items.length / owners.length),
+/** Returns the cost of a list of average size: for example, all fields of the schema divided by all types. */
+const estimateAverageList = (itemCount: number, ownerCount: number): FieldCost => ({
+  items: createFixedListSize(itemCount / ownerCount),
 });
 
-/** Returns the arguments of each field of a type. For a deferred type, it reads the definitions instead of building the fields. */
-function listArgumentsByField(schema: GraphQLSchema, type: GraphQLNamedType): (readonly unknown[])[] {
+/** Returns the number of arguments of each field of a type. For a deferred type, it reads the definitions instead of building the fields. */
+function countArgumentsByField(schema: GraphQLSchema, type: GraphQLNamedType): number[] {
   if (!('getFields' in type)) return [];
   if (!isDeferred(schema, type))
-    return Object.values(type.getFields()).map((field) => ('args' in field ? field.args : []));
+    return Object.values(type.getFields()).map((field) => ('args' in field ? field.args.length : 0));
 
-  const definitions = [type.astNode, ...type.extensionASTNodes];
-  const fields = definitions.flatMap((definition): readonly FieldNode[] => definition?.fields ?? []);
-  return fields.map((field) => ('arguments' in field ? (field.arguments ?? []) : []));
+  const counts: number[] = [];
+  for (const definition of [type.astNode, ...type.extensionASTNodes]) {
+    for (const field of definition?.fields ?? [])
+      counts.push('arguments' in field ? (field.arguments?.length ?? 0) : 0);
+  }
+  return counts;
 }
 
-type FieldNode = FieldDefinitionNode | InputValueDefinitionNode;
+/** Counts the items of all lists of one kind in the introspection of the types. */
+function* countMembers(schema: GraphQLSchema) {
+  const totals = {
+    types: 0,
+    fields: 0,
+    args: 0,
+    inputFields: 0,
+    enumValues: 0,
+    interfaces: 0,
+    possibleTypes: 0,
+  };
+  for (const type of Object.values(schema.getTypeMap())) {
+    const argumentCounts = countArgumentsByField(schema, type);
+    totals.types += 1;
+    if (isInputObjectType(type)) totals.inputFields += argumentCounts.length;
+    else totals.fields += argumentCounts.length;
+    for (const count of argumentCounts) totals.args += count;
+    if ('getValues' in type) totals.enumValues += type.getValues().length;
+    if ('getInterfaces' in type) totals.interfaces += type.getInterfaces().length;
+    if (isAbstractType(type)) totals.possibleTypes += schema.getPossibleTypes(type).length;
+    yield;
+  }
+  return totals;
+}
 
-/** Gives each list of introspection its average size in this schema, so that the total is exact if all types are read. */
-const estimateIntrospectionCosts = memoize((schema: GraphQLSchema): Readonly<Record<string, FieldCost>> => {
-  const types = Object.values(schema.getTypeMap());
-  const typesWithFields = types.filter((type) => isObjectType(type) || isInterfaceType(type));
-  const abstractTypes = types.filter((type) => isInterfaceType(type) || isUnionType(type));
+type CostsByCoordinate = Readonly<Record<string, FieldCost>>;
 
-  const fields = typesWithFields.flatMap((type) => listArgumentsByField(schema, type));
-  const fieldArguments = fields.flat();
-  const inputFields = types.filter(isInputObjectType).flatMap((type) => listArgumentsByField(schema, type));
-  const enumValues = types.filter(isEnumType).flatMap((type) => type.getValues());
-  const interfaces = typesWithFields.flatMap((type) => type.getInterfaces());
-  const possibleTypes = abstractTypes.flatMap((type) => schema.getPossibleTypes(type));
+const introspectionCosts = new WeakMap<GraphQLSchema, CostsByCoordinate>();
 
+/**
+ * Gives each list of introspection its average size in this schema, so that the total is exact if all types are read.
+ * Only the first call for a schema is long.
+ */
+export function* estimateIntrospectionCosts(schema: GraphQLSchema): SlicedWork<CostsByCoordinate> {
+  const known = introspectionCosts.get(schema);
+  if (known !== undefined) return known;
+
+  const totals = yield* countMembers(schema);
   const directives = schema.getDirectives();
   const directiveArguments = directives.flatMap(({ args }) => args);
   const directiveLocations = directives.flatMap(({ locations }) => locations);
 
-  return {
-    '__Schema.types': { items: createFixedListSize(types.length) },
+  const costs = {
+    '__Schema.types': { items: createFixedListSize(totals.types) },
     '__Schema.directives': { items: createFixedListSize(directives.length) },
-    '__Type.fields': estimateAverageList(fields, types),
-    '__Type.inputFields': estimateAverageList(inputFields, types),
-    '__Type.enumValues': estimateAverageList(enumValues, types),
-    '__Type.interfaces': estimateAverageList(interfaces, types),
-    '__Type.possibleTypes': estimateAverageList(possibleTypes, types),
-    '__Field.args': estimateAverageList(fieldArguments, fields),
-    '__Directive.args': estimateAverageList(directiveArguments, directives),
-    '__Directive.locations': estimateAverageList(directiveLocations, directives),
+    '__Type.fields': estimateAverageList(totals.fields, totals.types),
+    '__Type.inputFields': estimateAverageList(totals.inputFields, totals.types),
+    '__Type.enumValues': estimateAverageList(totals.enumValues, totals.types),
+    '__Type.interfaces': estimateAverageList(totals.interfaces, totals.types),
+    '__Type.possibleTypes': estimateAverageList(totals.possibleTypes, totals.types),
+    '__Field.args': estimateAverageList(totals.args, totals.fields),
+    '__Directive.args': estimateAverageList(directiveArguments.length, directives.length),
+    '__Directive.locations': estimateAverageList(directiveLocations.length, directives.length),
   };
-});
+  introspectionCosts.set(schema, costs);
+  return costs;
+}

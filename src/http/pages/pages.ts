@@ -5,13 +5,15 @@ import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { TokenlessAccess } from '../../auth/identity.js';
 import type { SignInClient } from '../../auth/sign-in-client.js';
+import { memoize } from '../../base/memoize.js';
 import type { ServedApi } from '../../graphql/served-api.js';
-import { describeSpaces } from '../../records/api/description.js';
+import { allowCompression } from '../compression.js';
 import { buildPageSecurityHeaders, type CspPolicy } from '../security-headers.js';
 import { canListOperations } from '../expensive-operations-route.js';
 import { type ConsoleTasks, seesTasks } from '../tasks-route.js';
 import type { PageName } from './page-names.js';
 import { hashPageScript } from './page-script.js';
+import { SpaceDescriptions } from './space-descriptions.js';
 
 /** A browser UI, built by `npm run pages`. */
 interface Page {
@@ -162,6 +164,11 @@ function addSpaceDescriptionsRoute(
   app: FastifyInstance,
   { api, isReadOnly, taskRunner }: PagesOptions,
 ): void {
+  const getDescriptions = memoize(
+    ({ spaces, pipeline }: ServedApi['current']) =>
+      new SpaceDescriptions({ spaces, schema: pipeline.schema, isReadOnly }),
+  );
+
   app.get(spaceDescriptionsPath, async ({ permissions }, reply) => {
     // These headers tell the console which administrative features to offer.
     const canManageCluster = !isReadOnly && permissions.has('cluster:manage');
@@ -169,15 +176,16 @@ function addSpaceDescriptionsRoute(
     if (canListOperations(permissions)) void reply.header('x-sees-operations', '1');
     if (seesTasks(permissions, taskRunner)) void reply.header('x-sees-tasks', '1');
 
-    const { spaces, pipeline } = api.current;
-    return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, permissions);
+    const json = await getDescriptions(api.current).serialize(permissions);
+    void reply.type('application/json; charset=utf-8');
+    return allowCompression(json);
   });
 }
 
 function addSchemaRoute(app: FastifyInstance, api: ServedApi): void {
   app.get(schemaPath, async (_request, reply) => {
     void reply.type('text/plain; charset=utf-8');
-    return api.current.printSchema();
+    return allowCompression(await api.current.printSchema());
   });
 }
 

@@ -22,6 +22,7 @@ import type { ServedApi } from '../../graphql/served-api.js';
 import type { OperationTransport } from '../../graphql/transport.js';
 import type { TraceContext } from '../../observability/operation-observer.js';
 import { StoppingError } from '../../replicaset/errors.js';
+import { stringifyIntrospection } from '../../graphql/introspection/introspector.js';
 import { addWarning, addWarningToJson } from '../../graphql/warnings.js';
 import type { ActiveOperations } from '../active-operations.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
@@ -168,6 +169,7 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     connectionInitWaitTimeout: initTimeoutMs,
     execute(args) {
       if (!isSocketOperation(args)) return execute(args);
+      if (args.introspect !== null && args.live === null) return sendIntrospection(args);
       // A live query sends a new result whenever its data changes.
       const isLiveQuery = args.live !== null;
       return isLiveQuery ? streamResults(args) : executePrepared(args);
@@ -254,6 +256,22 @@ async function streamResults(
   };
   const unsubscribe = () => results.return(undefined);
   return createGenerator<never>(sendAllResults, unsubscribe);
+}
+
+/** Executes an introspection. Like `streamResults`, it sends the result directly, because graphql-ws would serialize it without a pause. */
+async function sendIntrospection(
+  operation: SocketOperation,
+): Promise<ClosableGenerator<never> | ExecutionResult> {
+  const result = await executePrepared(operation);
+  if (result.errors !== undefined) return result;
+
+  const { tracker, identity } = operation.contextValue;
+  const sendResult = async () => {
+    const formatted = operation.pipeline.formatResult(result, { tracker, identity });
+    await operation.send(await stringifyIntrospection(formatted));
+    return iteratorDone;
+  };
+  return createGenerator<never>(sendResult, async () => iteratorDone);
 }
 
 /** Converts an authentication error to a ConnectionRejectedError. Returns any other error unchanged. */

@@ -1,3 +1,4 @@
+import { mapInSlices, runAtOnce, type SlicedWork } from '../../base/slices.js';
 import { findOwnConstraint } from '../model/constraints.js';
 import { isFormerSpace } from '../model/former-names.js';
 import { getConstantDefault, startsAtNow } from '../model/initial-values.js';
@@ -166,11 +167,17 @@ const findFilterKeyName = (space: Space, kind: 'and' | 'or' | 'search'): string 
   listFilterKeys(space).find((key) => key.kind === kind)?.name ?? kind;
 
 /** Describes the spaces that a client with these permissions may read. */
-export function describeSpaces(api: DescribedApi, permissions: Permissions): readonly SpaceDescription[] {
+export const describeSpaces = (api: DescribedApi, permissions: Permissions): readonly SpaceDescription[] =>
+  runAtOnce(describeSpacesInSlices(api, permissions));
+
+/** Does the work of `describeSpaces` in slices. */
+export function describeSpacesInSlices(
+  api: DescribedApi,
+  permissions: Permissions,
+): SlicedWork<SpaceDescription[]> {
   const view = createClientView(api, permissions);
-  return listDeclaredSpaces(api.spaces)
-    .filter(({ names }) => view.allows(`Query.${names.many}`))
-    .map((space) => describeSpace(space, view));
+  const readable = listDeclaredSpaces(api.spaces).filter(({ names }) => view.allows(`Query.${names.many}`));
+  return mapInSlices(readable, (space) => describeSpace(space, view));
 }
 
 type RowMutations = Readonly<Record<'add' | 'update', MutationAccess>>;

@@ -18,7 +18,7 @@ const sdlCost = 500;
 interface SubgraphOptions {
   /** The permissions that a client needs to query `_service`. */
   readonly requires: readonly string[];
-  readonly printSdl: () => string;
+  readonly printSdl: () => Promise<string>;
 }
 
 /** Defines the queries `_entities` and `_service`. The store batches the reads of all representations. */
@@ -28,10 +28,10 @@ export function defineSubgraphQueries(
 ): SchemaAddition {
   const readRow = createAnyRowReader(spaces, 'Query._entities');
 
-  let sdl: string | undefined;
-  const resolveService = () => {
+  let sdl: Promise<string> | undefined;
+  const resolveService = async () => {
     sdl ??= printSdl();
-    return { sdl };
+    return { sdl: await sdl };
   };
 
   // A representation names one row: `{ __typename: "Employee", id: "7" }`. Like any GraphQL ID, the id can be an integer.

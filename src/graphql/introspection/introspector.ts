@@ -1,0 +1,182 @@
+import {
+  getIntrospectionQuery,
+  getOperationAST,
+  GraphQLError,
+  locatedError,
+  parse,
+  type ExecutionResult,
+  type FormattedExecutionResult,
+  type GraphQLSchema,
+} from 'graphql';
+import { LRUCache } from 'lru-cache';
+import { encodeInSlices, splitJson } from '../../base/sliced-json.js';
+import { runInSlices, type SlicedWork } from '../../base/slices.js';
+import { metaFields, type OperationPlan } from '../execution/plan.js';
+import { createCostError, type Charge } from '../limits/cost-check.js';
+import { createCostEstimator } from '../limits/cost.js';
+import { estimateIntrospectionCosts } from '../limits/field-costs.js';
+import { buildIntrospectionData, type BuiltData } from './build-response.js';
+
+/*
+ * The introspection of 400 spaces has 30 MB, and takes seconds. It is therefore measured, executed and serialized in slices, one
+ * introspection at a time. The response does not depend on the caller, so all callers share it, unless a plugin could change it.
+ */
+
+// Introspection is charged less than other operations, so that reading a schema with 100 spaces fits into one second of the
+// default rate limit.
+const valuesPerToken = 5_000;
+
+// The cache has room for the queries of three different tools, at the largest size of a declaration.
+const maxCachedBytes = 96 * 2 ** 20;
+const maxCachedResponses = 16;
+
+// An introspection is charged only when its size is known, so the rate limit alone does not bound the queue.
+const maxQueuedResponses = 32;
+
+/** The depth of one field in a result: `data.__schema.types[0].fields[0]`. */
+const fieldDepth = 6;
+
+interface IntrospectorOptions {
+  /** The size that is allowed however small the schema is. */
+  readonly alwaysAllowedSize: number;
+  /** False if each caller needs its own response, because plugins can change it. */
+  readonly sharesResponses: boolean;
+}
+
+/** The text of each shared response, by its `data`. */
+const sharedTexts = new WeakMap<object, Buffer>();
+
+/** True if an operation has no variables, and selects `__schema` or `__type`, and otherwise only `__typename`. */
+export function isIntrospection({ operation, root }: OperationPlan): boolean {
+  const selectsSchema = root.fields.some((field) => 'name' in field && metaFields.has(field.name));
+  if (!selectsSchema) return false;
+
+  const hasVariables = (operation.variableDefinitions ?? []).length > 0;
+  return !hasVariables && root.fields.every((field) => 'typeName' in field || metaFields.has(field.name));
+}
+
+/** Resolves to the result of an introspection as one line of JSON. A shared response is always the same buffer. */
+export async function serializeIntrospection(result: FormattedExecutionResult): Promise<Buffer> {
+  const { errors, data, extensions } = result;
+  const hasOnlyData = data != null && errors === undefined && extensions === undefined;
+  const sharedText = hasOnlyData ? sharedTexts.get(data) : undefined;
+  return sharedText ?? runInSlices(encodeInSlices(splitResult({ errors, data, extensions })));
+}
+
+/** Like `serializeIntrospection`, for a transport that wraps the text in a message. */
+export async function stringifyIntrospection(result: FormattedExecutionResult): Promise<string> {
+  const line = await serializeIntrospection(result);
+  return line.toString('utf8', 0, line.length - '\n'.length);
+}
+
+function* splitResult(result: object): Generator<string> {
+  yield* splitJson(result, fieldDepth);
+  yield '\n';
+}
+
+/** Executes the introspection queries of one schema. */
+export class Introspector {
+  readonly #schema: GraphQLSchema;
+  readonly #options: IntrospectorOptions;
+  /** The key is the operation's position and the text of its document. */
+  readonly #cache = new LRUCache<string, BuiltData>({
+    max: maxCachedResponses,
+    maxSize: maxCachedBytes,
+    sizeCalculation: ({ data }) => sharedTexts.get(data)?.length ?? 1,
+  });
+  readonly #inFlight = new Map<string, Promise<BuiltData>>();
+  #queueEnd: Promise<unknown> = Promise.resolve();
+  #queueLength = 0;
+  #maxSize: number | null = null;
+
+  constructor(schema: GraphQLSchema, options: IntrospectorOptions) {
+    this.#schema = schema;
+    this.#options = options;
+  }
+
+  /** Executes a plan for which `isIntrospection` is true. A result without `data` is a refusal. Never rejects. */
+  async execute(plan: OperationPlan, charge: Charge): Promise<ExecutionResult> {
+    try {
+      const building = this.#options.sharesResponses ? this.#share(plan) : this.#enqueue(plan);
+      if (building === null) return { errors: [createQueueFullError()] };
+
+      const { data, size } = await building;
+      const maxSize = this.#getMaxSize();
+      // A refused operation is charged too, because measuring it was work.
+      charge(Math.floor(Math.min(size, maxSize) / valuesPerToken));
+      return size <= maxSize ? { data } : { errors: [createCostError(plan, size, maxSize)] };
+    } catch (error) {
+      return { errors: [locatedError(error, plan.operation)], data: null };
+    }
+  }
+
+  #share(plan: OperationPlan): BuiltData | Promise<BuiltData> | null {
+    const { loc } = plan.operation;
+    const key = `${loc?.start} ${loc?.source.body}`;
+    const known = this.#cache.get(key) ?? this.#inFlight.get(key);
+    if (known !== undefined) return known;
+
+    const building = this.#enqueue(plan);
+    if (building === null) return null;
+
+    const remember = (built: BuiltData): BuiltData => {
+      if (sharedTexts.has(built.data)) this.#cache.set(key, built);
+      return built;
+    };
+    const remembering = building.then(remember).finally(() => this.#inFlight.delete(key));
+    this.#inFlight.set(key, remembering);
+    return remembering;
+  }
+
+  /** Returns null if the queue is full. */
+  #enqueue(plan: OperationPlan): Promise<BuiltData> | null {
+    if (this.#queueLength >= maxQueuedResponses) return null;
+
+    this.#queueLength += 1;
+    const building = this.#queueEnd.then(() => runInSlices(this.#build(plan)));
+    const leaveQueue = (): void => {
+      this.#queueLength -= 1;
+    };
+    this.#queueEnd = building.then(leaveQueue, leaveQueue);
+    return building;
+  }
+
+  *#build(plan: OperationPlan): SlicedWork<BuiltData> {
+    // The limit needs these costs, and would compute them without a pause.
+    yield* estimateIntrospectionCosts(this.#schema);
+    const maxSize = this.#getMaxSize();
+    const built = yield* buildIntrospectionData(plan, maxSize);
+    if (built.size > maxSize || !this.#options.sharesResponses) return built;
+
+    const text = yield* encodeInSlices(splitResult({ data: built.data }));
+    sharedTexts.set(built.data, text);
+    return built;
+  }
+
+  /**
+   * Tools read the whole schema at once, however large it is. The limit is therefore at least the estimated cost of a full
+   * introspection, which is two to three times its real size.
+   */
+  #getMaxSize(): number {
+    this.#maxSize ??= Math.max(this.#options.alwaysAllowedSize, estimateFullIntrospection(this.#schema));
+    return this.#maxSize;
+  }
+}
+
+function estimateFullIntrospection(schema: GraphQLSchema): number {
+  const query = getIntrospectionQuery({
+    specifiedByUrl: true,
+    directiveIsRepeatable: true,
+    schemaDescription: true,
+    inputValueDeprecation: true,
+    oneOf: true,
+  });
+  const document = parse(query);
+  const operation = getOperationAST(document);
+  return operation == null ? 0 : createCostEstimator(schema)({ document, operation, variables: null });
+}
+
+function createQueueFullError(): GraphQLError {
+  const message = `The gateway is working on ${maxQueuedResponses} other introspection queries; retry later`;
+  return new GraphQLError(message, { extensions: { code: 'OVERLOADED' } });
+}
