@@ -1,10 +1,9 @@
-import { isEnumType, type GraphQLNamedType, type GraphQLSchema } from 'graphql';
+import { OperationTypeNode, type GraphQLNamedType, type GraphQLSchema } from 'graphql';
 import type { SlicedWork } from '../../base/slices.js';
 
 /*
  * A space has dozens of generated types and root fields, and clients use few of them. So they are deferred: a schema knows only their
- * names until they are first read. Code that changes the fields of all types must use `forEachType`, or it would build them all. Code
- * that has to read them all calls `buildDeferredTypes` first.
+ * names until they are first read. Code that changes the fields of all types must use `forEachType`, or it would build them all.
  *
  * In these functions, a root type appears as several parts. Each is an object type with the root type's name and some of its fields.
  */
@@ -18,7 +17,6 @@ export class Deferrals {
   readonly builtTypes: GraphQLNamedType[] = [];
   /** What each further type will undergo, in this order. */
   readonly visitors: VisitType[] = [];
-  isComplete = false;
   /** Returns the text from which a type is built. Null for a type that is not generated. */
   readonly printSource: (typeName: string) => string | null;
 
@@ -50,21 +48,15 @@ export function* forEachType(schema: GraphQLSchema, visit: VisitType): SlicedWor
   }
 }
 
-/** Builds all deferred types and root fields. */
-export function* buildDeferredTypes(schema: GraphQLSchema): SlicedWork {
-  const deferrals = deferralsBySchema.get(schema);
-  if (deferrals === undefined || deferrals.isComplete) return;
-
-  for (const name of Object.keys(schema.getTypeMap())) {
-    const type = schema.getType(name);
-    if (isEnumType(type)) type.getValues();
-    const fields = type !== undefined && 'getFields' in type ? type.getFields() : {};
-    for (const fieldName of Object.keys(fields)) {
-      Reflect.get(fields, fieldName);
+/** Builds all root fields. Reading them at once would hold the gateway, because there are a dozen for each space. */
+export function* buildRootFields(schema: GraphQLSchema): SlicedWork {
+  for (const operation of Object.values(OperationTypeNode)) {
+    const fields = schema.getRootType(operation)?.getFields() ?? {};
+    for (const name of Object.keys(fields)) {
+      Reflect.get(fields, name);
       yield;
     }
   }
-  deferrals.isComplete = true;
 }
 
 /** True if two schemas generate a type from the same text. */
