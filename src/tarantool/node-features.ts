@@ -21,6 +21,8 @@ export const nodeFeatures = {
   comparison: '0.9.0',
   /** Remembers the rows that a task with `each` must skip. */
   laterRows: '0.9.0',
+  /** Plans a release from the changed spaces alone. */
+  planOfChanges: '0.9.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;

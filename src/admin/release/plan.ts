@@ -1,16 +1,18 @@
+import { isDeepStrictEqual } from 'node:util';
 import { parseAccess } from '../../auth/declared-access.js';
+import { asObject } from '../../base/json.js';
 import { runInSlices } from '../../base/slices.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { LocateMessage } from '../../config/message-locations.js';
 import { OperatorError } from '../../base/errors.js';
 import { parseDeclarationInSlices } from '../../records/declaration/declaration.js';
-import { hashDeclaration } from '../../records/declaration/hash.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import { hasFeature } from '../../tarantool/node-features.js';
 import type { NodeSteps } from '../node-steps.js';
-import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
+import type { PlannedStep, ShardPlan, StoredSpaceLayout } from '../steps/step-results.js';
+import type { PlanRequest } from '../steps/step-table.js';
 import { describeGrantChanges } from './access/grant-changes.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
@@ -34,7 +36,7 @@ export interface ReleasePlan {
   /** The problems that prevent the release. */
   readonly obstacles: readonly string[];
   readonly warnings: readonly string[];
-  /** For each space, the names and positions under which Tarantool stores it and its fields. */
+  /** For each space, the names and positions under which Tarantool stores it and its fields. See also `applied`. */
   readonly layouts: readonly StoredSpaceLayout[];
   /** The spaces that the leader serves before the release. */
   readonly currentSpaces: readonly Space[];
@@ -55,7 +57,7 @@ interface PlanOptions {
   readonly code?: ReleasedCode;
   /** True if this process starts the nodes, so that a node that is down has the version of this process. */
   readonly startsNodes?: boolean;
-  /** The file that the leaders probably have. If they do, their declaration need not be parsed. */
+  /** The file that the leaders probably have. If they do, only the changed spaces are sent, and other spaces can lack a layout. */
   readonly applied?: ClusterDefinition;
 }
 
@@ -69,32 +71,16 @@ export async function planRelease(
   const project = { ...code, declaration, spaces, readOwnWrites, rebuildMinRows };
   const versionWarnings = checkVersionsKnowKeys(project, listObservedNodes(nodes));
 
-  const replies = await Promise.all(
-    nodes.shards.all.map((shard) => {
-      const knowsOptions = shard.replicaSet.view.nodes.every(
-        ({ status }) => status === null || hasFeature(status, 'detailedPlans'),
-      );
-      // A leader of version 0.5.0 has only this step.
-      if (!knowsOptions && access === null && !testsAllConstraints)
-        return nodes.runOnLeader(shard, 'release.plan', declaration.given);
-      const request = {
-        spaces: declaration.given,
-        access: declaration.givenAccess,
-        removed_spaces: declaration.removedSpaces,
-        tests_all: testsAllConstraints,
-        settings: { rebuild_min_rows: rebuildMinRows, memtx_memory: memtxMemory },
-      };
-      return nodes.runOnLeader(shard, 'release.plan_with_options', request);
-    }),
-  );
-  const plans = replies.map(({ result }) => result);
-  // Each leader returns the spaces of its whole config.yaml, so the first shard stands for all shards.
-  const running = restoreEmptyMaps(plans[0]?.current);
-  const currentHash = hashDeclaration(running, plans[0]?.current_access);
-  const { spaces: currentSpaces } =
-    currentHash === applied?.declaration.hash
-      ? applied
-      : await runInSlices(parseDeclarationInSlices(running));
+  const request = {
+    spaces: declaration.given,
+    access: declaration.givenAccess,
+    removed_spaces: declaration.removedSpaces,
+    tests_all: testsAllConstraints,
+    settings: { rebuild_min_rows: rebuildMinRows, memtx_memory: memtxMemory },
+  };
+  const needsOptions = access !== null || testsAllConstraints;
+  const { plans, running, currentSpaces } =
+    (await planChanges(nodes, request, applied)) ?? (await planWhole(nodes, request, { needsOptions }));
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
   const matches = matchSpaces(currentSpaces, spaces, layouts);
@@ -120,6 +106,62 @@ export async function planRelease(
     derivedChanges: describeDerivedChanges({ running, next: declaration.given }, matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
+}
+
+interface LeaderPlans {
+  readonly plans: readonly ShardPlan[];
+  /** The key `spaces` of the config.yaml that the leaders have. */
+  readonly running: unknown;
+  readonly currentSpaces: readonly Space[];
+}
+
+/** Sends only the spaces that differ from `applied`. Resolves to null if a leader has another file, or is too old for that. */
+async function planChanges(
+  nodes: NodeSteps,
+  request: PlanRequest,
+  applied: ClusterDefinition | undefined,
+): Promise<LeaderPlans | null> {
+  const isSupported = listAllNodes(nodes.shards).every(
+    ({ status }) => status === null || hasFeature(status, 'planOfChanges'),
+  );
+  if (applied === undefined || !isSupported) return null;
+
+  const running = asObject(applied.declaration.given);
+  const entries = Object.entries(asObject(request.spaces));
+  const changed = new Map(entries.filter(([name, entry]) => !isDeepStrictEqual(entry, running[name])));
+  const changes = {
+    ...request,
+    spaces: Object.fromEntries(changed),
+    unchanged_names: entries.map(([name]) => name).filter((name) => !changed.has(name)),
+    running_variant: applied.declaration.variant,
+  };
+  const replies = await Promise.all(
+    nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'release.plan_changes', changes)),
+  );
+  const plans = replies.flatMap(({ result }) => result ?? []);
+  return plans.length === replies.length ? { plans, running, currentSpaces: applied.spaces } : null;
+}
+
+async function planWhole(
+  nodes: NodeSteps,
+  request: PlanRequest,
+  { needsOptions }: { needsOptions: boolean },
+): Promise<LeaderPlans> {
+  const replies = await Promise.all(
+    nodes.shards.all.map((shard) => {
+      const knowsOptions = shard.replicaSet.view.nodes.every(
+        ({ status }) => status === null || hasFeature(status, 'detailedPlans'),
+      );
+      // A leader of version 0.5.0 has only this step.
+      if (!knowsOptions && !needsOptions) return nodes.runOnLeader(shard, 'release.plan', request.spaces);
+      return nodes.runOnLeader(shard, 'release.plan_with_options', request);
+    }),
+  );
+  const plans = replies.map(({ result }) => result);
+  // Each leader returns the spaces of its whole config.yaml, so the first shard stands for all shards.
+  const running = restoreEmptyMaps(plans[0]?.current);
+  const { spaces } = await runInSlices(parseDeclarationInSlices(running));
+  return { plans, running, currentSpaces: spaces };
 }
 
 /** Returns the plan with the lines of config.yaml in its obstacles and warnings. */

@@ -78,7 +78,7 @@ export function locateField(
   layouts: readonly StoredSpaceLayout[],
 ): FieldLocation {
   const layout = layouts.find(({ name }) => name === space.name);
-  // A space without a layout belongs to another program, and is stored as it is declared.
+  // A space without a layout is stored as it is declared.
   if (layout === undefined) return { space: space.name, position: field.index + 1, type: field.type };
 
   const storedIndex = layout.fields.findIndex(({ name }) => name === field.name);

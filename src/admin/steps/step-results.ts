@@ -46,11 +46,12 @@ export const shardPlanSchema = z.object({
   obstacles: z.array(z.string()),
   warnings: z.array(z.string()),
   layouts: z.array(spaceLayoutSchema),
-  /** The key `spaces` of the config.yaml that the leader has now, not yet parsed. */
-  current: z.unknown(),
+  /** The key `spaces` of the config.yaml that the leader has now, not yet parsed. Absent for `release.plan_changes`. */
+  current: z.unknown().optional(),
   /** The key `access` of that file; absent if the file has none. */
   current_access: z.unknown().optional(),
 });
+export type ShardPlan = z.output<typeof shardPlanSchema>;
 
 /** Some of the stored values of one field. Rows without a value are left out. */
 export const valuePageSchema = z.object({

@@ -67,20 +67,27 @@ const takesNothing = z.custom<[]>();
 /** The result of a step that only reports its success. */
 const success = z.literal(true);
 
+export interface PlanRequest {
+  spaces: unknown;
+  access: unknown;
+  removed_spaces?: readonly string[] | undefined;
+  tests_all?: boolean;
+  settings?: { rebuild_min_rows?: number | undefined; memtx_memory?: number | undefined };
+}
+
 /** All steps, each with the type of its argument and the parser of its result. */
 export const stepTable = {
   /** Takes the key `spaces` of a config.yaml, which the node validates. */
   'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
   /** Like `release.plan`, with further keys of the file, or with a test of all constraints. */
-  'release.plan_with_options': {
-    arguments: takes<{
-      spaces: unknown;
-      access: unknown;
-      removed_spaces?: readonly string[] | undefined;
-      tests_all?: boolean;
-      settings?: { rebuild_min_rows?: number | undefined; memtx_memory?: number | undefined };
-    }>(),
-    result: shardPlanSchema,
+  'release.plan_with_options': { arguments: takes<PlanRequest>(), result: shardPlanSchema },
+  /**
+   * Like `release.plan_with_options`, but `spaces` lacks the spaces that are the same as in the running declaration. Their layouts are
+   * left out if they are stored as declared. Returns null if the node runs another declaration.
+   */
+  'release.plan_changes': {
+    arguments: takes<PlanRequest & { running_variant: string; unchanged_names: readonly string[] }>(),
+    result: shardPlanSchema.nullable(),
   },
   /** Returns a page of the stored values of one field. */
   'release.read_values': { arguments: takes<ValuePageRequest>(), result: valuePageSchema },
@@ -150,6 +157,7 @@ export type NodeStepName = keyof typeof stepTable;
 /** The feature that a node needs for each step that is newer than version 0.5.0. */
 export const featuresByStep: Readonly<Partial<Record<NodeStepName, NodeFeature>>> = {
   'release.plan_with_options': 'detailedPlans',
+  'release.plan_changes': 'planOfChanges',
   'release.read_values': 'detailedPlans',
   'release.erasures': 'detailedPlans',
   'archive.identify': 'archive',

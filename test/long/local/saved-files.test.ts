@@ -103,7 +103,7 @@ const countDeclarations = `
   end
   count('parsed', require('records.declaration.declaration'), 'parse')
   count('received', require('records.catalog.spaces'), 'configure')
-  count('received', require('records.operator.release'), 'plan_with_options')`.replaceAll('\n', ' ');
+  count('received', require('records.operator.release'), 'plan_changes')`.replaceAll('\n', ' ');
 
 test('a node parses a saved declaration once, and does not parse the previous declaration again', async ({
   signal,

@@ -13,14 +13,25 @@ const shape = { spaceCount: 200, fieldCount: 12 };
 const timeoutMs = 180_000;
 const writesPerSecond = 20;
 
-/** Counts how often a node binds a declared space to the stored one, which every step for a space begins with. */
-const countBindings = `local binding = require('records.catalog.binding')
-  local bind = binding.bind
-  rawset(_G, 'binding_count', 0)
-  binding.bind = function(...)
-    binding_count = binding_count + 1
-    return bind(...)
+/** Functions that a node calls once or more for each space whose work it does. */
+const countedFunctions = {
+  bindings: ['records.catalog.binding', 'bind'],
+  comparisons: ['records.catalog.served_space', 'of_this_project'],
+  hashes: ['digest', 'sha1_hex'],
+  namings: ['records.declaration.names', 'snake'],
+  plans: ['records.schema.alterations', 'list_steps'],
+};
+
+const countCalls = ([key, [module, name]]: [string, string[]]) => `
+  local module = require('${module}')
+  local original = module.${name}
+  calls.${key} = 0
+  module.${name} = function(...)
+    calls.${key} = calls.${key} + 1
+    return original(...)
   end`;
+
+const startCounting = `rawset(_G, 'calls', {}) ${Object.entries(countedFunctions).map(countCalls).join('')}`;
 
 describe('with 200 spaces', needs('Tarantool 3'), () => {
   const releases = new DisposeStack();
@@ -64,22 +75,46 @@ describe('with 200 spaces', needs('Tarantool 3'), () => {
     expect(await readTerm()).toBe(firstTerm);
   });
 
-  test(
-    'a new field causes no election, and no work for the other spaces',
-    { timeout: timeoutMs },
-    async () => {
-      for (const name of cluster.names) await cluster.evaluate(name, countBindings);
+  test('a new field causes no election', { timeout: timeoutMs }, async () => {
+    for (const name of cluster.names) await cluster.evaluate(name, startCounting);
 
-      const elections = await expectNoWriteDisturbed(async () => {
-        await cluster.reconfigure(declareManySpaces(shape, ['remark']));
-        await runToEnd(getProject(), ['release']);
-      });
+    const elections = await expectNoWriteDisturbed(async () => {
+      await cluster.reconfigure(declareManySpaces(shape, ['remark']));
+      await runToEnd(getProject(), ['release']);
+    });
 
-      expect(elections).toBe(0);
-      for (const name of cluster.names)
-        expect(await cluster.evaluate(name, 'return binding_count')).toBeLessThan(shape.spaceCount / 2);
-    },
-  );
+    expect(elections).toBe(0);
+  });
+
+  test.each(Object.keys(countedFunctions))('that field has caused no %s of the other spaces', async (key) => {
+    for (const name of cluster.names)
+      expect(await cluster.evaluate(name, `return calls.${key}`)).toBeLessThan(shape.spaceCount / 2);
+  });
+
+  test('a node compares a changed space before a request has to', { timeout: timeoutMs }, async () => {
+    const leader = await cluster.waitForLeader();
+    // Status polls get no chance to do the work.
+    await cluster.evaluate(
+      leader,
+      `local schema = require('records.schema.schema')
+      rawset(_G, 'list_problems', schema.problems)
+      schema.problems = function() return {} end
+      local served_space = require('records.catalog.served_space')
+      local compare = served_space.of_this_project
+      served_space.of_this_project = function(...)
+        rawset(_G, 'comparing_fiber', require('fiber').name())
+        return compare(...)
+      end
+      box.space.ab_records:create_index('by_hand', {parts = {'id', 'title'}})`,
+    );
+    try {
+      await waitFor('the space is compared in the background', () =>
+        cluster.evaluate(leader, `return rawget(_G, 'comparing_fiber') == 'catalogs'`),
+      );
+    } finally {
+      await cluster.evaluate(leader, `require('records.schema.schema').problems = list_problems`);
+    }
+  });
 
   test('a killed leader causes one election, and its restart none', { timeout: timeoutMs }, async () => {
     const leader = await cluster.waitForLeader();

@@ -94,12 +94,15 @@ local function membership()
 end
 
 -- Wraps a function whose result is computed anew after each change of the schema. With hundreds of spaces, that takes tens of
--- milliseconds, and a release can make thousands of changes. So a result that has taken long is reused for a while.
+-- milliseconds, and a release can make thousands of changes. So a result that has taken long is reused for a while, but
+-- not after a reload.
 local function limit_cost(compute)
     local result
     local reuse_until = 0
+    local computed_for
     return function()
-        if clock.monotonic() >= reuse_until then
+        if clock.monotonic() >= reuse_until or computed_for ~= own_file.given then
+            computed_for = own_file.given
             local started_at = clock.thread()
             result = compute()
             local seconds = clock.thread() - started_at
@@ -116,7 +119,7 @@ local function declaration_problems()
 end
 
 local compare_spaces = limit_cost(function()
-    return {problems = declaration_problems(), former_fields = former_fields.list()}
+    return {problems = declaration_problems(), former_fields = former_fields.list(), shard = shard.describe_spaces()}
 end)
 
 local function declaration(caller, comparison)
@@ -183,7 +186,7 @@ local function status(caller, tunnel_request)
         read_batches = true,
         declaration = declaration(caller, comparison),
         declaration_problems = comparison.problems,
-        buckets = shard.status(),
+        buckets = shard.status(comparison.shard),
         health = resignation.report(),
         disturbed_joins = admission.disturbed_joins(),
         fiber_failures = fibers.failures(),

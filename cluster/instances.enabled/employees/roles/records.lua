@@ -145,6 +145,7 @@ local SWEEPERS = {
         spaces.follow_stored(slices.new_pause())
         recorded_spaces.update()
     end},
+    catalogs = {idle_pause = 0.25, sweep = function() spaces.follow_schema(slices.new_pause()) end},
 }
 
 -- LuaJIT discards all compiled code when that outgrows 512 kB or 1,000 traces. A few kinds of nested reads need three times that

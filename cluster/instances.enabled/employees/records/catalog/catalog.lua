@@ -185,6 +185,38 @@ local function bind_again(space, source)
     return copy
 end
 
+--- {bound space of a gateway -> {bound space of this node -> their merger}}. A release can change all spaces, one after the other.
+---@type table<BoundSpace, table<BoundSpace, {space: BoundSpace, is_older: boolean?}>>
+local mergers = setmetatable({}, {__mode = 'k'})
+
+local function get_merged(space, node_space, source)
+    mergers[space] = mergers[space] or setmetatable({}, {__mode = 'k'})
+    local merger = mergers[space][node_space]
+    if merger == nil or merger.is_older ~= source.is_older then
+        merger = {space = bind_again(space, source), is_older = source.is_older}
+        merge_node_declaration(merger.space, node_space, source.is_older)
+        mergers[space][node_space] = merger
+    end
+    return merger.space
+end
+
+--- Merges and compares the spaces of another declaration in advance. Calls `pause`, which can yield, after each space.
+---@param source {declared: table, share: string, is_older: boolean?}
+---@param own_declared table The parsed spaces of this node.
+function catalog.prepare_other(source, own_declared, pause)
+    local other_source = {declared = source.declared, share = source.share, is_older = source.is_older, changed_meanings = {}, own = {}}
+    for name, declared in pairs(source.declared) do
+        if own_declared[name] ~= nil and own_declared[name] ~= declared then
+            local space = bound_spaces.get(declared, source.declared)
+            local node_space = bound_spaces.get(own_declared[name], own_declared)
+            if space.name == node_space.name then
+                comparisons.compare(get_merged(space, node_space, other_source), other_source)
+            end
+            pause()
+        end
+    end
+end
+
 -- Replaces the shared spaces in `bound` with copies where the gateway and this node declare different things.
 ---@param source CatalogSource
 local function adapt_to_gateway(bound, source)
@@ -200,8 +232,7 @@ local function adapt_to_gateway(bound, source)
     for name, space in pairs(bound) do
         local node_space = source.own and source.own.declared[name]
         if node_space ~= nil and node_space ~= space then
-            bound[name] = bind_again(space, source)
-            merge_node_declaration(bound[name], node_space, source.is_older)
+            bound[name] = get_merged(space, node_space, source)
         end
     end
 end

@@ -133,22 +133,23 @@ local function is_comparison_lasting(space)
 end
 
 --- The comparisons without problems, by bound space. `served` is only a pattern, which each catalog copies.
----@type table<BoundSpace, {served: table?, share: string}>
+---@type table<BoundSpace, {served: table?, share: string, is_for_other: boolean}>
 local lasting_comparisons = setmetatable({}, {__mode = 'k'})
 
 --- Returns the served space, which must not be changed, or nil if the space cannot be served; and a list of its problems.
 ---@param space BoundSpace
 ---@param source {share: string, own: Catalog?} As for catalog.new().
 function comparisons.compare(space, source)
+    -- The comparison for another declaration ignores some problems, so it is of no use for the declaration of this node.
+    local is_for_other = source.own ~= nil
     local known = lasting_comparisons[space]
-    if known ~= nil and known.share == source.share then
+    if known ~= nil and known.share == source.share and (is_for_other or not known.is_for_other) then
         return known.served, {}
     end
 
     local served, space_problems = compare_safely(space, source)
-    -- The comparison for another declaration ignores some problems.
-    if #space_problems == 0 and source.own == nil and is_comparison_lasting(space) then
-        lasting_comparisons[space] = {served = served, share = source.share}
+    if #space_problems == 0 and is_comparison_lasting(space) then
+        lasting_comparisons[space] = {served = served, share = source.share, is_for_other = is_for_other}
     end
     return served, space_problems
 end

@@ -23,16 +23,16 @@ local function list_names(entry)
 end
 
 ---@param space table A parsed space (declaration/declared_space.lua).
+---@param format FormatEntry[]
 ---@return string[]
-local function list_undeclared_names(space)
+local function list_undeclared_names(space, format)
     local is_declared = {}
     for _, field in ipairs(space.fields) do
         is_declared[field.name] = true
     end
 
-    local stored_name = space.existing and space.name or binding.stored_name(space)
     local names = {}
-    for _, entry in ipairs(formats.read_shared(stored_name)) do
+    for _, entry in ipairs(format) do
         for _, name in ipairs(list_names(entry)) do
             if not is_declared[name] then
                 table.insert(names, name)
@@ -42,11 +42,23 @@ local function list_undeclared_names(space)
     return names
 end
 
+--- By parsed space.
+---@type table<table, {format: FormatEntry[], names: string[]}>
+local known_names = setmetatable({}, {__mode = 'k'})
+
+local function get_undeclared_names(space)
+    local format = formats.read_shared(binding.bound_name(space))
+    if known_names[space] == nil or known_names[space].format ~= format then
+        known_names[space] = {format = format, names = list_undeclared_names(space, format)}
+    end
+    return known_names[space].names
+end
+
 local function collect()
     local found = {}
     local count = 0
     for _, space in pairs(spaces.parsed) do
-        local names = list_undeclared_names(space)
+        local names = get_undeclared_names(space)
         if #names > 0 and count + #names <= MAX_NAMES then
             count = count + #names
             table.insert(found, {space = space.name, names = names})

@@ -90,10 +90,43 @@ local function find_lists(space, declaration)
     return lists
 end
 
--- True if all declarations share a space, and none has renamed a space that it refers to. Its names then keep their meanings.
-local function is_shared_by_all(declared, declarations)
+---@param a NamedField
+---@param b NamedField
+local function is_same_field(a, b)
+    local is_renamed = a.renamed_from ~= nil or b.renamed_from ~= nil
+    return not is_renamed and a.name == b.name and a.references == b.references and a.inverse == b.inverse
+end
+
+-- True if two versions of a space rename nothing, and differ in their names only by fields at the end that refer to no space.
+---@param a NamedSpace
+---@param b NamedSpace
+local function differ_only_at_end(a, b)
+    if a.renamed_from ~= nil or b.renamed_from ~= nil or a.singular ~= b.singular or a.plural ~= b.plural or a.existing ~= b.existing then
+        return false
+    end
+    for number = 1, math.max(#a.fields, #b.fields) do
+        local field = a.fields[number] or b.fields[number]
+        local other = b.fields[number] or a.fields[number]
+        local is_added = a.fields[number] == nil or b.fields[number] == nil
+        if not is_same_field(field, other) or (is_added and field.references ~= nil) then
+            return false
+        end
+    end
+    return true
+end
+
+--- True if two versions of a space rename nothing, and have the same names in the same order.
+---@param a NamedSpace
+---@param b NamedSpace
+function meanings.have_same_names(a, b)
+    return #a.fields == #b.fields and differ_only_at_end(a, b)
+end
+
+-- True if all declarations name a space alike, and none has renamed a space that it refers to. Its names then keep their meanings.
+local function is_alike_in_all(declared, declarations)
     for _, declaration in ipairs(declarations) do
-        if declaration[declared.name] ~= declared then
+        local other = declaration[declared.name]
+        if other ~= declared and (other == nil or not differ_only_at_end(declared, other)) then
             return false
         end
         for _, field in ipairs(declared.fields) do
@@ -106,13 +139,24 @@ local function is_shared_by_all(declared, declarations)
     return true
 end
 
----@param declaration table<string, NamedSpace> One of `declarations`.
+-- Returns the set of the names of the spaces that must be compared.
+local function find_differing_names(declarations)
+    local can_differ = {}
+    for _, declaration in ipairs(declarations) do
+        for name, declared in pairs(declaration) do
+            can_differ[name] = can_differ[name] or not is_alike_in_all(declared, declarations)
+        end
+    end
+    return can_differ
+end
+
+---@param declaration table<string, NamedSpace>
 ---@return table<string, PlacedSpace> The spaces that this replica set has and that can differ, by their stored names.
-local function place_spaces(declaration, declarations)
+local function place_spaces(declaration, can_differ)
     local placed = {}
     for _, declared in pairs(declaration) do
         local stored_name = find_stored_name(declared)
-        if box.space[stored_name] ~= nil and not is_shared_by_all(declared, declarations) then
+        if box.space[stored_name] ~= nil and can_differ[declared.name] then
             local space = {declared = declared, stored_name = stored_name, format = box.space[stored_name]:format()}
             space.is_existing = ownership.is_existing({name = stored_name, existing = declared.existing, singular = declared.singular})
             space.lists = find_lists(space, declaration)
@@ -241,10 +285,11 @@ end
 function meanings.find_changes(declarations)
     local last_served = {}
     local changes = {}
+    local can_differ = find_differing_names(declarations)
     for _, declaration in ipairs(declarations) do
         -- Only the changes of the last declaration are returned.
         changes = {}
-        for stored_name, space in pairs(place_spaces(declaration, declarations)) do
+        for stored_name, space in pairs(place_spaces(declaration, can_differ)) do
             local earlier = last_served[stored_name]
             local message = earlier and find_change(space, earlier)
             changes[space.declared.name] = message

@@ -79,10 +79,16 @@ end
 
 -- Says which buckets this shard has.
 function spaces.describe_share()
-    if not buckets.is_on() then
-        return box.space._bucket == nil and 'unsharded' or 'sharded by another program'
+    if not buckets.is_on() and box.space._bucket == nil then
+        return 'unsharded'
+    elseif not buckets.is_on() then
+        return 'sharded by another program'
+    elseif buckets.has_all() then
+        return 'all'
+    elseif buckets.is_home() then
+        return 'home'
     end
-    return buckets.has_all() and 'all' or buckets.is_home() and 'home' or 'others'
+    return 'others'
 end
 
 --- Does most of the work for the first catalog of a parsed declaration. Calls `pause`, which can yield, after each space.
@@ -153,6 +159,29 @@ local function prepare_stored(pause)
     end
 end
 
+-- The schema version and the share for which follow_schema() has last prepared the catalogs.
+local prepared_for = {}
+
+--- Compares the spaces that have changed since its last call, and yields meanwhile. Otherwise the next request would have to compare
+--- them at once: after a first start, all of them.
+---@param pause fun()
+function spaces.follow_schema(pause)
+    local state = {version = binding.schema_version(), share = spaces.describe_share()}
+    if state.version == prepared_for.version and state.share == prepared_for.share then
+        return
+    end
+    prepared_for = state
+    if current().own == nil then
+        spaces.prepare(spaces.parsed, pause)
+    end
+    for _, entry in ipairs(stored.list()) do
+        local declared = parsed_by_hash[entry.hash]
+        if entry.hash ~= own_file.hash and declared ~= nil and current().by_hash[entry.hash] == nil then
+            catalog.prepare_other({declared = declared, share = state.share, is_older = stored.is_older(entry.hash)}, spaces.parsed, pause)
+        end
+    end
+end
+
 -- Discards the catalogs if the stored declarations have changed, which the schema version does not show. `pause` can yield.
 function spaces.follow_stored(pause)
     prepare_stored(pause)
@@ -200,10 +229,23 @@ end
 
 local function new_outline_catalog(outline, hash)
     local by_name = {}
+    local differing = {}
     for _, space in ipairs(outline) do
-        by_name[space.name] = space
+        local own_space = spaces.parsed[space.name]
+        if own_space ~= nil and meanings.have_same_names(space, own_space) then
+            by_name[space.name] = own_space
+        else
+            by_name[space.name] = space
+            table.insert(differing, space)
+        end
     end
-    return new_catalog(spaces.parsed, own_file.hash, {outline = outline, outline_meanings = spaces.find_changed_meanings(by_name, hash)})
+    local source = {outline = differing, outline_meanings = spaces.find_changed_meanings(by_name, hash)}
+    for name in pairs(source.outline_meanings) do
+        if by_name[name] == spaces.parsed[name] then
+            table.insert(differing, by_name[name])
+        end
+    end
+    return new_catalog(spaces.parsed, own_file.hash, source)
 end
 
 -- The catalog for a call with the hash of a declaration, or without. Raises a reply if this node does not know it yet.

@@ -39,6 +39,15 @@ local function check_together(spaces, given, report)
     former_names.check(spaces, given, report)
 end
 
+local function parse_space(name, context, report)
+    local space = declared_space.parse(name, context, report)
+    if space ~= nil then
+        -- In advance, because check_together() cannot pause.
+        names.list_claims(space)
+    end
+    return space
+end
+
 ---@class ParseOptions
 ---@field earlier table[]? Results of parse(). A space that one of them declares alike is taken from it, and keeps its identity.
 ---@field pause fun()? Called after each space. Can yield.
@@ -54,7 +63,7 @@ local function parse_spaces(given, report, has_text_times, options)
     local context = declared_space.new_context(given, has_text_times)
     for _, name in ipairs(entries.sorted_keys(given)) do
         local space = declared_space.find_unchanged(name, context, options.earlier or {})
-        spaces[#spaces + 1] = space or run_without_jit(declared_space.parse, name, context, report)
+        spaces[#spaces + 1] = space or run_without_jit(parse_space, name, context, report)
         if options.pause ~= nil then
             options.pause()
         end

@@ -12,6 +12,7 @@ local declared_field = require('records.declaration.declared_field')
 local declared_sharding = require('records.declaration.declared_sharding')
 local entries = require('records.declaration.entries')
 local names = require('records.declaration.names')
+local space_versions = require('records.declaration.space_versions')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
 
@@ -263,21 +264,22 @@ end
 
 -- Returns what the spaces of one declaration need to know of each other. `all` has the entries of all spaces.
 function declared_space.new_context(all, has_text_times)
-    local outlines = {}
     local function get_outline(name)
-        outlines[name] = outlines[name] or outline_of(entries.table_of(all[name]))
-        return outlines[name]
+        local version = space_versions.of(name, all[name])
+        version.outline = version.outline or outline_of(entries.table_of(all[name]))
+        return version.outline
     end
     return {all = all, has_text_times = has_text_times, outline_of = get_outline}
 end
 
 local function has_same_source(space, context)
     local source = space.source
-    if source.has_text_times ~= context.has_text_times or not are_same(source.given, context.all[space.name]) then
+    if source.has_text_times ~= context.has_text_times or source.version ~= space_versions.of(space.name, context.all[space.name]) then
         return false
     end
     for name, outline in pairs(source.outlines) do
-        if not are_same(outline, context.outline_of(name)) then
+        local current = context.outline_of(name)
+        if current ~= outline and not are_same(outline, current) then
             return false
         end
     end
@@ -312,7 +314,7 @@ function declared_space.parse(name, context, report)
     report(path .. '.is_sync', not space.is_sync and not space.existing and 'can be false only with existing: true')
     report(path .. '.rows', #(given.rows or {}) > 0 and space.existing and 'is not for an existing space')
     local place = {space = outline_of(given), has_text_times = has_text_times}
-    space.source = {given = all[name], outlines = {}, has_text_times = has_text_times}
+    space.source = {version = space_versions.of(name, all[name]), outlines = {}, has_text_times = has_text_times}
     place.outline_of = function(other)
         space.source.outlines[other] = context.outline_of(other)
         return space.source.outlines[other]

@@ -1,9 +1,9 @@
 -- Computes the hash of a declaration, by which nodes and gateways tell whether their declarations are equal. The result must be the same
 -- as that of src/records/declaration/hash.ts.
-local are_same = require('records.values.same_values')
 local digest = require('digest')
 local entries = require('records.declaration.entries')
 local pickle = require('pickle')
+local space_versions = require('records.declaration.space_versions')
 
 local hash = {}
 
@@ -49,52 +49,58 @@ local function is_hashed(key, item, collection)
     return key == 'default' and (collection.type == 'text' or collection.is_nullable == true)
 end
 
+local function join(pair_hashes)
+    table.sort(pair_hashes)
+    return '{' .. table.concat(pair_hashes) .. '}'
+end
+
+local function hash_pair(key, encoded_item)
+    return sha1(encode_scalar(tostring(key)) .. encoded_item)
+end
+
 -- Returns a string for a YAML value that does not depend on the order of keys. A list is encoded as a map from its positions.
--- `encode_item(item, key)` replaces this function for the items of the value.
-local function encode(value, encode_item)
+local function encode(value)
     if type(value) ~= 'table' then
         return encode_scalar(value)
     end
     local pair_hashes = {}
     for key, item in pairs(value) do
         if is_hashed(key, item, value) then
-            table.insert(pair_hashes, sha1(encode(tostring(key)) .. (encode_item and encode_item(item, key) or encode(item))))
+            table.insert(pair_hashes, hash_pair(key, encode(item)))
         end
     end
-    table.sort(pair_hashes)
-    return '{' .. table.concat(pair_hashes) .. '}'
+    return join(pair_hashes)
 end
 jit.off(encode)
 
--- {name -> {space, encoding}} for the last declaration. A release mostly changes one of many spaces.
-local last_encodings = {}
-
-local function encode_spaces(essence, pause)
-    local encodings = {}
-    local encoded = encode(essence, function(space, name)
-        local last = last_encodings[name]
-        local is_unchanged = last ~= nil and are_same(last.space, space)
-        encodings[name] = is_unchanged and last or {space = space, encoding = encode(space)}
-        if pause ~= nil then
-            pause()
-        end
-        return encodings[name].encoding
-    end)
-    last_encodings = encodings
-    return encoded
+-- Returns the part of a space that is hashed: a copy without its label, and without the initial rows, which matter only to a new space.
+function hash.extract_space_essence(space)
+    local copy = table.copy(entries.table_of(space))
+    copy.rows = nil
+    copy.label = nil
+    return copy
 end
 
--- Returns the part of a declaration that is hashed: a copy without labels, and without the initial rows, which matter only to a
--- new space.
+-- Returns {name -> extract_space_essence()} for a declaration.
 function hash.extract_essence(declaration)
     local essence = {}
     for name, space in pairs(entries.table_of(declaration)) do
-        local copy = table.copy(entries.table_of(space))
-        copy.rows = nil
-        copy.label = nil
-        essence[name] = copy
+        essence[name] = hash.extract_space_essence(space)
     end
     return essence
+end
+
+local function encode_spaces(declaration, pause)
+    local pair_hashes = {}
+    for name, space in pairs(entries.table_of(declaration)) do
+        local version = space_versions.of(name, space)
+        version.hash = version.hash or hash_pair(name, encode(hash.extract_space_essence(space)))
+        table.insert(pair_hashes, version.hash)
+        if pause ~= nil then
+            pause()
+        end
+    end
+    return join(pair_hashes)
 end
 
 -- Returns the hash for the values of `spaces`, `access` and `removed_spaces`. With only `spaces`, it is the hash of version 0.5.0.
@@ -104,7 +110,7 @@ end
 ---@param pause fun()? Called after each space. Can yield.
 ---@return string
 function hash.compute(declaration, access, removed_spaces, pause)
-    local encoded = encode_spaces(hash.extract_essence(declaration), pause)
+    local encoded = encode_spaces(declaration, pause)
     if type(access) == 'table' then
         encoded = encoded .. encode(access)
     end

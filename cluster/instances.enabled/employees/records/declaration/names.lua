@@ -130,10 +130,74 @@ local function names_of(space)
     }
 end
 
+local function path_of(space, field)
+    return ('spaces.%s.fields[%d]'):format(space.name, field.number - 1)
+end
+
+--- The names that one space needs. `path` is the place in config.yaml that causes a name.
+---@class Claims
+---@field of_space string[]
+---@field of_fields {name: string, path: string}[]
+---@field of_references ReferenceClaim[]
+
+---@class ReferenceClaim
+---@field target string
+---@field path string
+---@field name string? Nil if the name of the field does not end in _id, as are the keys below.
+---@field inverse_name string?
+---@field inverse_path string?
+
+---@return ReferenceClaim
+local function claim_reference(space, field, is_target_seen)
+    local claim = {target = field.references, path = path_of(space, field)}
+    local relation = names.snake(field.name):match('^(.+)_id$')
+    if relation == nil then
+        return claim
+    end
+
+    local inverse = camel(field.inverse or space.plural)
+    claim.inverse_path = claim.path
+    if field.inverse then
+        claim.inverse_path = claim.path .. '.inverse'
+    elseif is_target_seen then
+        -- A second reference to the same space gets a longer name for its reverse.
+        inverse = inverse .. 'By' .. pascal(relation)
+    end
+    claim.name = space.name .. '.' .. camel(relation)
+    claim.inverse_name = claim.target .. '.' .. inverse
+    return claim
+end
+
+---@return Claims
+local function compute_claims(space)
+    local claims = {of_space = names_of(space), of_fields = {}, of_references = {}}
+    local is_target_seen = {}
+    for _, field in ipairs(space.fields) do
+        local name = space.name .. '.' .. camel(field.name):gsub('^id$', 'id_')
+        table.insert(claims.of_fields, {name = name, path = path_of(space, field)})
+        if field.references ~= nil then
+            table.insert(claims.of_references, claim_reference(space, field, is_target_seen[field.references]))
+            is_target_seen[field.references] = true
+        end
+    end
+    return claims
+end
+
+--- By parsed space, which declarations share while it is unchanged.
+---@type table<table, Claims>
+local known_claims = setmetatable({}, {__mode = 'k'})
+
+--- Returns the names that a parsed space needs. The first call for a space takes most of the time of check().
+---@return Claims
+function names.list_claims(space)
+    known_claims[space] = known_claims[space] or compute_claims(space)
+    return known_claims[space]
+end
+
 local function is_taken(space, spaces)
-    local is_own = validation.set(names_of(space))
+    local is_own = validation.set(names.list_claims(space).of_space)
     for _, other in ipairs(spaces) do
-        for _, name in ipairs(other ~= space and names_of(other) or {}) do
+        for _, name in ipairs(other ~= space and names.list_claims(other).of_space or {}) do
             if is_own[name] then
                 return true
             end
@@ -171,15 +235,19 @@ local function reserved_names(spaces, declared)
             owners[name], owners[name .. 'Filter'], owners['Nullable' .. name .. 'Filter'] = 'the gateway', 'the gateway', 'the gateway'
         end
     end
+    local is_reserved = {}
     for _, field_type in pairs(types) do
         if not RESERVED_IF_USED[field_type.scalars[1]] then
-            reserve(field_type)
+            is_reserved[field_type] = true
         end
     end
     for _, space in ipairs(spaces) do
         for _, field in ipairs(space.fields) do
-            reserve(field.type)
+            is_reserved[field.type] = true
         end
+    end
+    for field_type in pairs(is_reserved) do
+        reserve(field_type)
     end
     for space_name in pairs(declared) do
         for _, field_name in ipairs(RESERVED_FIELDS) do
@@ -187,10 +255,6 @@ local function reserved_names(spaces, declared)
         end
     end
     return owners
-end
-
-local function path_of(space, field)
-    return ('spaces.%s.fields[%d]'):format(space.name, field.number - 1)
 end
 
 -- Reports references to unknown spaces, and conflicts of GraphQL names. `declared` has all spaces by name, including invalid ones.
@@ -204,34 +268,29 @@ function names.check(spaces, declared, report)
     end
     for _, space in ipairs(spaces) do
         has_composite_key[space.name] = #space.key > 1
-        for _, name in ipairs(names_of(space)) do
-            if not take(name, 'spaces.' .. space.name) then
+        local path = 'spaces.' .. space.name
+        for _, name in ipairs(names.list_claims(space).of_space) do
+            if not take(name, path) then
                 break
             end
         end
     end
     for _, space in ipairs(spaces) do
-        for _, field in ipairs(space.fields) do
-            take(space.name .. '.' .. camel(field.name):gsub('^id$', 'id_'), path_of(space, field))
+        for _, claim in ipairs(names.list_claims(space).of_fields) do
+            take(claim.name, claim.path)
         end
     end
     for _, space in ipairs(spaces) do
-        -- A second reference to the same space gets a longer name for its reverse.
-        local seen = {}
-        for _, field in ipairs(space.fields) do
-            local target, relation, path = field.references, names.snake(field.name):match('^(.+)_id$'), path_of(space, field)
-            if target ~= nil and declared[target] == nil then
-                report(path .. '.references', 'there is no space ' .. target)
-            elseif has_composite_key[target] then
-                report(path .. '.references', ('the key of %s must be a single field'):format(target))
-            elseif target ~= nil then
-                report(path .. '.name', relation == nil and 'must end in _id: it refers to a space')
-                if relation ~= nil then
-                    take(space.name .. '.' .. camel(relation), path)
-                    local derived = camel(space.plural) .. (seen[target] and 'By' .. pascal(relation) or '')
-                    take(target .. '.' .. (field.inverse and camel(field.inverse) or derived), path .. (field.inverse and '.inverse' or ''))
-                end
-                seen[target] = true
+        for _, claim in ipairs(names.list_claims(space).of_references) do
+            if declared[claim.target] == nil then
+                report(claim.path .. '.references', 'there is no space ' .. claim.target)
+            elseif has_composite_key[claim.target] then
+                report(claim.path .. '.references', ('the key of %s must be a single field'):format(claim.target))
+            elseif claim.name == nil then
+                report(claim.path .. '.name', 'must end in _id: it refers to a space')
+            else
+                take(claim.name, claim.path)
+                take(claim.inverse_name, claim.inverse_path)
             end
         end
     end

@@ -20,6 +20,7 @@ local removed_spaces = require('records.catalog.removed_spaces')
 local slices = require('records.storage.slices')
 local space_plan = require('records.operator.space_plan')
 local spaces = require('records.catalog.spaces')
+local validation = require('records.values.validation')
 
 local SPACE_NOT_DECLARED = 'spaces: %s is no longer declared, and keeps its rows. To rename it, add "renamed_from: %s" to the new space. '
     .. 'To drop it, add "removed_spaces: [%s]" beside "spaces"'
@@ -43,6 +44,16 @@ local function describe_layout(space)
     return {name = space.declared_name, stored_name = space.name, fields = fields}
 end
 
+-- True if a space and all of its fields are stored with their declared names, and in their declared order.
+local function is_stored_as_declared(space)
+    for number, field in ipairs(space.listed) do
+        if field.entry == nil or field.number ~= number or field.stored_name ~= field.name then
+            return false
+        end
+    end
+    return space.name == space.declared_name
+end
+
 -- Reports where a space of another program does not fit its declaration. A release never changes such a space.
 local function add_foreign_conflicts(plan, space)
     local box_space = box.space[space.name]
@@ -53,7 +64,8 @@ local function add_foreign_conflicts(plan, space)
     end
 end
 
-local function add_space(plan, space, catalogs_in_use)
+---@param context {catalogs_in_use: Catalog[], is_unchanged: table<string, boolean>}
+local function add_space(plan, space, context)
     -- Only the home shard stores the spaces without a sharding key.
     if space.sharding_key == nil and not buckets.is_home() then
         return
@@ -62,8 +74,13 @@ local function add_space(plan, space, catalogs_in_use)
     local belongs_to_other_program = ownership.is_existing(space)
     if belongs_to_other_program then
         add_foreign_conflicts(plan, space)
-    else
-        space_plan.add(plan, space, catalogs_in_use)
+        return
+    end
+
+    space_plan.add(plan, space, context.catalogs_in_use)
+    -- Without a layout, a command matches the fields by their declared positions.
+    local needs_layout = not context.is_unchanged[space.declared_name] or not is_stored_as_declared(space)
+    if needs_layout then
         table.insert(plan.layouts, describe_layout(space))
     end
 end
@@ -109,7 +126,8 @@ end
 -- Returns the plan for the declaration `given`. `options.is_backup` says that this process has only opened a backup. The time and
 -- memory of the steps are then not estimated, because the process has no peers, and its host can differ from the hosts of the nodes.
 -- `options.access` and `options.removed_spaces` are these keys of the same file, which are part of its hash.
----@param options {is_backup: boolean?, access: table?, removed_spaces: string[]?, settings: BuildSettings?}?
+-- A command that has the running declaration gives the `options.unchanged_names` of spaces, and the plan omits what it knows.
+---@param options {is_backup: boolean?, access: table?, removed_spaces: string[]?, settings: BuildSettings?, unchanged_names: string[]?}?
 local function make_plan(given, options)
     options = options or {}
     local pause = slices.new_pause()
@@ -124,18 +142,21 @@ local function make_plan(given, options)
         obstacles = as_array(problems.texts(declaration_problems)),
         warnings = as_array({}),
         layouts = as_array({}),
-        -- The running declaration, which the command compares with the new one.
-        current = hash.extract_essence(own_file.given),
         current_access = own_file.access,
         is_measured = not options.is_backup,
     }
+    if options.unchanged_names == nil then
+        -- The running declaration, which the command compares with the new one.
+        plan.current = hash.extract_essence(own_file.given)
+    end
 
     -- During a release, gateways can use other declarations than that of this node.
     local catalogs_in_use = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
+    local context = {catalogs_in_use = catalogs_in_use, is_unchanged = validation.set(options.unchanged_names or {})}
     local removal_obstacles = referrers.find_removal_obstacles(new_spaces)
     for _, space in pairs(new_spaces) do
         local first_step = #plan.steps + 1
-        add_space(plan, space, catalogs_in_use)
+        add_space(plan, space, context)
         if plan.is_measured then
             build_plan.complete(plan, space, {first_step = first_step, settings = options.settings or {}})
         end

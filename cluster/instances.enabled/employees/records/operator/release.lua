@@ -39,6 +39,19 @@ release.plan_with_options = steps.on_leader(function(request)
     return rebuild.scan_between_swaps(make_plan, request.spaces, request)
 end)
 
+-- Like `plan_with_options`, but `spaces` lacks the spaces in `unchanged_names`, which are the same as in the declaration with the
+-- `running_variant`. Returns nil if this node has another declaration.
+release.plan_changes = steps.on_leader(function(request)
+    if request.running_variant ~= own_file.variant then
+        return nil
+    end
+    local given = table.copy(request.spaces)
+    for _, name in ipairs(request.unchanged_names) do
+        given[name] = own_file.given[name]
+    end
+    return rebuild.scan_between_swaps(make_plan, given, request)
+end)
+
 -- Reads config.yaml again. Returns the hash of its declaration, or {hash, variant} with `options.with_variant`.
 function release.reload(options)
     local config = require('config')

@@ -13,6 +13,7 @@ local fun = require('fun')
 local layout = require('records.catalog.layout')
 local orders = require('records.rebuild.orders')
 local problems = require('records.declaration.problems')
+local schema = require('records.schema.schema')
 local spaces = require('records.catalog.spaces')
 local word_indexes = require('records.catalog.word_indexes')
 
@@ -265,6 +266,12 @@ end
 
 -- Adds all changes of a space to the plan. `catalogs_in_use` has the spaces of each config.yaml that is still served.
 function space_plan.add(plan, space, catalogs_in_use)
+    if schema.is_settled(space) then
+        -- The leader builds full-text indexes apart from the other changes.
+        plan_word_index(plan, space)
+        return
+    end
+
     local changes = alterations.list_steps(space, function() return catalogs_in_use end)
     local is_recreated = changes[1] ~= nil and changes[1].is_drop
     if not is_recreated then

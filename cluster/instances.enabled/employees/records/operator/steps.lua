@@ -33,6 +33,12 @@ local steps = {CODES = CODES}
 local encoder = json.new()
 encoder.cfg({encode_number_precision = 17})
 
+-- {byte -> its two digits}. string.hex() calls snprintf() for each byte, which takes 0.1 s for the plan of 400 spaces.
+local HEX_DIGITS = {}
+for byte = 0, 255 do
+    HEX_DIGITS[string.char(byte)] = ('%02x'):format(byte)
+end
+
 -- The metatable of the errors that steps.refuse() raises.
 local Refusal = {__tostring = function(refusal) return refusal.message end}
 
@@ -146,7 +152,7 @@ function steps.run(name, encoded_argument)
         reply = {refusal = tostring(result), code = classify_error(result, at_start)}
     end
     -- The prefix lets the command find the reply among the other output of a console (src/admin/steps/step-protocol.ts).
-    return 'reply_' .. encoder.encode(reply):hex()
+    return 'reply_' .. encoder.encode(reply):gsub('.', HEX_DIGITS)
 end
 
 return steps

@@ -379,7 +379,7 @@ function schema.ensure(function_names, renamed, ensure_again)
     task_storage.ensure()
     give_requests_head_start()
     -- Removing rows can have resolved a problem. Otherwise the catalog stays, because the first requests would wait for a new one.
-    if #spaces.problems() > 0 or next(spaces.differences()) ~= nil or schema.is_changing() then
+    if schema.is_changing() or #spaces.problems() > 0 or next(spaces.differences()) ~= nil then
         spaces.invalidate()
     end
     -- A reload can replace the declaration meanwhile.
@@ -408,6 +408,12 @@ end
 -- True if ensure() has gone through the current declaration, with or without problems.
 function schema.is_ensured()
     return ensured == spaces.parsed
+end
+
+--- True if a pass of this term has found nothing to do for a bound space.
+---@param space BoundSpace
+function schema.is_settled(space)
+    return settled_in[space] == describe_era()
 end
 
 -- The steps that wait or have failed, on the leader: {stage, text, has_failed}.

@@ -3,6 +3,7 @@ local backfill = require('records.storage.backfill')
 local bucket_field = require('records.catalog.bucket_field')
 local bucket_states = require('records.catalog.bucket_states')
 local buckets = require('records.catalog.buckets')
+local clock = require('clock')
 local entries = require('records.declaration.entries')
 local followers = require('records.sharding.followers')
 local founding = require('records.sharding.founding')
@@ -21,6 +22,10 @@ local shard = {}
 
 -- Seconds.
 local INTERVAL = 0.1
+local MAX_INTERVAL = 2
+-- Each change of the schema needs a new catalog, which takes tens of milliseconds with hundreds of spaces. The next tend() waits this
+-- many times as long.
+local INTERVAL_FACTOR = 20
 
 -- The last result of founding.ensure().
 local awaited
@@ -30,6 +35,8 @@ local cached = {}
 -- The set of the buckets that have arrived since the last tend().
 local arrived = {}
 local is_held = false
+---@type SweeperJob
+local job
 
 local function find_unprepared_space()
     for _, name in ipairs(entries.sorted_keys(spaces.declared())) do
@@ -144,7 +151,11 @@ local function locate_partners()
 end
 
 local function tend()
-    if samples.take(spaces.declared()) then
+    local started_at = clock.thread()
+    local declared = spaces.declared()
+    local interval = INTERVAL_FACTOR * (clock.thread() - started_at)
+    job.idle_pause = math.min(math.max(INTERVAL, interval), MAX_INTERVAL)
+    if samples.take(declared) then
         spaces.invalidate()
     end
     -- On every node, so that the trigger on `_bucket` is set before a move.
@@ -178,7 +189,8 @@ function shard.configure(given)
     if buckets.is_on() and stop_tending == nil and not readiness.problem() then
         vshard.shorten_waits()
         bucket_states.guard_with(guard)
-        stop_tending = sweeper.start('shard', {sweep = tend, idle_pause = INTERVAL})
+        job = {sweep = tend, idle_pause = INTERVAL}
+        stop_tending = sweeper.start('shard', job)
     end
 end
 
@@ -234,8 +246,17 @@ local function target(pinned)
     return math.max(pinned, math.floor(buckets.count() * share + 0.5))
 end
 
--- Nil without `sharding`.
-function shard.status()
+--- Returns the part of the status that needs the catalog. Nil without `sharding`.
+---@return {preparing: string?, keys: table[]}?
+function shard.describe_spaces()
+    if not buckets.is_on() then
+        return nil
+    end
+    return {preparing = preparing(), keys = inspect_spaces().keys}
+end
+
+-- Takes a recent result of describe_spaces(). Nil without `sharding`.
+function shard.status(described)
     if not buckets.is_on() then
         return nil
     end
@@ -251,8 +272,8 @@ function shard.status()
         receiving = count('receiving'),
         garbage = count('sent') + count('garbage'),
         target = target(count('pinned')),
-        preparing = preparing() or box.NULL,
-        keys = inspect_spaces().keys,
+        preparing = described.preparing or box.NULL,
+        keys = described.keys,
     }
 end
 

@@ -4,6 +4,7 @@
 -- 1. Pending rows. A write with too much text adds only one entry with the word PENDING, which also has the former text of the row.
 -- 2. Rows that are older than their index. The index is incomplete until all of these rows are indexed.
 local fiber = require('fiber')
+local fun = require('fun')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
@@ -15,7 +16,11 @@ local word_indexes = require('records.catalog.word_indexes')
 local words = require('records.values.words')
 
 -- A job of storage/sweeper.lua, which calls sweep(), and waits `idle_pause` seconds when nothing is left to do.
-local backlog = {idle_pause = 0.1}
+local MIN_IDLE_PAUSE = 0.1
+local backlog = {idle_pause = MIN_IDLE_PAUSE}
+-- Each sweep looks at all indexes, and so the next one waits this many seconds for each indexed space.
+local IDLE_PAUSE_PER_SPACE = 0.02
+local MAX_IDLE_PAUSE = 1
 
 -- The limits of one transaction.
 local MAX_ROWS = 50
@@ -186,6 +191,9 @@ function backlog.sweep()
     if not has_indexes or not may_change_indexes() then
         return false
     end
+
+    local pause = IDLE_PAUSE_PER_SPACE * fun.length(word_indexes.all())
+    backlog.idle_pause = math.min(math.max(MIN_IDLE_PAUSE, pause), MAX_IDLE_PAUSE)
 
     local pending_index = find_index(word_indexes.has_pending)
     local incomplete_index = find_index(is_incomplete)
