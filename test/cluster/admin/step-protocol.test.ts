@@ -144,6 +144,17 @@ function testSteps(version: 'current' | '0.5.0'): void {
       const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
       expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
 
+      const variant = String(await lua(`return require('records.releases.own_file').variant`));
+      const changes = { spaces: { shelves: file.spaces.books }, access: null, unchanged_names: ['books'] };
+      const planOfChanges = await run('release.plan_changes', { ...changes, running_variant: variant });
+      expect(planOfChanges).toMatchObject({
+        steps: [{ subject: 'shelves', text: 'create the space' }],
+        warnings: [],
+        layouts: [{ name: 'shelves' }],
+      });
+      expect(planOfChanges?.current).toBeUndefined();
+      expect(await run('release.plan_changes', { ...changes, running_variant: 'another' })).toBeNull();
+
       const { dataId } = await run('archive.identify');
       expect(await run('archive.mark', { dataId, archivedUntil: undefined })).toMatchObject({
         nodeId: 1,

@@ -95,7 +95,7 @@ backup.renew = with_lease(function(lease)
 end)
 
 local function has_no_moves()
-    local status = shard.status(shard.describe_spaces())
+    local status = shard.status()
     return status == nil or status.sending + status.receiving == 0
 end
 

@@ -38,18 +38,31 @@ local function copy_from(requests)
     until #rows < BATCH
 end
 
+-- `remote` are the spaces of a connection that has not loaded the schema: a new shard makes such connections for each space.
+local function has_bucket_index(remote, name)
+    local space_row = remote._space.index.name:get(name)
+    return space_row ~= nil and remote._index.index.name:get({space_row[1], vshard.index_name()}) ~= nil
+end
+
+local function find_outcomes(remote)
+    if remote._space.index.name:get('records.requests') ~= nil then
+        return remote['records.requests']
+    end
+    return remote.requests
+end
+
 -- Returns true when this shard has all outcomes from before the space `name` was sharded.
 function earlier_outcomes.copy(name)
     local has_source, is_done = false, false
     survey.ask(function(connection)
         local remote = connection.space
         -- Even a follower has them if it has the index, which is younger.
-        if remote[name].index[vshard.index_name()] ~= nil and remote._bucket:get(buckets.HOME) ~= nil and not has_source then
+        if has_bucket_index(remote, name) and remote._bucket:get(buckets.HOME) ~= nil and not has_source then
             has_source = true
-            copy_from(remote['records.requests'] or remote.requests)
+            copy_from(find_outcomes(remote))
             is_done = true
         end
-    end, {timeout = COPY_TIMEOUT})
+    end, {timeout = COPY_TIMEOUT, fetch_schema = false})
     return is_done
 end
 

@@ -6,6 +6,7 @@ local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local entries = require('records.declaration.entries')
 local followers = require('records.sharding.followers')
+local formats = require('records.catalog.formats')
 local founding = require('records.sharding.founding')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
@@ -45,7 +46,7 @@ local function find_unprepared_space()
         end
     end
     for _, row in box.space._space:pairs() do
-        if bucket_field.find_in(row.format) and (spaces.declared()[row.name] or {}).sharding_key == nil then
+        if bucket_field.find_in(formats.read_shared(row.name)) and (spaces.declared()[row.name] or {}).sharding_key == nil then
             return ('%s is sharded: declare it with its sharding_key, or list it in removed_spaces'):format(row.name)
         end
     end
@@ -255,11 +256,12 @@ function shard.describe_spaces()
     return {preparing = preparing(), keys = inspect_spaces().keys}
 end
 
--- Takes a recent result of describe_spaces(). Nil without `sharding`.
+-- Can take a recent result of describe_spaces(). Nil without `sharding`.
 function shard.status(described)
     if not buckets.is_on() then
         return nil
     end
+    described = described or shard.describe_spaces()
     local readable = buckets.readable()
     local function count(state)
         return readable.counts[state] or 0

@@ -2,6 +2,7 @@
 -- every space with an index of that name as sharded, and reads the first field of that index as the bucket id.
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
+local formats = require('records.catalog.formats')
 local ownership = require('records.catalog.ownership')
 local spaces = require('records.catalog.spaces')
 local vshard = require('records.catalog.vshard')
@@ -18,7 +19,7 @@ local function find_bucket_position(space)
     if declared and declared.bucket_field then
         return declared.bucket_field.number
     end
-    return internal_spaces.bucket_number_of(space) or bucket_field.find_in(space:format())
+    return internal_spaces.bucket_number_of(space) or bucket_field.find_in(formats.read_shared(space.name))
 end
 
 -- True if the space may belong to another application that uses vshard itself, and is sharded on purpose. Such an application need not
@@ -35,11 +36,11 @@ end
 -- Returns why vshard must not move the rows of a Tarantool space by its shard index, or nil if all is well.
 local function find_conflict(space)
     local index = space.index[vshard.index_name()]
-    local bucket_position = find_bucket_position(space)
     if index == nil then
         return nil
     end
 
+    local bucket_position = find_bucket_position(space)
     if bucket_position == nil then
         -- index_of() is nil if the index does not begin with a number. vshard ignores such an index.
         local would_vshard_move_rows = vshard.index_of(space) ~= nil

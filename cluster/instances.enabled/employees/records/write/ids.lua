@@ -87,20 +87,30 @@ end
 -- The highest value of the sequences that belong to no space. Version 0.3.0 leaves one behind when `singular` is
 -- changed.
 local function last_abandoned_id()
-    local used, last = {}, 0
-    for _, space in pairs(spaces.declared()) do
-        used[sequence_name(space) or ''] = true
-    end
+    local is_recorded = {}
     for _, row in box.space._schema:pairs() do
         if row[1]:match('_sequence$') then
-            used[row[2]] = true
+            is_recorded[row[2]] = true
         end
     end
-    for _, sequence in box.space._sequence:pairs() do
-        local stored = box.space._sequence_data:get(sequence.id)
-        if stored ~= nil and ownership.is_own_sequence(sequence) and not used[sequence.name] then
-            last = math.max(last, tonumber(stored.value))
+    local last_values = {}
+    for _, stored in box.space._sequence_data:pairs() do
+        local sequence = box.space._sequence:get(stored.id)
+        if sequence ~= nil and ownership.is_own_sequence(sequence) and not is_recorded[sequence.name] then
+            last_values[sequence.name] = tonumber(stored.value)
         end
+    end
+    -- A new shard gets here for each space, and each time the declared spaces would need a new catalog.
+    if next(last_values) == nil then
+        return 0
+    end
+
+    for _, space in pairs(spaces.declared()) do
+        last_values[sequence_name(space) or ''] = nil
+    end
+    local last = 0
+    for _, value in pairs(last_values) do
+        last = math.max(last, value)
     end
     return last
 end
