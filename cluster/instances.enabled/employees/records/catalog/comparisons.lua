@@ -132,24 +132,41 @@ local function is_comparison_lasting(space)
     return not lacks_fields and wants_buckets == (space.bucket_rule ~= nil)
 end
 
+-- True if a comparison also holds when this shard gains or loses buckets.
+local function holds_for_any_share(served)
+    return served ~= nil and not served.is_existing and (served.sharding_key == nil or served.bucket_index ~= nil)
+end
+
+---@class Comparison
+---@field served table?
+---@field share string
+---@field is_sharded boolean
+---@field is_for_other boolean True if it was made for another declaration than that of this node, which ignores some problems.
+
+---@param known Comparison
+local function can_reuse(known, source)
+    if known.is_for_other and source.own == nil then
+        return false
+    end
+    return known.share == source.share or (known.is_sharded == buckets.is_on() and holds_for_any_share(known.served))
+end
+
 --- The comparisons without problems, by bound space. `served` is only a pattern, which each catalog copies.
----@type table<BoundSpace, {served: table?, share: string, is_for_other: boolean}>
+---@type table<BoundSpace, Comparison>
 local lasting_comparisons = setmetatable({}, {__mode = 'k'})
 
 --- Returns the served space, which must not be changed, or nil if the space cannot be served; and a list of its problems.
 ---@param space BoundSpace
 ---@param source {share: string, own: Catalog?} As for catalog.new().
 function comparisons.compare(space, source)
-    -- The comparison for another declaration ignores some problems, so it is of no use for the declaration of this node.
-    local is_for_other = source.own ~= nil
     local known = lasting_comparisons[space]
-    if known ~= nil and known.share == source.share and (is_for_other or not known.is_for_other) then
+    if known ~= nil and can_reuse(known, source) then
         return known.served, {}
     end
 
     local served, space_problems = compare_safely(space, source)
     if #space_problems == 0 and is_comparison_lasting(space) then
-        lasting_comparisons[space] = {served = served, share = source.share, is_for_other = is_for_other}
+        lasting_comparisons[space] = {served = served, share = source.share, is_sharded = buckets.is_on(), is_for_other = source.own ~= nil}
     end
     return served, space_problems
 end

@@ -191,4 +191,30 @@ function vshard.resume_rebalancer()
     end
 end
 
+local are_collections_skipped = false
+
+--- vshard ends each reload of config.yaml with a full garbage collection, to close unused connections a little sooner. With hundreds
+--- of spaces, that holds the node long enough for an election. Idempotent.
+function vshard.skip_full_collections()
+    if are_collections_skipped then
+        return
+    end
+    are_collections_skipped = true
+
+    local storage = rawget(_G, 'vshard').storage
+    local configure = storage.cfg
+    storage.cfg = function(...)
+        local collect = collectgarbage
+        rawset(_G, 'collectgarbage', function(option, ...)
+            return option ~= nil and collect(option, ...)
+        end)
+        local is_done, result = pcall(configure, ...)
+        rawset(_G, 'collectgarbage', collect)
+        if not is_done then
+            error(result, 0)
+        end
+        return result
+    end
+end
+
 return vshard

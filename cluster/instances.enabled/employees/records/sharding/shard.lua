@@ -189,6 +189,7 @@ function shard.configure(given)
     vshard.attach(guard_rows)
     if buckets.is_on() and stop_tending == nil and not readiness.problem() then
         vshard.shorten_waits()
+        vshard.skip_full_collections()
         bucket_states.guard_with(guard)
         job = {sweep = tend, idle_pause = INTERVAL}
         stop_tending = sweeper.start('shard', job)
