@@ -124,7 +124,7 @@ async function planChanges(
   const isSupported = listAllNodes(nodes.shards).every(
     ({ status }) => status === null || hasFeature(status, 'planOfChanges'),
   );
-  if (applied === undefined || !isSupported) return null;
+  if (applied?.declaration.variant === undefined || !isSupported) return null;
 
   const running = asObject(applied.declaration.given);
   const entries = Object.entries(asObject(request.spaces));

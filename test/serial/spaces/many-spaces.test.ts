@@ -87,8 +87,10 @@ describe('with 200 spaces', needs('Tarantool 3'), () => {
   });
 
   test.each(Object.keys(countedFunctions))('that field has caused no %s of the other spaces', async (key) => {
+    // The changed space alone takes dozens of digests and namings. Each other space would add at least two.
+    const limit = key === 'hashes' || key === 'namings' ? 2 * shape.spaceCount : shape.spaceCount / 2;
     for (const name of cluster.names)
-      expect(await cluster.evaluate(name, `return calls.${key}`)).toBeLessThan(shape.spaceCount / 2);
+      expect(await cluster.evaluate(name, `return calls.${key}`)).toBeLessThan(limit);
   });
 
   test('a node compares a changed space before a request has to', { timeout: timeoutMs }, async () => {
