@@ -4,6 +4,7 @@
  * "Configuration scopes" in Tarantool's manual.
  */
 import { asObject, isObject } from '../base/json.js';
+import { memoize } from '../base/memoize.js';
 
 /** A YAML map whose values have not been validated. */
 export type ConfigMap = Readonly<Record<string, unknown>>;
@@ -29,7 +30,8 @@ export function mergeScopes(...scopes: readonly ConfigMap[]): ConfigMap {
         // Null does not override the value of an outer scope.
         merged[key] ??= null;
       } else if (isObject(value)) {
-        merged[key] = mergeScopes(asObject(merged[key]), value);
+        const outer = merged[key];
+        merged[key] = isObject(outer) ? mergeScopes(outer, value) : copyOnce(value);
       } else {
         merged[key] = value;
       }
@@ -37,6 +39,9 @@ export function mergeScopes(...scopes: readonly ConfigMap[]): ConfigMap {
   }
   return merged;
 }
+
+/** A space that a saved file has not changed must stay the same object, so that it is not parsed again. */
+const copyOnce = memoize((map: ConfigMap) => mergeScopes(map));
 
 /** Replaces each `{{ name }}` that is in `variables`. */
 export function fillTemplate(text: string, variables: Readonly<Record<string, string>>): string {

@@ -46,12 +46,15 @@ function declareSpace(index: number, fieldCount: number) {
   };
 }
 
-/** Replaces the spaces of the default configuration. The last two lack one field each, which `newFields` can add. */
+/** The last spaces lack one field each, so that this many new fields stay within the limits of a declaration. */
+export const maxNewFields = 8;
+
+/** Replaces the spaces of the default configuration. Each of the `newFields` goes into another space. */
 export const declareManySpaces =
   ({ spaceCount, fieldCount }: Shape, newFields: readonly string[] = []): Adjust =>
   (config) => {
     const spaces = Array.from({ length: spaceCount }, (_, index) =>
-      declareSpace(index, index < spaceCount - 2 ? fieldCount : fieldCount - 1),
+      declareSpace(index, index < spaceCount - maxNewFields ? fieldCount : fieldCount - 1),
     );
     for (const [index, name] of newFields.entries())
       spaces.at(-1 - index)?.fields.push({ name, type: 'string', is_nullable: true });

@@ -1,4 +1,9 @@
-import { OperationTypeNode, type GraphQLCompositeType, type GraphQLSchema } from 'graphql';
+import {
+  OperationTypeNode,
+  type GraphQLCompositeType,
+  type GraphQLObjectType,
+  type GraphQLSchema,
+} from 'graphql';
 import type { SpaceNames } from '../../records/model/names.js';
 import type { Space } from '../../records/model/space.js';
 import { isList, isRequired, listFields, type Field } from './forms.js';
@@ -58,6 +63,8 @@ const leaderPattern =
   /^(?:on|get|watch)?(?:current|new|whois)?(?:cluster|replicaset)?(?:leader|leadership|master|primary)(?:node|name|(change[ds]?|elected|elections?|update[ds]?))?$/;
 
 const maxAlternatives = 3;
+/** A search builds the type of each field, and `Query` can have a thousand fields. */
+const maxSearchedWrappers = 100;
 
 /** Returns the fields that the name can mean on this type, the most likely first. */
 export function findIntendedFields(
@@ -142,7 +149,7 @@ function findRootField(
 ): IntendedField | null {
   for (const operation of Object.values(OperationTypeNode)) {
     const root = schema.getRootType(operation);
-    const field = root == null ? undefined : findByName(listFields(root), name);
+    const field = root == null ? undefined : findByName(listFieldsNamedLike(name, root), name);
     if (field === undefined) continue;
     if (root === parent) return { field };
 
@@ -150,6 +157,16 @@ function findRootField(
     return { field, within: isLiveQuery ? 'live' : operation };
   }
   return null;
+}
+
+/** Unlike `listFields`, it does not build the other fields of a root type. */
+function listFieldsNamedLike(name: string, root: GraphQLObjectType): readonly Field[] {
+  const fields = root.getFields();
+  const normalized = normalizeName(name);
+  return Object.keys(fields)
+    .filter((candidate) => normalizeName(candidate) === normalized)
+    .flatMap((candidate) => fields[candidate] ?? [])
+    .filter(({ deprecationReason }) => deprecationReason == null);
 }
 
 /** Finds the relation for `departmentByDepartmentId` or `employees_aggregate`, and the rows of a payload for `returning`. */
@@ -167,6 +184,7 @@ function findNestedFields(guess: string, wrappers: readonly Field[]): readonly I
   return wrappers
     .filter(({ args }) => !args.some(isRequired))
     .toSorted((first, second) => Number(isList(first.type)) - Number(isList(second.type)))
+    .slice(0, maxSearchedWrappers)
     .flatMap((wrapper) => {
       const field = findByName(listFields(wrapper.type), guess);
       return field === undefined ? [] : [{ field, within: wrapper.name }];

@@ -71,5 +71,8 @@ export function isGeneratedAlike(
 /** Returns a view of a schema that lists only these types. It is for functions of graphql-js that would build every type. */
 export function selectTypes(schema: GraphQLSchema, types: readonly GraphQLNamedType[]): GraphQLSchema {
   const typeMap = Object.fromEntries(types.map((type) => [type.name, type]));
-  return Object.create(schema, { getTypeMap: { value: () => typeMap } });
+  return Object.create(schema, {
+    getTypeMap: { value: () => typeMap },
+    getType: { value: (name: string) => (Object.hasOwn(typeMap, name) ? typeMap[name] : undefined) },
+  });
 }

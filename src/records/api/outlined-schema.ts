@@ -28,9 +28,12 @@ export function* createOutlinedSchema({ base, types, directives }: SchemaOutline
   const deferrals = new Deferrals((name) => printSource(types.get(name)));
   const { findType } = new TypeBuilder(types, deferrals);
 
-  const typeMap: Record<string, GraphQLNamedType> = Object.create(null);
-  for (const name of types.keys()) defineLazyProperty(typeMap, name, () => findType(name));
-  yield;
+  // Requests look up single types, and need no map.
+  const getTypeMap = memoize((outlines: typeof types) => {
+    const typeMap: Record<string, GraphQLNamedType> = Object.create(null);
+    for (const name of outlines.keys()) defineLazyProperty(typeMap, name, () => findType(name));
+    return typeMap;
+  });
 
   // The fields of the base refer to its types directly, so these must be prepared before any is read.
   for (const name of Object.keys(base.getTypeMap())) findType(name);
@@ -55,7 +58,8 @@ export function* createOutlinedSchema({ base, types, directives }: SchemaOutline
   // The constructor would build every type that it is given, and all that they refer to.
   const allDirectives = [...base.getDirectives(), ...directives.map((node) => toDirective(node, findType))];
   const schema = Object.assign(new GraphQLSchema({ directives: allDirectives }), {
-    getTypeMap: () => typeMap,
+    getTypeMap: () => getTypeMap(types),
+    getType: (name: string) => (types.has(name) ? findType(name) : undefined),
     getQueryType: () => query,
     getMutationType: () => mutation,
     getSubscriptionType: () => subscription,

@@ -45,7 +45,7 @@ export class SchemaDraft {
   readonly #writtenAdditions = new Set<WrittenAddition>();
   /** The types to which the project has contributed. They are built at once, so that their mistakes are found at the start. */
   readonly #projectTypes = new Set<string>();
-  /** The names of directives with their `@`, and the coordinates of fields. Those in a generated type's own definition are missing. */
+  /** The names of directives with their `@`, and the coordinates of output fields. Those in a generated type's own definition are missing. */
   readonly #takenNames = new Set<string>();
 
   constructor(base: GraphQLSchema) {
@@ -141,7 +141,6 @@ export class SchemaDraft {
 
   #extendType(typeName: string, section: Section): void {
     this.#getOutline(typeName).extensions.push(section);
-    for (const name of section.names) this.#takenNames.add(`${typeName}.${name}`);
   }
 
   #addGeneratedType({ keyword, name, description, generate }: GeneratedType): void {
@@ -149,10 +148,14 @@ export class SchemaDraft {
     this.#defineType(name, { keyword, description, section });
   }
 
-  #addGeneratedFields(fields: GeneratedFields): void {
-    if (fields.names.length === 0) return;
-    const keyword = fields.isInput === true ? 'input' : 'type';
-    this.#extendType(fields.typeName, new GeneratedSection({ ...fields, keyword }));
+  #addGeneratedFields({ typeName, isInput = false, names, generate }: GeneratedFields): void {
+    if (names.length === 0) return;
+    this.#extendType(
+      typeName,
+      new GeneratedSection({ keyword: isInput ? 'input' : 'type', typeName, names, generate }),
+    );
+    if (isInput) return;
+    for (const name of names) this.#takenNames.add(`${typeName}.${name}`);
   }
 
   #addWritten(addition: WrittenAddition): void {

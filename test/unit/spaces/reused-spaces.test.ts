@@ -1,7 +1,11 @@
+import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { parseClusterConfig } from '../../../src/config/cluster-config.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { findField, findSpace } from '../../../src/records/model/space.js';
+import { declareManySpaces } from '../../../tools/testkit/many-spaces.js';
 
 const id = { name: 'id', type: 'unsigned' };
 const teams = { fields: [id] };
@@ -16,8 +20,15 @@ const tasks = {
 const parseTeamId = (declaration: object) =>
   findField('team_id', findSpace('tasks', parseDeclaration(declaration).spaces));
 
-test('a saved file does not parse its unchanged spaces again', () => {
-  expect(parseTeamId({ teams, tasks, notes: { fields: [id] } })).toBe(parseTeamId({ teams, tasks }));
+test('a saved file does not parse its unchanged spaces again', async () => {
+  async function parseSavedFile(newFields: readonly string[]) {
+    const config = parse(await readFile('config.yaml', 'utf8'));
+    declareManySpaces({ spaceCount: 40, fieldCount: 12 }, newFields)(config);
+    const { spaces } = parseClusterConfig('config.yaml', stringify(config, { aliasDuplicateObjects: false }));
+    return findField('title', findSpace('ab_records', spaces));
+  }
+
+  expect(await parseSavedFile(['remark'])).toBe(await parseSavedFile([]));
 });
 
 test('an unchanged space follows a change of the space that it refers to', () => {

@@ -39,7 +39,7 @@ function findPredecessor<T extends SpaceOrField>(
   storedName?: string,
 ): T | null {
   // `renamed_from` takes precedence, even if a running entry already has the new name.
-  const byFormerName = running.find((entry) => entry.name === renamedFrom);
+  const byFormerName = renamedFrom === null ? undefined : running.find((entry) => entry.name === renamedFrom);
   if (byFormerName !== undefined) return byFormerName;
 
   // No running entry has the former name. If Tarantool stores the data under that name, a running entry can serve the data only by

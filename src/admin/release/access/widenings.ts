@@ -98,7 +98,7 @@ function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: RuleFo
   if (space.hasMutations && !before.hasMutations)
     yield `it gets mutations, for ${toWritePermission(space.name)}`;
   else if (before.isReadOnly && !space.isReadOnly) yield 'custom operations can write it';
-  yield* compareRowRules({ space, before, formulas });
+  if (before.rules.size > 0) yield* compareRowRules({ space, before, formulas });
 }
 
 interface SpacePair {
