@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { alignColumns } from '../../../src/base/terminal.js';
-import { readsAndWrites, writes, type Shape } from '../../testkit/many-spaces.js';
+import { readsAndWrites, writes, maxNewFields, type Shape } from '../../testkit/many-spaces.js';
 import { percentile } from '../../testkit/percentile.js';
 import { Traffic } from '../../testkit/traffic.js';
 import type { ClusterOptions } from '../harness/bench-cluster.js';
@@ -12,12 +12,18 @@ import { StartedProject } from './started-project.js';
 export interface SpacesPlan {
   /** The number of spaces in the large project. */
   readonly spaceCount: number;
-  /** How often the requests are timed, and the leader is killed. */
+  /** How often the requests are timed, a field is saved, and the leader is killed. */
   readonly rounds: number;
 }
 
-/** A label and a figure, for each line of the report. */
-type Figures = Map<string, number>;
+/** A project, and what has been measured of it. */
+interface Subject {
+  readonly project: StartedProject;
+  /** The figures of all rounds, by the label of their line in the report. */
+  readonly samples: Map<string, number[]>;
+  /** The CPU time per time of the idle project. */
+  idleShare: number;
+}
 
 const smallShape: Shape = { spaceCount: 16, fieldCount: 12 };
 /** The limits of a declaration. */
@@ -43,16 +49,26 @@ export async function measureSpaces(
     spaceCount,
     fieldCount: Math.min(maxFieldsPerSpace, Math.floor(maxFieldsInAll / spaceCount)),
   };
-  const measure = async (shape: Shape): Promise<Figures> => {
+  const create = (shape: Shape): Promise<StartedProject> => {
     const directory = join(options.directory, `${shape.spaceCount}-${shape.fieldCount}`);
-    const project = await StartedProject.create(shape, { ...options, directory, signal: output.signal });
-    return output.terminal.showProgress(`Measuring ${describe(shape)}`, measureProject(project, rounds));
+    return StartedProject.create(shape, { ...options, directory, signal: output.signal });
   };
-  const small = await measure(smallShape);
-  const large = await measure(largeShape);
+  const small: Subject = { project: await create(smallShape), samples: new Map(), idleShare: 0 };
+  const large: Subject = { project: await create(largeShape), samples: new Map(), idleShare: 0 };
+  // The speed of a machine changes within minutes, so the two projects take turns at each step.
+  for (const { label, count, run } of listSteps(rounds)) {
+    const takeTurns = async () => {
+      for (let round = 0; round < count; round += 1) {
+        await run(small);
+        await run(large);
+      }
+    };
+    await output.terminal.showProgress(`Measuring ${label}`, takeTurns());
+  }
 
-  const lines = Array.from(small, ([label, figure]) => {
-    const other = large.get(label) ?? NaN;
+  const lines = Array.from(small.samples.keys(), (label) => {
+    const figure = summarize(small, label);
+    const other = summarize(large, label);
     return [label, formatFigure(figure), formatFigure(other), figure > 0 ? (other / figure).toFixed(2) : '-'];
   });
   const table = alignColumns([['', describe(smallShape), describe(largeShape), 'ratio'], ...lines]);
@@ -69,47 +85,78 @@ const describe = ({ spaceCount, fieldCount }: Shape): string => `${spaceCount} s
 const formatFigure = (figure: number): string =>
   figure.toFixed(Number.isInteger(figure) || figure >= 100 ? 0 : 2);
 
-async function measureProject(project: StartedProject, rounds: number): Promise<Figures> {
-  const firstStart = await measureStart(project);
+function record({ samples }: Subject, label: string, figure: number): void {
+  samples.set(label, [...(samples.get(label) ?? []), figure]);
+}
+
+/** Returns the worst round for a count of faults, and otherwise the median. */
+function summarize({ samples }: Subject, label: string): number {
+  const figures = samples.get(label) ?? [];
+  return /elections|failed/.test(label) ? Math.max(...figures) : percentile(figures, 0.5);
+}
+
+const listSteps = (rounds: number) => [
+  { label: 'the first start', count: 1, run: measureFirstStart },
+  { label: 'saved fields', count: Math.min(rounds, maxNewFields - 1), run: measureSave },
+  { label: 'the warm-up', count: 1, run: warmUp },
+  { label: 'requests', count: 3 * rounds, run: measureRequests },
+  { label: 'a saved field under load', count: 1, run: measureSaveUnderLoad },
+  { label: 'killed leaders', count: rounds, run: measureKill },
+  { label: 'the restart', count: 1, run: measureRestart },
+];
+
+function recordWork(subject: Subject, step: string, { durationMs, cpuMs, quietAfterMs }: Work): void {
+  record(subject, `${step}, s`, durationMs / 1_000);
+  record(subject, `${step}, CPU s`, (cpuMs - subject.idleShare * quietAfterMs) / 1_000);
+}
+
+function recordDisturbance(
+  subject: Subject,
+  step: string,
+  { slowestMs, elections, failures }: Disturbance,
+): void {
+  record(subject, `${step}, slowest write ms`, slowestMs);
+  record(subject, `${step}, elections`, elections);
+  record(subject, `${step}, failed attempts`, failures);
+}
+
+async function measureFirstStart(subject: Subject): Promise<void> {
+  const { project } = subject;
+  const work = await measureStart(project);
   const furtherElections = (await project.readTerm()) - firstTerm;
-  const idleShare = await measureCpuShare(project, () => delay(idleMs));
-  const toStepSeconds = ({ cpuMs, quietAfterMs }: Work) => (cpuMs - idleShare * quietAfterMs) / 1_000;
+  subject.idleShare = await measureCpuShare(project, () => delay(idleMs));
+  recordWork(subject, 'first start', work);
+  record(subject, 'first start, further elections', furtherElections);
+  record(subject, 'idle, CPU ms per s', subject.idleShare * 1_000);
+}
 
-  const save = await measureWork(project, () => project.saveField(), await project.readCpuMs());
-  const requestMs = await measureRequests(project, rounds);
-  const release = await disturbWrites(project, () => project.saveField());
-  const kills: Disturbance[] = [];
-  while (kills.length < rounds) kills.push(await disturbWrites(project, () => project.killLeader()));
+async function measureSave(subject: Subject): Promise<void> {
+  const { project } = subject;
+  const work = await measureWork(project, () => project.saveField(), await project.readCpuMs());
+  recordWork(subject, 'saved field', work);
+}
 
-  const termBeforeRestart = await project.readTerm();
+async function measureSaveUnderLoad(subject: Subject): Promise<void> {
+  const { project } = subject;
+  recordDisturbance(
+    subject,
+    'saved field under load',
+    await disturbWrites(project, () => project.saveField()),
+  );
+}
+
+async function measureKill(subject: Subject): Promise<void> {
+  const { project } = subject;
+  recordDisturbance(subject, 'killed leader', await disturbWrites(project, () => project.killLeader()));
+}
+
+async function measureRestart(subject: Subject): Promise<void> {
+  const { project } = subject;
+  const termBefore = await project.readTerm();
   await project.stop();
-  const restart = await measureStart(project);
-  const restartElections = (await project.readTerm()) - termBeforeRestart;
+  recordWork(subject, 'restart', await measureStart(project));
+  record(subject, 'restart, elections', (await project.readTerm()) - termBefore);
   await project.stop();
-
-  return new Map([
-    ['first start, s', firstStart.durationMs / 1_000],
-    ['first start, CPU s', toStepSeconds(firstStart)],
-    ['first start, further elections', furtherElections],
-    ['restart, s', restart.durationMs / 1_000],
-    ['restart, CPU s', toStepSeconds(restart)],
-    ['restart, elections', restartElections],
-    ['idle, CPU ms per s', idleShare * 1_000],
-    ['request, CPU ms', requestMs],
-    ['saved field, s', save.durationMs / 1_000],
-    ['saved field, CPU s', toStepSeconds(save)],
-    ['saved field under load, slowest write ms', release.slowestMs],
-    ['saved field under load, elections', release.elections],
-    [
-      'killed leader, slowest write ms',
-      percentile(
-        kills.map(({ slowestMs }) => slowestMs),
-        0.5,
-      ),
-    ],
-    ['killed leader, most elections', Math.max(...kills.map(({ elections }) => elections))],
-    ['failed attempts to write', [release, ...kills].reduce((sum, { failures }) => sum + failures, 0)],
-  ]);
 }
 
 interface Work {
@@ -144,18 +191,23 @@ async function measureCpuShare(project: StartedProject, wait: () => Promise<unkn
   return ((await project.readCpuMs()) - cpuMsBefore) / (performance.now() - startedAt);
 }
 
-/** Resolves to the median CPU time of a request. */
-async function measureRequests(project: StartedProject, rounds: number): Promise<number> {
-  const traffic = new Traffic(readsAndWrites, [project.url]);
-  await traffic.saturate(warmUpMs);
-  const costs: number[] = [];
-  while (costs.length < rounds) {
-    const cpuMsBefore = await project.readCpuMs();
-    const count = await traffic.saturate(roundMs);
-    costs.push(((await project.readCpuMs()) - cpuMsBefore) / count);
-  }
+/** Resolves to the number of requests. */
+async function saturate({ url }: StartedProject, durationMs: number): Promise<number> {
+  const traffic = new Traffic(readsAndWrites, [url]);
+  const count = await traffic.saturate(durationMs);
   await stopTraffic(traffic);
-  return percentile(costs, 0.5);
+  return count;
+}
+
+async function warmUp({ project }: Subject): Promise<void> {
+  await saturate(project, warmUpMs);
+}
+
+async function measureRequests(subject: Subject): Promise<void> {
+  const { project } = subject;
+  const cpuMsBefore = await project.readCpuMs();
+  const count = await saturate(project, roundMs);
+  record(subject, 'request, CPU ms', ((await project.readCpuMs()) - cpuMsBefore) / count);
 }
 
 interface Disturbance {
