@@ -14,7 +14,6 @@ import { writeSpaceTypes } from '../extensions/space-types.js';
 import { type ObservedShards, listReplicaSetViews } from '../shards/observed-shards.js';
 import type { Terminal } from '../base/terminal.js';
 import { NodeReloader } from './node-reloader.js';
-import { runWithoutOptimizer } from './optimizer-pause.js';
 import { describeUnsafeDeclarations } from './unsafe-declarations.js';
 import { omitLine } from '../config/message-locations.js';
 
@@ -88,9 +87,9 @@ export class ProjectWatcher {
       if (isStable && fingerprint !== handledFingerprint) {
         handledFingerprint = fingerprint;
         this.#failure = null;
-        await runWithoutOptimizer(() => this.#reload());
+        await this.#reload();
       } else if (isStable && this.#shouldRetryReload()) {
-        await runWithoutOptimizer(() => this.#reload());
+        await this.#reload();
       }
 
       await this.#reportDotEnvChange();
