@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 export type SlicedWork<Result = void> = Generator<void, Result, void>;
 
 /** A request needs several turns of the event loop, and can wait for one slice in each. */
-const sliceMs = 20;
+const sliceMs = 8;
 
 /** Works like `items.map`, and can be interrupted between two items. */
 export function* mapInSlices<Item, Result>(

@@ -58,6 +58,7 @@ export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<Pars
   // A former space is a copy of a renamed space that keeps its old API. Its `renamedTo` is the new name.
   const withFormerSpaces = addFormerSpaces(namedSpaces, declaration);
   const withEnumNames = nameEnums(withFormerSpaces);
+  yield;
   const withReferrers = addReferrers(withEnumNames, declaration, report);
   yield;
   // A field with an invalid name or type is left out. Formulas and constraints would report that it does not exist.
@@ -71,6 +72,7 @@ export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<Pars
     return { ...space, constraints };
   });
   const { spaces: withRules, warnings: ruleWarnings } = addParsedRules(withConstraints, declaration);
+  yield;
   const spaces = yield* mapInSlices(withRules, (space) => addImplicitFields(space, withRules));
 
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);

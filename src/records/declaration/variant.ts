@@ -4,6 +4,7 @@
  * variant, where both sides report one. declaration/variant.lua must compute exactly the same value.
  */
 import { hash } from 'node:crypto';
+import { memoize } from '../../base/memoize.js';
 import { clearUnhashedKeys, listEntries } from './hash.js';
 
 const suffixLength = 8;
@@ -20,10 +21,15 @@ function listEmptyValues(collection: unknown, path: string): readonly string[] {
   });
 }
 
+/** The YAML of a space that a saved file has not changed is the same object as before. */
+const listEmptyValuesOfSpace = memoize((space: object) => listEmptyValues(clearUnhashedKeys(space), ''));
+
 /** Returns the variant for the value of `spaces` in config.yaml: its hash with a suffix. */
 export function computeVariant(declaration: unknown, declarationHash: string): string {
   const paths = listEntries(declaration).flatMap(([name, space]) =>
-    listEmptyValues(clearUnhashedKeys(space), name),
+    typeof space === 'object' && space !== null
+      ? listEmptyValuesOfSpace(space).map((path) => name + path)
+      : [],
   );
   const pathHashes = paths.map((path) => hash('sha1', path)).toSorted();
   return `${declarationHash}-${hash('sha1', pathHashes.join('')).slice(0, suffixLength)}`;
