@@ -64,9 +64,9 @@ let currentSpaces: readonly Space[] = [];
  * built. The features add the fields later.
  */
 export function rowTypesOf(spaces: readonly Space[]): (typeof Row)[] {
-  registerRowTypes(spaces, { replaced: currentSpaces });
+  const rowTypes = registerRowTypes(spaces, { replaced: currentSpaces });
   currentSpaces = spaces;
-  return spaces.map(getRowClass);
+  return rowTypes;
 }
 
 /**

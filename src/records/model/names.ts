@@ -57,6 +57,8 @@ interface AllocationOptions extends NameOwner {
   readonly needs?: (candidate: string) => readonly string[];
 }
 
+const needsOnlyItself = (candidate: string): readonly string[] => [candidate];
+
 /** The taken names of a schema: types, and fields as `Type.field`. Every name is claimed or allocated here. */
 export class NameRegistry {
   readonly #taken: TakenNames;
@@ -83,16 +85,17 @@ export class NameRegistry {
    * gateway version introduces: a project can already use that name, and must keep working after an upgrade.
    */
   allocate(wanted: string, options: AllocationOptions = {}): string {
-    const { needs, ...owner } = options;
-    const listNeededNames = needs ?? ((candidate: string) => [candidate]);
-    const canUse = (candidate: string) =>
-      listNeededNames(candidate).every((needed) => this.#isAvailable(needed, owner));
-
+    const { needs = needsOnlyItself } = options;
     let name = wanted;
-    while (!canUse(name)) name += '_';
+    while (!this.#areAvailable(needs(name), options)) name += '_';
 
-    for (const needed of listNeededNames(name)) this.#owners.set(needed, owner);
+    for (const needed of needs(name)) this.#owners.set(needed, options);
     return name;
+  }
+
+  #areAvailable(names: readonly string[], owner: NameOwner): boolean {
+    for (const name of names) if (!this.#isAvailable(name, owner)) return false;
+    return true;
   }
 
   #isAvailable(name: string, { meaning }: NameOwner): boolean {

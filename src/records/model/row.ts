@@ -2,6 +2,7 @@ import 'reflect-metadata';
 import { GraphQLID, GraphQLInt } from 'graphql';
 import { getMetadataStorage, ObjectType } from 'type-graphql';
 import { asObject, isObject } from '../../base/json.js';
+import { memoize } from '../../base/memoize.js';
 import { getFieldType, fieldTypes } from '../values/field-types.js';
 import { jsonScalar, parseStoredJson } from '../values/json.js';
 import { isAcceptedBy } from '../values/scalars.js';
@@ -268,39 +269,35 @@ export function createPartialRowParser(
   };
 }
 
-const rowClasses = new WeakMap<Space, typeof Row>();
+/** The class of a space that is never read needs no getters. */
+const getBareClass = memoize((_space: Space): typeof Row => class SpaceRow extends Row {});
 
 /** Returns the subclass of `Row` for a space, which is created once. */
-export function getRowClass(space: Space): typeof Row {
-  const cached = rowClasses.get(space);
-  if (cached !== undefined) return cached;
-  const created = createRowClass(space);
-  rowClasses.set(space, created);
-  return created;
-}
+export const getRowClass = memoize(completeRowClass);
 
 /**
- * Registers the row classes as types of type-graphql, without fields. Its metadata is global, and would keep the `replaced` spaces in
- * memory.
+ * Registers the row classes as types of type-graphql, without fields, and returns them. Its metadata is global, and would keep the
+ * `replaced` classes in memory.
  */
 export function registerRowTypes(
   spaces: readonly Space[],
   { replaced }: { replaced: readonly Space[] },
-): void {
+): (typeof Row)[] {
   const storage = getMetadataStorage();
-  const replacedClasses = new Set<unknown>(replaced.map(getRowClass));
+  const replacedClasses = new Set<unknown>(replaced.map(getBareClass));
   storage.objectTypes = storage.objectTypes.filter(({ target }) => !replacedClasses.has(target));
 
   for (const space of spaces) {
     const { names, description } = space;
     const registerObjectType = ObjectType(names.type, description === null ? {} : { description });
-    registerObjectType(getRowClass(space));
+    registerObjectType(getBareClass(space));
   }
+  return spaces.map(getBareClass);
 }
 
-function createRowClass(space: Space): typeof Row {
+function completeRowClass(space: Space): typeof Row {
   const { names, fields } = space;
-  const SpaceRow = class extends Row {};
+  const SpaceRow = getBareClass(space);
 
   const defineGetter = (name: string, read: (row: Row) => unknown) =>
     Object.defineProperty(SpaceRow.prototype, name, {

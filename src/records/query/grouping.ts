@@ -110,8 +110,9 @@ export const listGroupKeys = memoize((space: Space): readonly NamedGroupKey[] =>
   return keys;
 });
 
-export const listAggregatableFields = (space: Space): readonly SpaceField[] =>
-  listReadableFields(space).filter(canAggregate);
+export const listAggregatableFields = memoize((space: Space): readonly SpaceField[] =>
+  listReadableFields(space).filter(canAggregate),
+);
 
 /** True if the GraphQL type of a field has an order. False for ids and foreign keys. */
 const isOrdered = (field: SpaceField): boolean => getFieldType(field).operators.includes('range');
