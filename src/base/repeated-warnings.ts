@@ -9,6 +9,9 @@ interface NamedSpace {
 /** Warnings are merged from this many spaces on. Fewer stay separate, because each then names its line in config.yaml. */
 const minSpaceCount = 4;
 
+/** A longer list of names is hard to read. */
+const maxListedNames = 20;
+
 const wordPattern = /\w+/g;
 
 /** A warning with placeholders for what belongs to one space. */
@@ -39,7 +42,7 @@ export function mergeRepeatedWarnings(warnings: readonly string[], spaces: reado
     const names = new Set(unmerged.map(({ spaceName }) => spaceName));
     if (names.size < minSpaceCount) continue;
 
-    const merged = text.replace(/$/m, ` (for ${names.size} spaces: ${[...names].join(', ')})`);
+    const merged = text.replace(/$/m, ` (for ${describeSpaceSet(names, spaces)})`);
     for (const [index, { position }] of unmerged.entries())
       replacements.set(position, index === 0 ? merged : null);
   }
@@ -47,6 +50,19 @@ export function mergeRepeatedWarnings(warnings: readonly string[], spaces: reado
     replacements.has(position) ? (replacements.get(position) ?? []) : warning,
   );
 }
+
+/** Names the spaces, or the other spaces if these are far fewer. */
+function describeSpaceSet(names: ReadonlySet<string>, spaces: readonly NamedSpace[]): string {
+  const otherNames = spaces.map(({ name }) => name).filter((name) => !names.has(name));
+  const isListShort = names.size <= otherNames.length + maxListedNames;
+  if (isListShort) return `${names.size} spaces: ${[...names].join(', ')}`;
+  if (otherNames.length === 0) return `all ${names.size} spaces`;
+  return `${names.size} spaces: all but ${otherNames.join(', ')}`;
+}
+
+/** Lists the spaces in which nothing is wrong. Many are only counted. */
+export const summarizeSpaceNames = (names: readonly string[]): string =>
+  names.length <= maxListedNames ? names.join(', ') : `${names.length} spaces`;
 
 function insertPlaceholders(warning: string, { name, names }: NamedSpace): string {
   const placeholders = new Map([

@@ -293,6 +293,10 @@ function listLatestLeaders(shards: ObservedShards): readonly string[] {
   return leaders.filter((leader) => leader !== null);
 }
 
+/** With many spaces, the leader is soon elected, and most of the wait is for the spaces. */
+const describeWait = (spaceCount: number): string =>
+  spaceCount < 50 ? 'Waiting for a leader' : `Waiting for a leader to prepare ${spaceCount} spaces`;
+
 /** Rejects with OperatorError when a node exits, or if the nodes have stopped loading data and still have no leader. */
 async function waitUntilReady(
   service: ClusterService,
@@ -308,7 +312,7 @@ async function waitUntilReady(
       createError: (wait) => createStartTimeoutError(service.shards, wait, configuration.settings.dataDir),
     });
   try {
-    await showReportedProgress(terminal, 'Waiting for a leader', waitWhileLoading);
+    await showReportedProgress(terminal, describeWait(configuration.cluster.spaces.length), waitWhileLoading);
   } catch (error) {
     nodeExited.throwIfAborted();
     throw error;

@@ -2,7 +2,7 @@
 
 import { parse } from 'graphql';
 import { type FocusedEditor, repairKeys } from '../editor-keys.js';
-import { dispatch, type DocsSubject, intercept } from './library.js';
+import { dispatch, type DocsSubject, type Hints, intercept } from './library.js';
 import { formatCurl, parseHeaders, parseRequest, toErrorResult } from './request.js';
 import { showResult, stopOutdatedRun } from './runs.js';
 import { repairSchemaTab } from './schema-tab.js';
@@ -66,10 +66,20 @@ function limitHints(): void {
     editor.options.hintOptions.hint ??= (_editor, options) => {
       const findHints = editor.getHelper(editor.getCursor(), 'hint');
       const hints = findHints(editor, options);
-      hints?.list.splice(maxHints);
+      if (hints === undefined) return undefined;
+
+      const typed = editor.getRange(hints.from, editor.getCursor());
+      hints.list = rankHints(hints.list, typed).slice(0, maxHints);
       return hints;
     };
   });
+}
+
+/** Playground ranks by edit distance, and would prefer `order` to `orderLines` for `orderL`. */
+function rankHints(hints: Hints['list'], typed: string): Hints['list'] {
+  const prefix = typed.trim().toLowerCase();
+  const getRank = (text: string): number => (text.toLowerCase().startsWith(prefix) ? 0 : 1);
+  return hints.toSorted((first, second) => getRank(first.text) - getRank(second.text));
 }
 
 /** Closes the hints for variables and headers after a click elsewhere. Playground does that only for the query. */

@@ -42,7 +42,13 @@ export interface SchemaLink {
 type Linter = (text: string, options: object) => unknown;
 
 /** Returns the completions at the cursor, the best first. */
-type Hinter = (editor: CodeMirror, options: object) => { readonly list: unknown[] } | undefined;
+type Hinter = (editor: CodeMirror, options: object) => Hints | undefined;
+
+export interface Hints {
+  list: readonly { readonly text: string }[];
+  /** The start of the word that a completion replaces. */
+  readonly from: object;
+}
 
 interface CodeMirror {
   readonly options: { readonly lint: { getAnnotations?: Linter }; readonly hintOptions: { hint?: Hinter } };
@@ -53,6 +59,7 @@ interface CodeMirror {
   closeHint(): void;
   hasFocus(): boolean;
   getValue(): string;
+  getRange(start: object, end: object): string;
   somethingSelected(): boolean;
   listSelections(): readonly object[];
   posFromIndex(offset: number): object;

@@ -10,6 +10,8 @@ import { fetchResult } from './transport.js';
 
 /** Enough for the schema of hundreds of spaces over a slow connection. */
 const timeoutMs = 30_000;
+/** After this time, a person wonders why nothing is completed. */
+const silentWaitMs = 2_000;
 
 /** Resolves to the response to the introspection query. A failure is a response with `errors`. */
 export async function fetchIntrospection(
@@ -18,7 +20,10 @@ export async function fetchIntrospection(
 ): Promise<Readonly<Record<string, unknown>>> {
   const body = { query: getIntrospectionQuery(), variables: {}, operationName: 'IntrospectionQuery' };
   const request = { endpoint, headers: toHeaders(headers) ?? {}, body };
+  const noticeTimer = setTimeout(() => showNotice('loading', 'Loading the schema …'), silentWaitMs);
   const result = await fetchResult(request, AbortSignal.timeout(timeoutMs)).catch(toErrorResult);
+  clearTimeout(noticeTimer);
+  clearNotice('loading');
   return asObject(result);
 }
 

@@ -1,3 +1,4 @@
+import { summarizeSpaceNames } from '../../base/repeated-warnings.js';
 import { toWritePermission } from '../../records/model/permissions.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../../records/model/space.js';
 import type { ExpiryReport } from '../../tarantool/node-diagnosis.js';
@@ -16,7 +17,7 @@ export const expiryCheck: DeploymentCheck<ClusterFacts> = {
 
     const warnings = reports.flatMap(warnOfRemainingRows);
     if (warnings.length > 0) return warnings;
-    return ok(`no removal was refused in ${reports.map(({ space }) => space).join(', ')}`);
+    return ok(`no removal was refused in ${summarizeSpaceNames(reports.map(({ space }) => space))}`);
   },
 };
 

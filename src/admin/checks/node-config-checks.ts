@@ -1,3 +1,4 @@
+import { summarizeSpaceNames } from '../../base/repeated-warnings.js';
 import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { NodeError } from '../../tarantool/errors.js';
@@ -101,7 +102,7 @@ function checkSynchronousSpaces(facts: ClusterFacts): CheckVerdict | readonly Ch
 
   const spaces = nodes.flatMap(({ diagnosis }) => diagnosis.spaces);
   const spaceNames = new Set(spaces.map(({ name }) => name));
-  return spaceNames.size === 0 ? [] : ok([...spaceNames].join(', '));
+  return spaceNames.size === 0 ? [] : ok(summarizeSpaceNames([...spaceNames]));
 }
 
 const listAsynchronousSpaces = ({ spaces }: NodeDiagnosis): readonly string[] =>

@@ -42,6 +42,8 @@ export function* findSchemaBreaks(
   before: readonly Space[],
   after: readonly Space[],
 ): SlicedWork<readonly string[]> {
+  if (before === after) return [];
+
   const oldSchema = yield* assembleGatewaySchema({ spaces: before });
   const newSchema = yield* assembleGatewaySchema({ spaces: after });
   const typeNames = Object.keys(oldSchema.getTypeMap());

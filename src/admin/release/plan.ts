@@ -7,6 +7,8 @@ import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { LocateMessage } from '../../config/message-locations.js';
 import { OperatorError } from '../../base/errors.js';
 import { parseDeclarationInSlices } from '../../records/declaration/declaration.js';
+import { hashDeclaration } from '../../records/declaration/hash.js';
+import { computeVariant } from '../../records/declaration/variant.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import { hasFeature } from '../../tarantool/node-features.js';
@@ -38,7 +40,7 @@ export interface ReleasePlan {
   readonly warnings: readonly string[];
   /** For each space, the names and positions under which Tarantool stores it and its fields. See also `applied`. */
   readonly layouts: readonly StoredSpaceLayout[];
-  /** The spaces that the leader serves before the release. */
+  /** The spaces that the leader serves before the release. If no space changes, this is the list of the new file. */
   readonly currentSpaces: readonly Space[];
   /** The names of the spaces that get their first row-level rule. A node with the rule refuses gateways without the rule. */
   readonly spacesWithFirstRule: readonly string[];
@@ -100,13 +102,15 @@ export async function planRelease(
       ...(startsNodes ? [] : versionWarnings),
     ],
     layouts,
-    currentSpaces,
+    currentSpaces: identifySpaces(running) === identifySpaces(declaration.given) ? spaces : currentSpaces,
     widenings: findWidenings(matches),
     grantChanges: describeGrantChanges({ before, after: { spaces, access } }, matches),
     derivedChanges: describeDerivedChanges({ running, next: declaration.given }, matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
 }
+
+const identifySpaces = (given: unknown): string => computeVariant(given, hashDeclaration(given));
 
 interface LeaderPlans {
   readonly plans: readonly ShardPlan[];

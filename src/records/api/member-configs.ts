@@ -26,7 +26,7 @@ import {
 /** @throws Error if the schema has no such type */
 export type FindType = (name: string) => GraphQLNamedType;
 
-function toType(node: TypeNode, findType: FindType): GraphQLType {
+export function toType(node: TypeNode, findType: FindType): GraphQLType {
   if (node.kind === Kind.NAMED_TYPE) return findType(node.name.value);
   if (node.kind === Kind.LIST_TYPE) return new GraphQLList(toType(node.type, findType));
   return new GraphQLNonNull(toType(node.type, findType));

@@ -1,17 +1,20 @@
 import {
   assertObjectType,
+  getNamedType,
   GraphQLSchema,
   isInterfaceType,
   isObjectType,
+  parseType,
   type DirectiveDefinitionNode,
   type GraphQLInterfaceType,
   type GraphQLNamedType,
+  type GraphQLType,
 } from 'graphql';
 import { defineLazyProperty } from '../../base/lazy-property.js';
 import { memoize } from '../../base/memoize.js';
 import type { SlicedWork } from '../../base/slices.js';
 import { Deferrals, deferralsBySchema } from './deferred-types.js';
-import { toDirective } from './member-configs.js';
+import { toDirective, toType } from './member-configs.js';
 import { TypeBuilder } from './type-builder.js';
 import { isTypeHead, listSections, type TypeOutline } from './type-outlines.js';
 
@@ -36,7 +39,15 @@ export function* createOutlinedSchema({ base, types, directives }: SchemaOutline
   });
 
   // The fields of the base refer to its types directly, so these must be prepared before any is read.
-  for (const name of Object.keys(base.getTypeMap())) findType(name);
+  const baseTypes = Object.values(base.getTypeMap());
+  const references = baseTypes.flatMap(listTypeReferences);
+  for (const { name } of baseTypes) findType(name);
+  for (const reference of references) {
+    const { name } = getNamedType(reference.type);
+    const isReplaced = findType(name) !== base.getType(name);
+    if (isReplaced) reference.type = toType(parseType(String(reference.type)), findType);
+  }
+
   const findRoot = (name: string) => (types.has(name) ? assertObjectType(findType(name)) : undefined);
   const query = findRoot('Query');
   const mutation = findRoot('Mutation');
@@ -67,6 +78,12 @@ export function* createOutlinedSchema({ base, types, directives }: SchemaOutline
   });
   deferralsBySchema.set(schema, deferrals);
   return schema;
+}
+
+/** Lists the fields of a type, and their arguments. */
+function listTypeReferences(type: GraphQLNamedType): { type: GraphQLType }[] {
+  const fields = 'getFields' in type ? Object.values(type.getFields()) : [];
+  return fields.flatMap((field) => [field, ...('args' in field ? field.args : [])]);
 }
 
 function printSource(outline: TypeOutline | undefined): string | null {

@@ -26,7 +26,6 @@ import { createOutlinedSchema } from './outlined-schema.js';
 import {
   createWrittenSection,
   GeneratedSection,
-  isTypeHead,
   keywordsByKind,
   parseTypeDefs,
   type Section,
@@ -128,15 +127,14 @@ export class SchemaDraft {
   /** @throws Error if another type has the name */
   #addBuiltType(type: GraphQLNamedType): void {
     const outline = this.#getOutline(type.name);
-    if (outline.origin !== null && outline.origin !== type) throw createDuplicateError(type.name);
+    if (outline.origin !== null && outline.origin !== type)
+      throw new Error(`The schema has two types named ${type.name}`);
     outline.origin = type;
   }
 
-  /** Several spaces can define the same type, such as `IntFilter`. @throws Error if a class has the name */
+  /** Replaces an earlier type with this name: several spaces define `IntFilter`, and a class of the project can be named `PageInfo`. */
   #defineType(name: string, head: TypeHead): void {
-    const outline = this.#getOutline(name);
-    if (outline.origin !== null && !isTypeHead(outline.origin)) throw createDuplicateError(name);
-    outline.origin = head;
+    this.#getOutline(name).origin = head;
   }
 
   #extendType(typeName: string, section: Section): void {
@@ -194,9 +192,6 @@ export class SchemaDraft {
       this.#getOutline(typeName).relatedTypes.push(name.value);
   }
 }
-
-const createDuplicateError = (name: string): Error =>
-  new Error(`The schema has two types named ${name}: give the class of type-graphql another name`);
 
 const getTypeName = (coordinate: string): string => coordinate.slice(0, coordinate.indexOf('.'));
 

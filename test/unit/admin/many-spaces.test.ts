@@ -23,6 +23,18 @@ test('one warning for many spaces is printed once, with their names', () => {
   ]);
 });
 
+test('a warning for nearly all of many spaces names the exceptions', () => {
+  const manyNames = Array.from({ length: 30 }, (_, index) => `part${index}_items`);
+  const fields = [{ name: 'id', type: 'unsigned' }];
+  const many = parseDeclaration(Object.fromEntries(manyNames.map((name) => [name, { fields }]))).spaces;
+  const warnings = manyNames.map((name) => `${name} is open`);
+
+  expect(mergeRepeatedWarnings(warnings, many)).toEqual(['<space> is open (for all 30 spaces)']);
+  expect(mergeRepeatedWarnings(warnings.slice(1), many)).toEqual([
+    '<space> is open (for 29 spaces: all but part0_items)',
+  ]);
+});
+
 test('a warning for a few spaces keeps its lines', () => {
   const warnings = names.slice(0, 3).map((name, index) => `line ${index}: spaces.${name}: is open`);
   expect(mergeRepeatedWarnings(warnings, spaces)).toEqual(warnings);

@@ -1,6 +1,8 @@
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { parseClusterConfig } from '../../../src/config/cluster-config.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
@@ -22,7 +24,9 @@ const parseTeamId = (declaration: object) =>
 
 test('a saved file does not parse its unchanged spaces again', async () => {
   async function parseSavedFile(newFields: readonly string[]) {
-    const config = parse(await readFile('config.yaml', 'utf8'));
+    const config = parse(
+      await readFile(join(packageRoot, 'cluster/instances.enabled/employees/config.yaml'), 'utf8'),
+    );
     declareManySpaces({ spaceCount: 40, fieldCount: 12 }, newFields)(config);
     const { spaces } = parseClusterConfig('config.yaml', stringify(config, { aliasDuplicateObjects: false }));
     return findField('title', findSpace('ab_records', spaces));

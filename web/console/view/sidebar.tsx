@@ -56,6 +56,7 @@ export function Sidebar({ spaces, address }: Props) {
       href={formatConsoleAddress(buildItemAddress(id))}
       title={formatTitle(id)}
       aria-current={id === currentId && 'page'}
+      ref={id === currentId ? reveal : undefined}
       onClick={focusDataHeading}
     >
       {formatTitle(id)}
@@ -73,3 +74,5 @@ export function Sidebar({ spaces, address }: Props) {
     </nav>
   );
 }
+
+const reveal = (link: Element | null): void => link?.scrollIntoView({ block: 'nearest' });
