@@ -1,5 +1,5 @@
-import { summarizeSpaceNames } from '../../base/repeated-warnings.js';
 import { groupBy } from '../../base/group-by.js';
+import { summarizeSpaceNames } from '../../base/repeated-warnings.js';
 import { joinItemNames } from '../../config/instances.js';
 import { NodeError } from '../../tarantool/errors.js';
 import type { NodeDiagnosis, PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
