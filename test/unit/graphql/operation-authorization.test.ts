@@ -47,7 +47,7 @@ describe('the most permissions that an operation can need', () => {
     ['subscription { topologyChanged { term } }', ['cluster:read']],
   ])('%s', (text, expected) => {
     const { document, operation } = operationIn(text);
-    expect([...maxRequiredPermissions(operation, document)].toSorted()).toEqual(expected.toSorted());
+    expect(maxRequiredPermissions(operation, document)).toEqual(new Set(expected));
   });
 });
 

@@ -22,16 +22,16 @@ const tasks = {
 const parseTeamId = (declaration: object) =>
   findField('team_id', findSpace('tasks', parseDeclaration(declaration).spaces));
 
-test('a saved file does not parse its unchanged spaces again', async () => {
-  async function parseSavedFile(newFields: readonly string[]) {
-    const config = parse(
-      await readFile(join(packageRoot, 'cluster/instances.enabled/employees/config.yaml'), 'utf8'),
-    );
-    declareManySpaces({ spaceCount: 40, fieldCount: 12 }, newFields)(config);
-    const { spaces } = parseClusterConfig('config.yaml', stringify(config, { aliasDuplicateObjects: false }));
-    return findField('title', findSpace('ab_records', spaces));
-  }
+async function parseSavedFile(newFields: readonly string[]) {
+  const config = parse(
+    await readFile(join(packageRoot, 'cluster/instances.enabled/employees/config.yaml'), 'utf8'),
+  );
+  declareManySpaces({ spaceCount: 40, fieldCount: 12 }, newFields)(config);
+  const { spaces } = parseClusterConfig('config.yaml', stringify(config, { aliasDuplicateObjects: false }));
+  return findField('title', findSpace('ab_records', spaces));
+}
 
+test('a saved file does not parse its unchanged spaces again', async () => {
   expect(await parseSavedFile(['remark'])).toBe(await parseSavedFile([]));
 });
 
