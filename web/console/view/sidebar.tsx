@@ -56,7 +56,7 @@ export function Sidebar({ spaces, address }: Props) {
       href={formatConsoleAddress(buildItemAddress(id))}
       title={formatTitle(id)}
       aria-current={id === currentId && 'page'}
-      ref={id === currentId ? reveal : undefined}
+      ref={id === currentId ? reveal : null}
       onClick={focusDataHeading}
     >
       {formatTitle(id)}
