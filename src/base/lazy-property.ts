@@ -4,13 +4,9 @@ export function defineLazyProperty<Value>(
   key: string,
   create: () => Value,
 ): void {
-  Object.defineProperty(target, key, {
-    configurable: true,
-    enumerable: true,
-    get() {
-      const value = create();
-      Object.defineProperty(target, key, { value, writable: true });
-      return value;
-    },
-  });
+  function set(value: Value): Value {
+    Object.defineProperty(target, key, { value, writable: true });
+    return value;
+  }
+  Object.defineProperty(target, key, { configurable: true, enumerable: true, get: () => set(create()), set });
 }
