@@ -101,7 +101,9 @@ end
 ---@param a NamedSpace
 ---@param b NamedSpace
 local function differ_only_at_end(a, b)
-    if a.renamed_from ~= nil or b.renamed_from ~= nil or a.singular ~= b.singular or a.plural ~= b.plural or a.existing ~= b.existing then
+    local is_renamed = a.renamed_from ~= nil or b.renamed_from ~= nil
+    local has_other_names = a.singular ~= b.singular or a.plural ~= b.plural
+    if is_renamed or has_other_names or a.existing ~= b.existing then
         return false
     end
     for number = 1, math.max(#a.fields, #b.fields) do

@@ -212,7 +212,8 @@ function names.free_singulars(spaces, declared)
     for position, space in ipairs(spaces) do
         local name, given, singular = space.name, declared[space.name], names.old_singular(space.name)
         local is_derived = given.singular == nil and given.plural == nil and given.existing == nil
-        if is_derived and singular ~= name and singular ~= space.singular and name == names.snake(name) and is_taken(space, spaces) then
+        local has_other_singular = singular ~= name and singular ~= space.singular
+        if is_derived and has_other_singular and name == names.snake(name) and is_taken(space, spaces) then
             former[position] = singular
         end
     end
