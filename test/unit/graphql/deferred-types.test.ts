@@ -149,3 +149,24 @@ test('a filter that can reach hundreds of spaces is checked by its value, withou
   expect(authorize({ salary: { eq: 1 } })?.message).toContain('salaries:read');
   expect(listBuiltNames(schema)).not.toContain('Part149ItemFilter');
 });
+
+test('a permission is checked in a space that a filter reaches through a hundred others', () => {
+  const chain = Array.from({ length: 120 }, (_, index) => {
+    const reference = { name: 'source_id', type: 'unsigned', references: `part${index + 1}_items` };
+    return [`part${index}_items`, { fields: [id, index < 119 ? reference : salary] }];
+  });
+  const { spaces } = parseDeclaration(Object.fromEntries(chain));
+  const { schema, permissions } = runAtOnce(buildServedSchema({ spaces }));
+  const document = parse('query ($filter: Part0ItemFilter) { part0Items(filter: $filter) { totalCount } }');
+  const operation = getOperationAST(document);
+  assert(operation);
+  let filter: object = { salary: { eq: 1 } };
+  for (let depth = 0; depth < 119; depth += 1) filter = { source: filter };
+  const identity = identityWith(...spaces.map(({ name }) => `${name}:read`));
+
+  const authorize = createOperationAuthorizer(schema, permissions);
+
+  expect(authorize({ document, operation, variables: { filter } }, identity)?.message).toContain(
+    'salaries:read',
+  );
+});
