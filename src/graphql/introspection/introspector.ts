@@ -31,7 +31,7 @@ const maxCachedBytes = 96 * 2 ** 20;
 const maxCachedResponses = 16;
 
 // An introspection is charged only when its size is known, so the rate limit alone does not bound the queue.
-const maxQueuedResponses = 32;
+const maxQueuedResponses = 1_000;
 
 /** The depth of one field in a result: `data.__schema.types[0].fields[0]`. */
 const fieldDepth = 6;

@@ -65,7 +65,7 @@ describe('an introspection', () => {
   });
 
   test('is refused while too many others wait', async () => {
-    const queries = Array.from({ length: 33 }, (_, n) => `{ a${n}: __type(name: "Query") { name } }`);
+    const queries = Array.from({ length: 1_001 }, (_, n) => `{ a${n}: __type(name: "Query") { name } }`);
     const results = await Promise.all(queries.map(execute));
     expect(results.flatMap(({ errors = [] }) => errors)).toMatchObject([
       { extensions: { code: 'OVERLOADED' } },
