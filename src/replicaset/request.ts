@@ -193,7 +193,7 @@ export const createStoppingFailure = (request: RoutedRequest): RequestFailure =>
 /** Explains why a request has reached its deadline. */
 export function describeTimeout(
   { startedAt, deadlineAt, pendingReason }: RoutedRequest,
-  { state, leader }: ReplicaSetView,
+  { state, leader, previousLeader }: ReplicaSetView,
 ): string {
   // The mutations of one GraphQL operation share a deadline, and earlier mutations can use up all the time.
   if (startedAt >= deadlineAt) return 'The deadline of the operation had already passed';
@@ -201,7 +201,10 @@ export function describeTimeout(
   const timeout = `${Math.round(deadlineAt - startedAt)} ms`;
   if (leader !== null && pendingReason !== null) return `${pendingReason}. The write has waited ${timeout}`;
   if (leader !== null) return `No reply within ${timeout}`;
-  if (state === 'no-quorum') return `No leader within ${timeout}: no majority of the nodes responds`;
+  if (state === 'no-quorum') {
+    const hint = previousLeader === null ? '; they may still be starting' : '';
+    return `No leader within ${timeout}: no majority of the nodes responds${hint}`;
+  }
   if (state === 'split') return `No leader within ${timeout}: two nodes claim to lead`;
   return `No leader within ${timeout}`;
 }

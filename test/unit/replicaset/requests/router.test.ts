@@ -220,7 +220,8 @@ describe('a request for the leader', () => {
     const first = read({ forMs: 300 });
     await pass(300 + lastLookMs);
     expect(first.error).toMatchObject({
-      message: 'No leader within 300 ms: no majority of the nodes responds (term 0, no leader seen yet)',
+      message:
+        'No leader within 300 ms: no majority of the nodes responds; they may still be starting (term 0, no leader seen yet)',
       lastLeader: null,
     });
     await cluster.say(leaderOf('a', 5), leaderOf('b', 5));
