@@ -8,7 +8,6 @@ import { createGateway } from '../gateway.js';
 import { type LoggerWithOutput, openLog } from '../observability/log.js';
 import type { CommandArguments } from './command-arguments.js';
 import { readCommandConfiguration } from './command-configuration.js';
-import { optimizeEarly } from './early-optimization.js';
 import { exitCodes } from './exit-codes.js';
 import type { Shutdown } from './run-command.js';
 
@@ -42,7 +41,6 @@ async function serveUntilShutdown(
 
   try {
     const { url } = await gateway.start();
-    optimizeEarly();
     const nodes = cluster.nodes.map(({ name }) => name);
     logger.info({ url, nodes }, `Listening on ${url}/graphql for the nodes of ${cluster.path}`);
 
