@@ -217,10 +217,11 @@ function* interpretRoleSettings(
   const hash = hashDeclaration(declaration, givenAccess, removedSpaces);
   yield;
   const variant = computeVariant(declaration, hash);
+  // The spread comes last. After a leading spread, V8 would create a hidden class for each space.
   const spaces = parsed.spaces.map((space) => ({
-    ...space,
     declarationHash: hash,
     declarationVariant: variant,
+    ...space,
   }));
   const ownWrites = instances.map((instance) => getSetting(instance, 'read_own_writes'));
   const isolations = instances.map(({ options }) => getConfiguredIsolation(options));
@@ -290,13 +291,18 @@ function warnOfClosedSpaces(spaces: readonly Space[]): readonly string[] {
  * literally, but Tarantool 3.6 and later read the braces as a variable, and have no way to escape them.
  */
 function warnOfTemplates(value: unknown, path: string): readonly string[] {
+  if (!containsTemplate(value)) return [];
   if (Array.isArray(value)) return value.flatMap((item, index) => warnOfTemplates(item, `${path}[${index}]`));
   if (isObject(value))
     return Object.entries(value).flatMap(([key, item]) => warnOfTemplates(item, `${path}.${key}`));
-  if (!hasTemplate(asText(value))) return [];
   return [
     `${path}: Tarantool 3.6 and later read {{ }} as a variable, and replace it or stop with "Unknown variable"; write the string without double braces`,
   ];
+}
+
+function containsTemplate(value: unknown): boolean {
+  if (Array.isArray(value)) return value.some(containsTemplate);
+  return isObject(value) ? Object.values(value).some(containsTemplate) : hasTemplate(asText(value));
 }
 
 /** Returns the password of each user; null for a user whose password is not written in config.yaml. */

@@ -102,8 +102,11 @@ function placeSections(map: PlacedSection): ReadonlyMap<string, PlacedSection> {
 
 const countLines = (text: string): number => text.split('\n').length - 1;
 
-/** Matches the indentation of each line that is neither blank nor a comment. */
-const contentLine = /(?<![^\n]) *(?=[^ #\n])/g;
+/** Matches the indentation of the first line that is neither blank nor a comment. */
+const firstContentLine = /(?<![^\n]) *(?=[^ #\n])/;
+/** Matches each such line whose indentation is at most `indent`, from the line break before it. */
+const matchContentLines = (indent: number) => new RegExp(`\\n( {0,${indent}})(?=[^ #\\n])`, 'g');
+const tabInIndentation = /(?<![^\n]) *\t/;
 /** Matches a key without quotes, a tag or an anchor. */
 const plainKey = /\w[\w.-]*:[ \n]/y;
 /** The items of a list can have the indentation of its key. */
@@ -111,13 +114,13 @@ const listItem = /-[ \n]/y;
 
 /** Splits at the keys with the indentation of the first key. Returns null for text of any other form. */
 function splitIntoSections(text: string): readonly string[] | null {
+  // The meaning of a tab in the indentation depends on the lines around it.
+  if (text.includes('\t') && tabInIndentation.test(text)) return null;
+
+  const keyIndent = firstContentLine.exec(text)?.[0].length ?? 0;
   const starts: number[] = [];
-  let keyIndent: number | undefined;
-  for (const { 0: indentation, index } of text.matchAll(contentLine)) {
-    // The meaning of a tab in the indentation depends on the lines around it.
-    if (text[index + indentation.length] === '\t') return null;
-    keyIndent ??= indentation.length;
-    if (indentation.length > keyIndent) continue;
+  // With a line break in front, the index of a match is that of its line in the text.
+  for (const { 1: indentation = '', index } of `\n${text}`.matchAll(matchContentLines(keyIndent))) {
     if (indentation.length < keyIndent) return null;
 
     if (matchesAt(plainKey, text, index + keyIndent)) starts.push(index);

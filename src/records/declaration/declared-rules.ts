@@ -191,7 +191,7 @@ function parseWholeRule(
   const mistakes: string[] = [];
   const inherited: Rule[] = [];
   const rulePath = nameFieldInPath(path, space);
-  const context = { ...scope, space, rulePath, path, depth: 0, relationDepth: 0, mistakes, inherited };
+  const context = { space, rulePath, path, depth: 0, relationDepth: 0, mistakes, inherited, ...scope };
   const rule = parseRule(value, context);
 
   const problem = inherited.length > 0 ? findExpansionProblem(rule) : null;

@@ -61,12 +61,13 @@ export const createDerivedField = (
   { valueType, derivation }: Formula,
   { name, index }: Pick<SpaceField, 'name' | 'index'>,
 ): SpaceField => ({
-  ...withoutOptions,
-  ...valueType,
+  // The spreads come last. After a leading spread, V8 creates a hidden class for each new key of each object.
   name,
   graphqlName: avoidTakenNames(camelCase(name), ['id']),
   index,
   derivation,
+  ...withoutOptions,
+  ...valueType,
 });
 
 /** Returns the type of a derived field that shows values of a field of the space `spaceName`. */

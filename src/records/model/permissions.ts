@@ -1,3 +1,4 @@
+import { memoize } from '../../base/memoize.js';
 import { nameFieldInPath } from './field-paths.js';
 import { decideRule, flattenRule, type Permissions, type Rule } from './rule.js';
 import type { Relation, Space, SpaceField } from './space.js';
@@ -75,7 +76,7 @@ export function listFieldReadPermissions({ fields, rules }: Space): readonly str
 }
 
 /** Returns every permission that the declaration of these spaces names or implies. */
-export function listSpacePermissions(spaces: readonly Space[]): readonly string[] {
+export const listSpacePermissions = memoize((spaces: readonly Space[]): readonly string[] => {
   const spaceNames = spaces.flatMap(({ name, renamedFrom }) =>
     renamedFrom === null ? [name] : [name, renamedFrom],
   );
@@ -85,7 +86,7 @@ export function listSpacePermissions(spaces: readonly Space[]): readonly string[
     listDeclaredFieldPermissions(space.fields).concat(listRulePermissions([space])),
   );
   return [...new Set([...implied, ...declared])];
-}
+});
 
 /**
  * Creates a function that extends a caller's permissions, so that a permission for a renamed space counts under both of

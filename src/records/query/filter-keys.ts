@@ -75,15 +75,15 @@ export function listRelationKeys({ fields, referrers }: Space): readonly Relatio
       isList: false,
       isRecursive: false,
     } as const;
-    keys.push({ ...outward, name: getRelationName(field), hasMany: false });
+    keys.push({ name: getRelationName(field), hasMany: false, ...outward });
     if (!field.isTree) continue;
     keys.push({ ...outward, name: 'ancestors', hasMany: true, isRecursive: true });
     keys.push({ ...outward, name: 'descendants', hasMany: true, isRecursive: true, isList: true });
   }
   for (const { space, field, graphqlName, rowName } of referrers) {
     const inward = { kind: 'relation', space, field, isList: true, isRecursive: false } as const;
-    keys.push({ ...inward, name: graphqlName, hasMany: true });
-    if (rowName !== undefined) keys.push({ ...inward, name: rowName, hasMany: false });
+    keys.push({ name: graphqlName, hasMany: true, ...inward });
+    if (rowName !== undefined) keys.push({ name: rowName, hasMany: false, ...inward });
   }
   return keys;
 }

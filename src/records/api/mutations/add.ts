@@ -21,16 +21,15 @@ export const addRowFeature: SpaceFeature = (space, api) => {
   const { one, many, type, types, code } = space.names;
 
   const single: MutationSpec = {
-    ...buildNewRowSpec(space),
     name: `add${type}`,
     descriptions: {
       mutation: `Adds one ${one}. Fails with ${code}_EXISTS if the id or a unique value is taken.`,
       rows: `The new ${one}, as stored.`,
     },
     parse: (input) => [parseNewRow(space, input, 'input')],
+    ...buildNewRowSpec(space),
   };
   const bulk: MutationSpec = {
-    ...buildNewRowSpec(space),
     name: `add${types}`,
     descriptions: {
       mutation: `Adds ${many} in one transaction. Fails with ${code}_EXISTS if an id or a unique value is taken.`,
@@ -41,6 +40,7 @@ export const addRowFeature: SpaceFeature = (space, api) => {
       description: '1 to 100 items. If one item fails, nothing is added.',
     },
     parse: (input) => parseNewRows(space, input[many], `input.${many}`),
+    ...buildNewRowSpec(space),
   };
   return [single, bulk].flatMap((spec) => defineMutation(space, spec, withFixedNames(api)));
 };

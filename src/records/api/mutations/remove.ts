@@ -33,7 +33,7 @@ export function buildRemoveSpec(space: Space): MutationSpec {
   const cascadeNote = cascadingLists.length === 0 ? '' : `, with all its ${cascadingLists.join(', ')}`;
   const inUseNote = canBeInUse ? `, and with ${code}_IN_USE if other rows refer to it` : '';
   // The input type of `expected`, for optimistic locking, exists only if the space has an update mutation.
-  const expectedField = hasUpdateMutation(space) ? printExpectedField(space, 'removal') : '';
+  const printExpected = () => (hasUpdateMutation(space) ? printExpectedField(space, 'removal') : '');
 
   return {
     kind: 'remove',
@@ -42,7 +42,7 @@ export function buildRemoveSpec(space: Space): MutationSpec {
       mutation: `Removes one ${one}${cascadeNote}. Fails with ${code}_NOT_FOUND if it does not exist${inUseNote}.`,
       rows: `The removed ${one}.`,
     },
-    printFields: () => `id: ID! ${expectedField}`,
+    printFields: () => `id: ID! ${printExpected()}`,
     // An error such as DEPARTMENT_IN_USE reveals the values of the fields that refer to this space.
     requires: listPermissionsToReveal(space.referrers.map(({ field }) => field)),
     parse: (input) => [parseRemoval(space, input, 'input')],

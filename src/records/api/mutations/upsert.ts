@@ -36,16 +36,16 @@ export const upsertFeature: SpaceFeature = (space, api) => {
   const byField = avoidTakenNames('by', [many, ...fieldNames]);
   const getSelectedKey = (input: Input) => getKeysByName(space).get(String(input[byField])) ?? space.key;
 
+  const { printFields, requires } = buildNewRowSpec(space);
   const common = {
-    ...buildNewRowSpec(space),
     kind: 'upsert',
+    printFields,
     options: `"The unique key that identifies an existing ${one}. The input must include the fields of this key." ${byField}: ${keyEnum}! = ID`,
     // An upsert finds stored rows by their values and returns them, so the client must be allowed to read.
-    requires: [toReadPermission(space.name), ...buildNewRowSpec(space).requires],
+    requires: [toReadPermission(space.name), ...requires],
     listFieldPermissions: (field) => listChangePermissions(space, field),
   } satisfies Partial<MutationSpec>;
   const single: MutationSpec = {
-    ...common,
     name: `upsert${type}`,
     descriptions: {
       mutation: `Adds one ${one}, or updates the existing ${one} with the same unique key.`,
@@ -54,9 +54,9 @@ export const upsertFeature: SpaceFeature = (space, api) => {
     },
     parse: (input, rows) =>
       parseUpserts(getSelectedKey(input), rows, () => [parseNewRow(space, input, 'input')]),
+    ...common,
   };
   const bulk: MutationSpec = {
-    ...common,
     name: `upsert${types}`,
     descriptions: {
       mutation: `Like \`upsert${type}\`, for several ${many} in one transaction.`,
@@ -68,6 +68,7 @@ export const upsertFeature: SpaceFeature = (space, api) => {
     },
     parse: (input, rows) =>
       parseUpserts(getSelectedKey(input), rows, () => parseNewRows(space, input[many], `input.${many}`)),
+    ...common,
   };
 
   return [
