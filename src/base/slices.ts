@@ -39,3 +39,21 @@ export async function runInSlices<Result>(work: SlicedWork<Result>): Promise<Res
     sliceEndsAt = performance.now() + sliceMs;
   }
 }
+
+/**
+ * Creates a function that spreads a burst of small jobs over slices. Each job awaits it first. Jobs begin in the order of their calls.
+ */
+export function createSliceWaiter(): () => Promise<void> {
+  let latestJob = Promise.resolve();
+  let sliceEndsAt = 0;
+
+  async function waitIfSliceIsOver(): Promise<void> {
+    if (performance.now() < sliceEndsAt) return;
+    await nextTurn();
+    sliceEndsAt = performance.now() + sliceMs;
+  }
+  return () => {
+    latestJob = latestJob.then(waitIfSliceIsOver);
+    return latestJob;
+  };
+}

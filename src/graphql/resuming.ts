@@ -1,5 +1,6 @@
 import { GraphQLError } from 'graphql';
 import { createGenerator, iteratorDone, type ClosableGenerator } from '../base/closable-generator.js';
+import { createSliceWaiter } from '../base/slices.js';
 import type { RecordContext } from '../records/context.js';
 import { DeclarationReplacedError } from '../records/query/position.js';
 
@@ -35,6 +36,9 @@ export class ApiReplacedError extends Error {
 /** Resolves to the further results, or to the last result if the new API refuses the operation. */
 export type ResumeOperation = (resumption: Resumption) => Promise<ClosableGenerator<string> | string>;
 
+/** All open operations move at the same moment, and each is validated again. In one piece, that would delay the requests for seconds. */
+const waitForSlice = createSliceWaiter();
+
 /** Wraps a stream of JSON results so that it continues without a gap whenever the API is replaced. */
 export function resumeAcrossReleases(
   initialResults: ClosableGenerator<string>,
@@ -55,7 +59,9 @@ export function resumeAcrossReleases(
       if (!isOpen) return await close();
       return await results.next();
     } catch (error) {
-      const resumed = await resume(findResumption(error));
+      const resumption = findResumption(error);
+      await waitForSlice();
+      const resumed = await resume(resumption);
       if (typeof resumed === 'string') {
         // The new API refuses the operation: send its errors as the last result.
         await close();
