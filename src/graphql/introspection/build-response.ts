@@ -1,4 +1,4 @@
-import type { GraphQLSchema } from 'graphql';
+import { GraphQLList, GraphQLNonNull, type GraphQLSchema } from 'graphql';
 import type { SlicedWork } from '../../base/slices.js';
 import type { FieldPlan, OperationPlan, SelectionPlan, ValuePlan } from '../execution/plan.js';
 import { isIterable, serializeLeaf } from '../execution/values.js';
@@ -72,16 +72,19 @@ class ResponseBuilder {
 
   *#reuseOrBuild(selection: SelectionPlan, source: unknown): SlicedWork<Data> {
     this.#size += 1;
-    const partsBySource = this.#parts.get(selection) ?? new Map<unknown, BuiltData>();
-    const known = partsBySource.get(source);
+    // Only types are reached on several paths: a field or an argument belongs to one type.
+    if (selection.type.name !== '__Type') return (yield* this.buildObject(selection, source)).data;
+
+    const key = toTypeKey(source);
+    const partsByType = this.#parts.get(selection) ?? new Map<unknown, BuiltData>();
+    const known = partsByType.get(key);
     if (known !== undefined) {
       this.#size += known.size;
       return known.data;
     }
 
     const part = yield* this.buildObject(selection, source);
-    // Only types are reached on several paths: a field or an argument belongs to one type.
-    if (selection.type.name === '__Type') this.#parts.set(selection, partsBySource.set(source, part));
+    this.#parts.set(selection, partsByType.set(key, part));
     return part.data;
   }
 
@@ -97,6 +100,12 @@ class ResponseBuilder {
     const context = null;
     return Reflect.apply(resolve, undefined, [source, coerceArguments({}), context, this.#info]);
   }
+}
+
+/** Each field has its own object for a type such as `[String!]`, so such a type is identified by its text. */
+function toTypeKey(type: unknown): unknown {
+  const isWrapped = type instanceof GraphQLNonNull || type instanceof GraphQLList;
+  return isWrapped ? type.toString() : type;
 }
 
 const unwrap = (shape: ValuePlan): ValuePlan => (shape.kind === 'nonNull' ? shape.of : shape);

@@ -1,4 +1,4 @@
-import { executeSync, getIntrospectionQuery, getOperationAST, parse } from 'graphql';
+import { assertObjectType, executeSync, getIntrospectionQuery, getOperationAST, parse } from 'graphql';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { runAtOnce } from '../../../src/base/slices.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
@@ -40,6 +40,14 @@ function plan(text: string): OperationPlan {
 const sizeOf = (text: string): number => runAtOnce(buildIntrospectionData(plan(text), Infinity)).size;
 const execute = (text: string) => introspector.execute(plan(text), () => {});
 
+/** Returns the number of resolved fields with which a selection on the types of all fields of an employee is built. */
+function countVisits(selection: string): number {
+  const planned = plan(`{ __type(name: "Employee") { fields { type { ${selection} } } } }`);
+  let visits = 1;
+  while (runAtOnce(buildIntrospectionData(planned, visits)).size === Infinity) visits += 1;
+  return visits;
+}
+
 describe('an introspection', () => {
   const query = getIntrospectionQuery({ inputValueDeprecation: true, specifiedByUrl: true, oneOf: true });
 
@@ -51,6 +59,12 @@ describe('an introspection', () => {
     const text = await serialize();
     expect(String(text)).toBe(`${JSON.stringify(executeSync({ schema, document: parse(query) }))}\n`);
     expect(await serialize()).toBe(text);
+  });
+
+  test('builds a type such as `ID!` once, however many fields have it', () => {
+    const fields = Object.values(assertObjectType(schema.getType('Employee')).getFields());
+    const typeNames = new Set(fields.map(({ type }) => String(type)));
+    expect(countVisits('kind name') - countVisits('kind')).toBe(typeNames.size);
   });
 
   test('lets other work run before it ends', async () => {
