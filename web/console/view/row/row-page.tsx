@@ -18,6 +18,7 @@ import { navigate } from '../navigation.js';
 import { useActivityReport, type ViewActivity } from '../records/status-line.js';
 import { useRowWithDenials } from '../use-denials.js';
 import { ChildRows } from './child-rows.js';
+import { EmptyLists, useEmptyListNames } from './empty-lists.js';
 import { PlaceInTree } from './place-in-tree.js';
 import { RowHistory } from './row-history.js';
 import { FieldValues } from './row-value.js';
@@ -44,7 +45,11 @@ function RowPageContent({ onActivity, ...request }: Props) {
   const [searchText, setSearchText] = useState('');
   const allLists = findChildLists(space, spaces);
   const hasSearch = allLists.length > maxListsWithoutSearch;
-  const lists = searchByName(allLists, searchText, ({ name }) => name);
+  const emptyNames = useEmptyListNames(request, hasSearch ? allLists : []);
+  const foldsEmptyLists = hasSearch && searchText.trim() === '';
+  const { lists, foldedLists } = foldsEmptyLists
+    ? separateEmptyLists(allLists, emptyNames)
+    : { lists: searchByName(allLists, searchText, ({ name }) => name), foldedLists: [] };
   const previewedLists = hasSearch ? lists.slice(0, maxPreviewedMatches) : lists;
   const { isLoading, family, error, interruption } = useFamily(request, previewedLists);
   const row = useRowWithDenials(space, family?.row ?? null);
@@ -77,11 +82,22 @@ function RowPageContent({ onActivity, ...request }: Props) {
               preview={family?.children?.[list.name] ?? null}
             />
           ))}
+          {foldsEmptyLists && emptyNames === null && <p class="muted">Loading the lists…</p>}
+          {foldedLists.length > 0 && <EmptyLists {...request} parent={row} lists={foldedLists} />}
         </>
       )}
       {family !== null && space.history !== undefined && <RowHistory {...request} row={row} />}
     </article>
   );
+}
+
+/** Returns no lists while `emptyNames` is unknown. */
+function separateEmptyLists(allLists: readonly ChildList[], emptyNames: ReadonlySet<string> | null) {
+  if (emptyNames === null) return { lists: [], foldedLists: [] };
+  return {
+    lists: allLists.filter(({ name }) => !emptyNames.has(name)),
+    foldedLists: allLists.filter(({ name }) => emptyNames.has(name)),
+  };
 }
 
 /** The title and the actions of the page. `row` is null if it is not loaded, or does not exist. */
