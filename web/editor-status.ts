@@ -6,6 +6,7 @@ const noticesByTopic = new Map<string, HTMLElement>();
 export function showNotice(topic: string, ...content: readonly (string | Node)[]): void {
   clearNotice(topic);
   const notice = document.createElement('span');
+  notice.dataset['topic'] = topic;
   notice.append(...content);
   noticesByTopic.set(topic, notice);
   document.querySelector('#link')?.append(notice);

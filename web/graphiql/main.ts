@@ -15,6 +15,7 @@ import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { repairKeys } from '../editor-keys.js';
 import { decideDelivery, listOperations } from '../editor-operation.js';
+import { loadSchemaText } from '../editor-schema.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { fetchReferredIds } from '../example-references.js';
@@ -29,7 +30,7 @@ import { getTokenState } from '../token-store.js';
 import { ViewAs } from '../view-as.js';
 import { findFocusedEditor, hintSelector } from './monaco.js';
 import { endWithTab, noteTabs, stopOutdatedRun, type Tabs } from './tab-runs.js';
-import { noteIntrospection, repairWorkerSchema } from './worker-schema.js';
+import { parseIntrospection, repairWorkerSchema } from './worker-schema.js';
 
 const url = toGatewayUrl('graphql').href;
 
@@ -80,11 +81,31 @@ const sendOverHttpOrSocket = createGraphiQLFetcher({
   fetch: (_input: RequestInfo | URL, init?: RequestInit) => fetchAsUser(url, init),
 });
 
+async function fetchText(params: object, headers: object): Promise<string> {
+  const accept = 'application/graphql-response+json, application/json;q=0.9';
+  const response = await fetchAsUser(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', accept, ...headers },
+    body: JSON.stringify(params),
+  });
+  return response.text();
+}
+
+/** Simulates GraphiQL's keyboard shortcut. Passing a new `fetcher` would close the open page of the documentation. */
+function reloadSchema(): void {
+  dispatchEvent(new KeyboardEvent('keydown', { ctrlKey: true, key: 'R' }));
+}
+
 /**
  * Sends an operation over the transport that suits it. The text is parsed here again, because GraphiQL debounces its own parser: right
  * after an edit it could use the previous operation name, or send a subscription over HTTP.
  */
 const fetcher: Fetcher = async (params, options) => {
+  const headers = options?.headers ?? {};
+  // GraphiQL passes a document with each operation of a tab, but not with its own request for the schema.
+  const loadsSchema = params.operationName === 'IntrospectionQuery' && options?.documentAST === undefined;
+  if (loadsSchema) return parseIntrospection(loadSchemaText(() => fetchText(params, headers), reloadSchema));
+
   const document = parseOrNull(params.query);
   if (document === null) return sendOverHttpOrSocket(params, options);
 
@@ -93,7 +114,6 @@ const fetcher: Fetcher = async (params, options) => {
   const operationName = chosenName ?? null;
   const delivery = decideDelivery(getOperationAST(document, operationName));
 
-  const headers = options?.headers ?? {};
   const canUseSocket = socketSupport !== 'blocked' && !hasOwnToken(headers);
   if (delivery === 'live' || (delivery === 'events' && !canUseSocket)) {
     const client = createClient({
@@ -108,10 +128,8 @@ const fetcher: Fetcher = async (params, options) => {
   }
 
   const response = sendOverHttpOrSocket({ ...params, operationName }, { ...options, documentAST: document });
-  // GraphiQL passes a document with each operation of a tab, but not with its own request for the schema.
-  const loadsSchema = params.operationName === 'IntrospectionQuery' && options?.documentAST === undefined;
-  const results = await (loadsSchema ? noteIntrospection(response) : response);
-  // Only the schema, which belongs to no tab, arrives as a plain result.
+  const results = await response;
+  // Only an operation with the name `IntrospectionQuery` has a plain result.
   return isAsyncIterable(results) ? endWithTab(results, delivery) : results;
 };
 
@@ -197,6 +215,5 @@ if (root !== null) {
   createRoot(root).render(createElement(GraphiQL, { fetcher, defaultTabs, onTabChange }, logo));
   repairKeys({ hintSelector, findFocusedEditor, stopOutdatedRun });
 
-  // Reloads the schema by simulating GraphiQL's keyboard shortcut. Passing a new `fetcher` would close the open page of the documentation.
-  void watchSchema(() => dispatchEvent(new KeyboardEvent('keydown', { ctrlKey: true, key: 'R' })));
+  void watchSchema(reloadSchema);
 }

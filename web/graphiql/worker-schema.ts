@@ -1,21 +1,21 @@
 /*
  * Monaco completes and validates in a worker. GraphiQL would print the schema for that worker, which would parse the text and validate it
- * twice: that takes seconds with hundreds of spaces. The worker gets the result of the introspection instead.
+ * twice: that takes seconds with hundreds of spaces. The worker gets the response to the introspection query instead.
  */
 
-import { asObject } from '../../src/base/json.js';
+import type { ExecutionResult } from 'graphql';
 import { onMonacoLoad } from './monaco.js';
 
-let introspectionJson: string | null = null;
+let responseText: string | null = null;
 let requestCount = 0;
 
-/** Keeps the data of a response for the worker. Like GraphiQL, it ignores a response if a later request was sent. */
-export async function noteIntrospection<Result>(response: Result | Promise<Result>): Promise<Result> {
+/** Parses a response, and keeps its text for the worker. Like GraphiQL, it ignores a response if a later request was sent. */
+export async function parseIntrospection(loading: Promise<string>): Promise<ExecutionResult> {
   requestCount += 1;
   const number = requestCount;
-  const result = await response;
-  const { data } = asObject(result);
-  if (number === requestCount && data != null) introspectionJson = JSON.stringify(data);
+  const text = await loading;
+  const result: ExecutionResult = JSON.parse(text);
+  if (number === requestCount && result.data != null) responseText = text;
   return result;
 }
 
@@ -29,7 +29,6 @@ export function repairWorkerSchema(): void {
 }
 
 function replaceSchema(config: object): object {
-  if (introspectionJson === null) return config;
-  const buildSchemaOptions = { assumeValid: true };
-  return { ...config, schema: undefined, introspectionJSONString: introspectionJson, buildSchemaOptions };
+  if (responseText === null) return config;
+  return { ...config, schema: undefined, introspectionJSONString: responseText };
 }

@@ -2,6 +2,8 @@
 
 import { parse } from 'graphql';
 import { type FocusedEditor, repairKeys } from '../editor-keys.js';
+import { fetchServedText } from './large-schema-tab.js';
+import { isLargeSchema } from './large-schema.js';
 import { dispatch, type DocsSubject, type Hints, intercept } from './library.js';
 import { formatCurl, parseHeaders, parseRequest, toErrorResult } from './request.js';
 import { showResult, stopOutdatedRun } from './runs.js';
@@ -25,6 +27,7 @@ export function repairControls(): void {
   reportErrorsOfPrettify();
   beforeClickOn('Copy CURL', copyCurl);
   beforeClickOn('JSON', (click) => void downloadIntrospection(click));
+  beforeClickOn('SDL', (click) => void downloadServedText(click));
 }
 
 function findFocusedEditor(): FocusedEditor | null {
@@ -202,16 +205,36 @@ async function downloadIntrospection(click: Event): Promise<void> {
   const { endpoint, headers } = window.session();
   const result = await fetchIntrospection(endpoint, parseHeaders(headers));
   if (result['data'] == null) {
-    const sessionId = window.session().id;
-    dispatch('SET_DOCS_VISIBLE', { sessionId, open: false });
-    showResult(sessionId, result);
+    showFailedDownload(result);
     return;
   }
 
   const file = new Blob([JSON.stringify(result['data'], null, 2)], { type: 'application/json' });
+  saveFile('introspectionSchema.json', file);
+}
+
+/** Downloads a large schema from the gateway. Playground would freeze while it formats the text. */
+async function downloadServedText(click: Event): Promise<void> {
+  if (!isLargeSchema(window.p.state.schema)) return;
+
+  click.stopPropagation();
+  try {
+    saveFile('schema.graphql', new Blob([await fetchServedText()]));
+  } catch (error) {
+    showFailedDownload(toErrorResult(error));
+  }
+}
+
+function showFailedDownload(result: object): void {
+  const sessionId = window.session().id;
+  dispatch('SET_DOCS_VISIBLE', { sessionId, open: false });
+  showResult(sessionId, result);
+}
+
+function saveFile(name: string, file: Blob): void {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(file);
-  link.download = 'introspectionSchema.json';
+  link.download = name;
   link.click();
   URL.revokeObjectURL(link.href);
 }

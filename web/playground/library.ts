@@ -39,6 +39,15 @@ export interface SchemaLink {
   request(): { subscribe(observer: { next(result: unknown): void }): void };
 }
 
+export interface Introspection {
+  readonly __schema: { readonly types: readonly object[] };
+}
+
+/** A schema of Playground's own copy of graphql-js. */
+export interface Schema {
+  getType(name: string): object | undefined;
+}
+
 type Linter = (text: string, options: object) => unknown;
 
 /** Returns the completions at the cursor, the best first. */
@@ -99,6 +108,7 @@ declare global {
     /** The root component. */
     p: {
       readonly props: SchemaProps;
+      readonly state: { readonly schema?: Schema };
       /** While this is true, a loaded schema removes the error of a previous attempt. */
       initialSchemaFetch: boolean;
       setState(change: object, onRendered?: () => void): void;
@@ -115,6 +125,10 @@ declare global {
     schemaFetcher: {
       /** An immutable map of the requests for the schema. */
       fetching: { clear(): Window['schemaFetcher']['fetching'] };
+      /** The built schemas, by the JSON text of their introspection. */
+      readonly schemaInstanceCache: { reset(): void };
+      /** Builds and validates a schema. */
+      getSchema(introspection: Introspection): Schema;
       /** Returns the key under which a schema is cached. */
       hash(tab: { readonly endpoint: string; readonly headers?: string }): string;
       linkGetter(tab: { readonly endpoint: string; readonly headers: unknown }): { link: SchemaLink };

@@ -8,9 +8,11 @@ import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { connectTimeoutMs } from '../socket-client.js';
 import { repairControls } from './controls.js';
+import { showServedTextOfLargeSchemas } from './large-schema-tab.js';
+import { buildLargeSchemasLazily } from './large-schema.js';
 import { dispatch } from './library.js';
 import { takeOverRuns } from './runs.js';
-import { repairSchemaLoading } from './schema.js';
+import { reloadSchema, repairSchemaLoading } from './schema.js';
 import { applyDefaultSettings, repairSettings } from './settings.js';
 import { gatewayEndpoint as endpoint } from './transport.js';
 
@@ -40,6 +42,7 @@ function openEditor(): void {
   takeOverRuns();
   repairSettings();
   repairControls();
+  showServedTextOfLargeSchemas();
 
   // Playground stores the tabs of all endpoints in one JSON text, which has the URL of each endpoint.
   const hasStoredTabs = localStorage.getItem('graphql-playground')?.includes(`"${endpoint}"`) === true;
@@ -53,6 +56,7 @@ function openEditor(): void {
   });
   if (!hasStoredTabs) applyDefaultSettings();
   repairSchemaLoading();
+  buildLargeSchemasLazily();
 
   for (const { name, query, variables } of examplesFromLink) {
     dispatch('NEW_SESSION', { endpoint });
@@ -61,7 +65,7 @@ function openEditor(): void {
     dispatch('EDIT_VARIABLES', { variables });
   }
 
-  void watchSchema(() => dispatch('REFETCH_SCHEMA'));
+  void watchSchema(reloadSchema);
 }
 
 async function reportBlockedSockets(): Promise<void> {

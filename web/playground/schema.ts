@@ -2,30 +2,34 @@
 
 import { getIntrospectionQuery } from 'graphql';
 import { asObject } from '../../src/base/json.js';
+import { loadSchemaText, showNoticeUntil } from '../editor-schema.js';
 import { clearNotice, showNotice } from '../editor-status.js';
-import type { SchemaLink } from './library.js';
+import { dispatch, type SchemaLink } from './library.js';
 import { headersAdvice, parseHeaders, toErrorResult, toHeaders } from './request.js';
 import { getGlobalHeaders } from './settings.js';
-import { fetchResult } from './transport.js';
+import { fetchResultText } from './transport.js';
 
 /** Enough for the schema of hundreds of spaces over a slow connection. */
 const timeoutMs = 30_000;
-/** After this time, a person wonders why nothing is completed. */
-const silentWaitMs = 2_000;
 
-/** Resolves to the response to the introspection query. A failure is a response with `errors`. */
-export async function fetchIntrospection(
-  endpoint: string,
-  headers: unknown,
-): Promise<Readonly<Record<string, unknown>>> {
+function fetchIntrospectionText(endpoint: string, headers: unknown): Promise<string> {
   const body = { query: getIntrospectionQuery(), variables: {}, operationName: 'IntrospectionQuery' };
   const request = { endpoint, headers: toHeaders(headers) ?? {}, body };
-  const noticeTimer = setTimeout(() => showNotice('loading', 'Loading the schema …'), silentWaitMs);
-  const result = await fetchResult(request, AbortSignal.timeout(timeoutMs)).catch(toErrorResult);
-  clearTimeout(noticeTimer);
-  clearNotice('loading');
+  return fetchResultText(request, AbortSignal.timeout(timeoutMs));
+}
+
+type Result = Readonly<Record<string, unknown>>;
+
+async function parseResult(loading: Promise<string>): Promise<Result> {
+  const result = await loading.then((text): unknown => JSON.parse(text)).catch(toErrorResult);
   return asObject(result);
 }
+
+/** Resolves to the response to the introspection query. A failure is a response with `errors`. */
+export const fetchIntrospection = (endpoint: string, headers: unknown): Promise<Result> =>
+  parseResult(showNoticeUntil(fetchIntrospectionText(endpoint, headers)));
+
+export const reloadSchema = (): void => dispatch('REFETCH_SCHEMA');
 
 /** Must be called after the editor has opened. */
 export function repairSchemaLoading(): void {
@@ -57,7 +61,8 @@ export function repairSchemaLoading(): void {
 
 function createLink(endpoint: string, headers: unknown): SchemaLink {
   async function respond(observer: { next(result: unknown): void }): Promise<void> {
-    const result = await fetchIntrospection(endpoint, headers);
+    const loading = loadSchemaText(() => fetchIntrospectionText(endpoint, headers), reloadSchema);
+    const result = await parseResult(loading);
     if (result['data'] == null) allowRecovery();
     observer.next(result);
   }

@@ -15,13 +15,30 @@ function assertOwnOrigin(endpoint: string): void {
   if (!isOwn) throw new Error(`This page can only reach its own gateway: enter the URL ${gatewayEndpoint}`);
 }
 
+type HttpRequest = Omit<TabRequest, 'delivery'>;
+
 /** Sends a request over HTTP. Resolves to the JSON of the response, whatever its status, and rejects if there is no such response. */
-export async function fetchResult(
-  { endpoint, headers, body }: Omit<TabRequest, 'delivery'>,
-  signal: AbortSignal,
-): Promise<unknown> {
+export async function fetchResult(request: HttpRequest, signal: AbortSignal): Promise<unknown> {
+  const response = await post(request, signal);
+  const result = parseJson(await response.text());
+  if (result === undefined) throw createNoJsonError(request, response);
+  return result;
+}
+
+/** Like `fetchResult`, but does not parse the JSON. */
+export async function fetchResultText(request: HttpRequest, signal: AbortSignal): Promise<string> {
+  const response = await post(request, signal);
+  const text = await response.text();
+  if (!text.startsWith('{')) throw createNoJsonError(request, response);
+  return text;
+}
+
+const createNoJsonError = ({ endpoint }: HttpRequest, { status }: Response): Error =>
+  new Error(`${endpoint} responded with status ${status}, and without JSON`);
+
+function post({ endpoint, headers, body }: HttpRequest, signal: AbortSignal): Promise<Response> {
   assertOwnOrigin(endpoint);
-  const response = await fetch(endpoint, {
+  return fetch(endpoint, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...getGlobalHeaders(), ...headers },
     body: JSON.stringify(body),
@@ -30,11 +47,6 @@ export async function fetchResult(
   }).catch((cause: unknown) => {
     throw new Error(`No response from ${endpoint}. Check that the gateway is running.`, { cause });
   });
-
-  const result = parseJson(await response.text());
-  if (result === undefined)
-    throw new Error(`${endpoint} responded with status ${response.status}, and without JSON`);
-  return result;
 }
 
 interface StreamOptions {
