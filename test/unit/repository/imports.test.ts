@@ -60,7 +60,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^re2js$/, ['src/records/values']],
   [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],
   [/^(pino|prom-client|@opentelemetry\/.*)$/, ['src/observability', 'src/gateway.ts']],
-  [/^(vite|rolldown)$/, ['web/console/vite.config.ts']],
+  [/^(vite|rolldown)$/, ['web/console/vite.config.ts', 'web/graphiql/vite.config.ts']],
 ];
 
 const importStatement = /(?:import|export)( type)?\s[^;']*?from '([^']+)'|import\(?\s*'([^']+)'/g;
