@@ -310,7 +310,7 @@ function binding.bind(declared, declared_spaces)
 
     -- An "existing" space belongs to another program. Its fields must be declared in their stored order.
     if not ownership.is_existing(space) then
-        place_fields(space, formats.read(space.name))
+        place_fields(space, formats.read_shared(space.name))
         bucket_field.add_to(space)
     end
     return space

@@ -2,6 +2,7 @@
 -- sharded; fields that are declared later follow it. Its entry in the format has the rule for its values, so a node
 -- whose config.yaml has no `sharding` yet hides and writes it, too.
 local buckets = require('records.catalog.buckets')
+local formats = require('records.catalog.formats')
 local indexes = require('records.catalog.indexes')
 local vshard = require('records.catalog.vshard')
 
@@ -25,7 +26,7 @@ function bucket_field.find_in(format)
 end
 
 function bucket_field.find(name)
-    return bucket_field.find_in(box.space[name] and box.space[name]:format() or {})
+    return bucket_field.find_in(formats.read_shared(name))
 end
 
 -- The index that finds the rows of a bucket. Nil until all rows have their bucket.
@@ -48,6 +49,7 @@ function bucket_field.add_to(space)
     for _, field in ipairs(space.fields) do
         by_name[field.stored_name] = field
     end
+    rule = table.copy(rule)
     rule.fields = {}
     for i, name in ipairs(rule.key:split(', ')) do
         rule.fields[i] = by_name[name]

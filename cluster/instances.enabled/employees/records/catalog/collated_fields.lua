@@ -2,9 +2,11 @@
 -- pass a `collation` on to new indexes. The leader sets it when the indexes are complete (schema/space_schema.lua). So all
 -- nodes change their order at the same point of the log, whatever each of them declares.
 --
--- Each function takes a bound space, and returns a copy whose fields have those collations, and types that sort by them.
+-- Each function takes a bound space, and returns one whose fields have those collations, and types that sort by them. Only a result of
+-- the functions named copy_as_...() may be changed.
 local collation = require('records.values.collation')
 local declared_space = require('records.declaration.declared_space')
+local formats = require('records.catalog.formats')
 
 local collated_fields = {}
 
@@ -28,31 +30,56 @@ function collated_fields.set_collation(field, name)
     end
 end
 
-local function copy_of(declared, collation_of)
+-- `collations` is {field number -> collation}, here and below.
+local function copy_with(declared, collations)
     return declared_space.copy(declared, function(copy, field)
-        collated_fields.set_collation(copy, collation_of(field))
+        collated_fields.set_collation(copy, collations[field.number])
     end)
+end
+
+local function list_declared_collations(declared)
+    local collations = {}
+    for _, field in ipairs(declared.fields) do
+        collations[field.number] = field.collation
+    end
+    return collations
+end
+
+-- Most spaces have no collation, and so need no copy.
+local function with_collations(declared, collations)
+    local has_none = next(collations) == nil and next(list_declared_collations(declared)) == nil
+    return has_none and declared or copy_with(declared, collations)
+end
+
+-- A field that is not stored yet has its declared collation. Updates `states`.
+local function read_stored_collations(declared)
+    local format = formats.read_shared(declared.name)
+    local collations = list_declared_collations(declared)
+    for _, field in ipairs(declared.fields) do
+        local stored = format[field.number]
+        if stored ~= nil then
+            if stored.compared_by == field.collation then
+                states[field.origin] = 'applied'
+            elseif states[field.origin] ~= nil then
+                states[field.origin] = 'replaced'
+            end
+            collations[field.number] = stored.compared_by
+        end
+    end
+    return collations
 end
 
 -- For a space of another program.
-function collated_fields.as_declared(declared)
-    return copy_of(declared, function(field) return field.collation end)
+function collated_fields.copy_as_declared(declared)
+    return copy_with(declared, list_declared_collations(declared))
+end
+
+function collated_fields.copy_as_stored(declared)
+    return copy_with(declared, read_stored_collations(declared))
 end
 
 function collated_fields.as_stored(declared)
-    local format = box.space[declared.name] and box.space[declared.name]:format() or {}
-    return copy_of(declared, function(field)
-        local stored = format[field.number]
-        if stored == nil then
-            return field.collation
-        end
-        if stored.compared_by == field.collation then
-            states[field.origin] = 'applied'
-        elseif states[field.origin] ~= nil then
-            states[field.origin] = 'replaced'
-        end
-        return stored.compared_by
-    end)
+    return with_collations(declared, read_stored_collations(declared))
 end
 
 -- Takes some fields of a result of as_stored(). Returns copies with their declared collations, or nil if each field has its collation.
@@ -70,8 +97,13 @@ end
 -- What this node stores as the leader. It does not undo the change of another leader, whose declaration is newer: during
 -- a release, the order would change with each election.
 function collated_fields.as_wanted(declared)
-    local stored = collated_fields.as_stored(declared)
-    return copy_of(declared, function(field) return (states[field.origin] and stored.fields[field.number] or field).collation end)
+    local collations = read_stored_collations(declared)
+    for _, field in ipairs(declared.fields) do
+        if states[field.origin] == nil then
+            collations[field.number] = field.collation
+        end
+    end
+    return with_collations(declared, collations)
 end
 
 return collated_fields

@@ -85,7 +85,7 @@ end
 
 local shared_formats = setmetatable({}, {__mode = 'k'})
 
---- Like read(), for loops over all spaces. The result is shared, and must not be changed.
+--- Like read(), but decodes each format only once. The result is shared, and must not be changed.
 ---@param name string
 ---@return table[]
 function formats.read_shared(name)

@@ -111,7 +111,7 @@ end
 -- Why the key of a bound space is not the stored one, or nil.
 function layout.key_conflict(space, existing)
     local primary, first = existing.index[0], space.key[1]
-    if primary == nil or #existing:format() == 0 then
+    if primary == nil or #formats.read_shared(existing.name) == 0 then
         return nil
     end
     local stored, is_same = {}, #primary.parts == #space.key

@@ -22,6 +22,7 @@ local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
+local formats = require('records.catalog.formats')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
@@ -66,7 +67,7 @@ local function declared_key(space, existing, fields)
 end
 
 local function unique_keys_of(space, existing)
-    local keys, is_declared, format = {}, {}, existing:format()
+    local keys, is_declared, format = {}, {}, formats.read_shared(existing.name)
     for _, fields in ipairs(space.unique) do
         keys[#keys + 1] = declared_key(space, existing, fields)
         -- A new collation makes more values equal, so the key must also hold by that collation.
@@ -125,7 +126,7 @@ local function with_indexes(space, existing)
 end
 
 function served_space.of_other_program(declared, existing)
-    local space = new(collated_fields.as_declared(declared), existing, #declared.fields)
+    local space = new(collated_fields.copy_as_declared(declared), existing, #declared.fields)
     space.is_existing, space.bucket_number = true, space.sharding_key and space.bucket_field.number
     space.write_obstacle = space.write_obstacle or needs.for_writes(space, existing)
     space.add_obstacle = needs.for_adding(space, existing)
@@ -139,7 +140,7 @@ function served_space.of_this_project(declared, existing)
             return nil
         end
     end
-    local space = new(collated_fields.as_stored(declared), existing, #existing:format())
+    local space = new(collated_fields.copy_as_stored(declared), existing, #formats.read_shared(existing.name))
     if space.sharding_key ~= nil and space.bucket_index == nil and not buckets.has_all() then
         return nil
     end

@@ -2,7 +2,7 @@
 -- a stage, a number that says how far a release must have spread before the step may run (schema/agreement.lua).
 local alterations = require('records.schema.alterations')
 local attempts = require('records.schema.attempts')
-local binding = require('records.catalog.binding')
+local bound_spaces = require('records.catalog.bound_spaces')
 local log = require('log')
 local orders = require('records.rebuild.orders')
 local spaces = require('records.catalog.spaces')
@@ -54,7 +54,7 @@ local function run_alterations(declared, stage, found_problems)
     local was_deferred = {}
     while true do
         -- Each step changes the stored space, so the remaining steps are planned again.
-        local space = binding.bind(declared, spaces.parsed)
+        local space = bound_spaces.get(declared, spaces.parsed)
         local steps = alterations.list_steps(space, spaces.other_catalogs)
         for _, step in ipairs(steps) do
             step.is_deferred = was_deferred[build_step_id(step)]

@@ -72,7 +72,7 @@ end
 
 -- Returns the name by which the declaration lists the field at this position as `removed`, or nil.
 local function find_removed_name(space, number)
-    local format = box.space[space.name]:format()
+    local format = formats.read_shared(space.name)
     for _, name in ipairs(space.removed) do
         if binding.find_field(format, name) == number then
             return name
@@ -328,7 +328,7 @@ end
 ---@return AlterationStep[]
 function alterations.list_steps(space, list_earlier_catalogs)
     local stored_space = box.space[space.name]
-    local is_created = stored_space ~= nil and stored_space.index[0] ~= nil and #stored_space:format() > 0
+    local is_created = stored_space ~= nil and stored_space.index[0] ~= nil and #formats.read_shared(space.name) > 0
     if not is_created or space.conflict ~= nil then
         return {}
     end

@@ -3,7 +3,7 @@
 local attempts = require('records.schema.attempts')
 local backfill = require('records.storage.backfill')
 local binary = require('records.values.binary')
-local binding = require('records.catalog.binding')
+local bound_spaces = require('records.catalog.bound_spaces')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
@@ -30,7 +30,7 @@ local space_schema = {}
 
 -- The space as it is stored now.
 local function rebound(space)
-    return binding.bind(space.origin, spaces.parsed)
+    return bound_spaces.get(space.origin, spaces.parsed)
 end
 
 -- `wanted` is an index of catalog/layout.lua.
@@ -198,11 +198,12 @@ local function complete_fields(space, found)
 end
 
 local function check_references(space, field)
-    local existing = box.space[space.name]
-    local format = formats.read(space.name)
-    if field.references == nil or not (format[field.number] or {}).has_unchecked_rows then
+    local entry = formats.read_shared(space.name)[field.number]
+    if entry == nil or not entry.has_unchecked_rows then
         return nil
     end
+    local existing = box.space[space.name]
+    local format = formats.read(space.name)
     local message = contradictions.in_reference(space, field)
     if message == nil then
         format[field.number].has_unchecked_rows = nil
@@ -335,7 +336,9 @@ function space_schema.check_rows(declared, found)
     end
     local space = collated_fields.as_stored(declared)
     for number, field in ipairs(space.fields) do
-        attempts.run(found, space, number, 'references', function() return check_references(space, field) end)
+        if field.references ~= nil then
+            attempts.run(found, space, number, 'references', function() return check_references(space, field) end)
+        end
     end
     attempts.run(found, space, nil, 'times', function() fill_times(declared) end)
     for i, fields in ipairs(space.unique) do
