@@ -27,6 +27,7 @@ local catalog = {}
 ---@field problems table[] The mistakes, the differences, and what served spaces lack, as one sorted list.
 ---@field have_rules boolean? True if any space has row-level rules.
 ---@field is_translated boolean? True if any name, position or type has changed since it was stored (write/translation.lua).
+---@field depends_on_rows boolean? True if a comparison of a space could have another result after a write.
 local Catalog = {}
 Catalog.__index = Catalog
 
@@ -170,6 +171,7 @@ local function add_space(self, space, source, removal_obstacles)
         self.differences[space.name] = space_problems
     end
 
+    self.depends_on_rows = self.depends_on_rows or not comparisons.is_lasting(space, source)
     self.have_rules = self.have_rules or space.has_rules
     self.stored_names[space.declared_name] = space.name
     if space.renamed_from then
@@ -246,15 +248,29 @@ function catalog.new(source)
     adapt_to_gateway(bound, source)
 
     local found = {}
-    local removal_obstacles = referrers.find_removal_obstacles(bound)
+    local obstacles = referrers.collect_obstacles(bound)
     for _, space in pairs(bound) do
-        for _, problem in ipairs(add_space(self, space, source, removal_obstacles)) do
+        for _, problem in ipairs(add_space(self, space, source, obstacles.by_target)) do
             table.insert(found, problem)
         end
     end
-    local reference_problems = referrers.add(self.served, bound)
+    local reference_problems = referrers.add(self.served, bound, obstacles)
     self.problems = problems.sorted(problems.sorted(self.mistakes, found), reference_problems)
     return self
+end
+
+--- True if catalog.new() would only make this catalog again, provided that the schema and the meanings of names have not changed.
+---@param declared table<string, table> The parsed spaces from which it was made.
+function Catalog:is_current(declared)
+    if self.depends_on_rows or #self.problems > 0 then
+        return false
+    end
+    for _, space in pairs(self.declared) do
+        if bound_spaces.get(space.origin, declared) ~= space then
+            return false
+        end
+    end
+    return true
 end
 
 -- Raises the reply to a request for a space that is not served: NOT_AVAILABLE if the owner of the cluster must act, else UNSUPPORTED.

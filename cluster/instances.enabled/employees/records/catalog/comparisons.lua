@@ -155,13 +155,18 @@ end
 ---@type table<BoundSpace, Comparison>
 local lasting_comparisons = setmetatable({}, {__mode = 'k'})
 
+--- True if compare() has a result for these arguments that holds whatever rows are added or removed.
+function comparisons.is_lasting(space, source)
+    local known = lasting_comparisons[space]
+    return known ~= nil and can_reuse(known, source)
+end
+
 --- Returns the served space, which must not be changed, or nil if the space cannot be served; and a list of its problems.
 ---@param space BoundSpace
 ---@param source {share: string, own: Catalog?} As for catalog.new().
 function comparisons.compare(space, source)
-    local known = lasting_comparisons[space]
-    if known ~= nil and can_reuse(known, source) then
-        return known.served, {}
+    if comparisons.is_lasting(space, source) then
+        return lasting_comparisons[space].served, {}
     end
 
     local served, space_problems = compare_safely(space, source)

@@ -34,7 +34,7 @@ end
 
 -- Returns the results of find_transaction_obstacle() for all references. `by_field` has the obstacle of each referring field.
 -- `by_target` has, for each referenced space, the first obstacle among the references to that space.
-local function collect_obstacles(declared)
+function referrers.collect_obstacles(declared)
     local by_field = {}
     local by_target = {}
     for _, space in pairs(declared) do
@@ -51,7 +51,7 @@ end
 
 -- Returns {space -> why one transaction cannot read one of its rows together with all rows that refer to it}.
 function referrers.find_removal_obstacles(declared)
-    return collect_obstacles(declared).by_target
+    return referrers.collect_obstacles(declared).by_target
 end
 
 -- Returns why the `on_remove` of a field cannot be applied, or nil.
@@ -66,8 +66,7 @@ local function find_action_obstacle(obstacles, space, field)
 end
 
 -- Returns the actions that can be applied, as {space name -> {field number -> on_remove}}, and a problem for each other action.
-local function choose_actions(declared)
-    local obstacles = collect_obstacles(declared)
+local function choose_actions(declared, obstacles)
     local actions = {}
     local action_problems = {}
     for name, space in pairs(declared) do
@@ -157,7 +156,8 @@ local function register_new_references(space, served, actions)
         return
     end
     for _, field in ipairs(space.fields) do
-        local is_declared = served[field.references] ~= nil and not field.is_hidden and not field.is_incompatible
+        local has_target = field.references ~= nil and served[field.references] ~= nil
+        local is_declared = has_target and not field.is_hidden and not field.is_incompatible
         local is_recorded = field.entry ~= nil and field.entry.references == field.references
         if is_declared and not is_recorded then
             register_new_reference(space, field, served, actions)
@@ -165,10 +165,10 @@ local function register_new_references(space, served, actions)
     end
 end
 
--- Fills `referrers`, `pending_referrers` and `has_dependents` of the served spaces. Both arguments are {stored name -> space}.
--- Returns a problem for each `on_remove` that cannot be applied.
-function referrers.add(served, declared)
-    local actions, action_problems = choose_actions(declared)
+-- Fills `referrers`, `pending_referrers` and `has_dependents` of the served spaces. `served` and `declared` are {stored name -> space},
+-- and `obstacles` is from collect_obstacles(). Returns a problem for each `on_remove` that cannot be applied.
+function referrers.add(served, declared, obstacles)
+    local actions, action_problems = choose_actions(declared, obstacles)
     for _, row in box.space._space:pairs() do
         local stored_space = box.space[row.id]
         if stored_space ~= nil then

@@ -30,6 +30,9 @@ local pending_constraints = require('records.catalog.pending_constraints')
 
 local served_space = {}
 
+-- The room for the keys of a served space. Letting the table grow would take longer than filling it.
+local MAX_KEYS = 64
+
 -- A rejection names one field, or a list of them.
 local function unique_key(handle, fields)
     local names = indexes.names_of(fields, ' '):split()
@@ -161,7 +164,10 @@ end
 
 -- Returns a copy for one catalog, without what depends on other spaces, and without what requests have cached.
 function served_space.copy(space)
-    local copy = table.copy(space)
+    local copy = table.new(0, MAX_KEYS)
+    for key, value in pairs(space) do
+        copy[key] = value
+    end
     copy.referrers, copy.pending_referrers = {}, {}
     copy.orders, copy.join_indexes = {}, {}
     return copy

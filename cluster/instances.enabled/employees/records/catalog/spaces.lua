@@ -182,18 +182,27 @@ function spaces.follow_schema(pause)
     end
 end
 
+-- Like invalidate(), but keeps the catalog of config.yaml if it would only be made again.
+function spaces.recheck()
+    local kept = current().own
+    local can_keep = kept ~= nil and kept:is_current(spaces.parsed)
+        and next(spaces.find_changed_meanings(spaces.parsed, own_file.hash)) == nil
+    catalogs = {own = can_keep and kept or nil, by_hash = {}, by_outline = {}}
+end
+
 -- Discards the catalogs if the stored declarations have changed, which the schema version does not show. `pause` can yield.
 function spaces.follow_stored(pause)
     prepare_stored(pause)
     local hashes = {}
     local variants = {}
+    local has_changed = false
     for i, entry in ipairs(stored.list()) do
         hashes[i] = entry.hash
         variants[entry.hash] = entry.variant
         local is_parsed_already = entry.variant ~= nil and entry.variant == configured_variants[parsed_by_hash[entry.hash]]
         if entry.variant ~= stored_variants[entry.hash] and not is_parsed_already then
             parsed_by_hash[entry.hash] = nil
-            spaces.invalidate()
+            has_changed = true
         end
     end
     stored_variants = variants
@@ -201,11 +210,12 @@ function spaces.follow_stored(pause)
     if text ~= stored_hashes then
         -- The declaration of this node counts as the newest even before it is stored.
         local has_only_added_own = text == ('%s %s'):format(stored_hashes, own_file.hash)
-        if not has_only_added_own then
-            spaces.invalidate()
-        end
+        has_changed = has_changed or not has_only_added_own
         stored_hashes = text
         update_outlines(hashes)
+    end
+    if has_changed then
+        spaces.recheck()
     end
 end
 

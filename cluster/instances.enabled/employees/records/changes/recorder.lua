@@ -183,8 +183,9 @@ local function outdated_names()
     for name in log.names() do
         names[name] = not recorder.is_recorded(name) and log.reset_number(name) ~= nil or nil
     end
+    local has_gap = older_leaders.have_written()
     for name in pairs(wanted) do
-        if recorder.is_recorded(name) and (recorder.position(name) == nil or older_leaders.have_written()) then
+        if recorder.is_recorded(name) and (has_gap or recorder.position(name) == nil) then
             names[name] = true
         end
     end
@@ -236,7 +237,7 @@ function recorder.configure(declared)
     end
 end
 
--- Creates the log, and marks the spaces in it. Idempotent.
+-- Creates the log. mark_spaces() must follow. Idempotent.
 function recorder.ensure()
     triggers.resume()
     if log.index() == nil then
@@ -244,7 +245,6 @@ function recorder.ensure()
         log.create()
     end
     moves.ensure()
-    recorder.mark_spaces()
 end
 
 -- The newest position of a space, {number, at}; nil if it is not recorded, or not yet.

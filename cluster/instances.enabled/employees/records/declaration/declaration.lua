@@ -4,6 +4,7 @@ local declared_space = require('records.declaration.declared_space')
 local entries = require('records.declaration.entries')
 local first_rows = require('records.declaration.first_rows')
 local former_names = require('records.declaration.former_names')
+local fun = require('fun')
 local names = require('records.declaration.names')
 local problems = require('records.declaration.problems')
 
@@ -48,6 +49,20 @@ local function parse_space(name, context, report)
     return space
 end
 
+-- The set of the results of parse() that had no mistake.
+local flawless = setmetatable({}, {__mode = 'k'})
+
+-- True if a list has the very spaces of an earlier result without a mistake. A release parses one declaration several times.
+local function are_checked_together(spaces, earlier_results)
+    for _, earlier in ipairs(earlier_results) do
+        local is_same = flawless[earlier] and fun.all(function(space) return earlier[space.name] == space end, spaces)
+        if is_same and #entries.sorted_keys(earlier) == #spaces then
+            return true
+        end
+    end
+    return false
+end
+
 ---@class ParseOptions
 ---@field earlier table[]? Results of parse(). A space that one of them declares alike is taken from it, and keeps its identity.
 ---@field pause fun()? Called after each space. Can yield.
@@ -61,14 +76,18 @@ local function parse_spaces(given, report, has_text_times, options)
     end
 
     local context = declared_space.new_context(given, has_text_times)
-    for _, name in ipairs(entries.sorted_keys(given)) do
-        local space = declared_space.find_unchanged(name, context, options.earlier or {})
+    local earlier_results = options.earlier or {}
+    local given_names = entries.sorted_keys(given)
+    for _, name in ipairs(given_names) do
+        local space = declared_space.find_unchanged(name, context, earlier_results)
         spaces[#spaces + 1] = space or run_without_jit(parse_space, name, context, report)
         if options.pause ~= nil then
             options.pause()
         end
     end
-    run_without_jit(check_together, spaces, given, report)
+    if #spaces < #given_names or not are_checked_together(spaces, earlier_results) then
+        run_without_jit(check_together, spaces, given, report)
+    end
     return spaces
 end
 
@@ -87,6 +106,7 @@ function declaration.parse(given, has_text_times, options)
     for _, mistake in ipairs(mistakes) do
         valid[mistake.space] = nil
     end
+    flawless[valid] = #mistakes == 0
     return valid, mistakes
 end
 

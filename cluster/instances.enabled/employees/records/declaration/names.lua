@@ -263,9 +263,12 @@ function names.check(spaces, declared, report)
     local owners, has_composite_key = reserved_names(spaces, declared), {}
     local function take(name, path)
         local owner = owners[name]
-        report(path, owner and ('the name %s in GraphQL is taken by %s; use another name'):format(name, owner))
-        owners[name] = owner or path
-        return owner == nil
+        if owner ~= nil then
+            report(path, ('the name %s in GraphQL is taken by %s; use another name'):format(name, owner))
+            return false
+        end
+        owners[name] = path
+        return true
     end
     for _, space in ipairs(spaces) do
         has_composite_key[space.name] = #space.key > 1

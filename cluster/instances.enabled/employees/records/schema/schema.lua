@@ -205,7 +205,7 @@ local function changes_meanings()
 end
 
 -- Iterates over a list of own_spaces(), with a pause before each space: a new leader checks them all while clients wait for it, and
--- each takes up to 3 ms. Ends early if a reload of config.yaml has replaced the declaration.
+-- each takes up to a millisecond. Ends early if a reload of config.yaml has replaced the declaration.
 local function each_with_pause(own)
     local position = 0
     return function()
@@ -378,9 +378,10 @@ function schema.ensure(function_names, renamed, ensure_again)
     outcomes.ensure()
     task_storage.ensure()
     give_requests_head_start()
+    recorder.mark_spaces()
     -- Removing rows can have resolved a problem. Otherwise the catalog stays, because the first requests would wait for a new one.
     if schema.is_changing() or #spaces.problems() > 0 or next(spaces.differences()) ~= nil then
-        spaces.invalidate()
+        spaces.recheck()
     end
     -- A reload can replace the declaration meanwhile.
     local parsed, found = spaces.parsed, {}

@@ -1,6 +1,7 @@
 -- Creates and drops the word indexes for full-text search, on the leader. A word index is a separate space whose entries are a word
 -- and the primary key of a row (catalog/word_indexes.lua). storage/word_backlog.lua fills it. Each exported function is idempotent.
 local attempts = require('records.schema.attempts')
+local catalog = require('records.catalog.catalog')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local log = require('log')
@@ -85,8 +86,9 @@ end
 -- can still have.
 local function collect_wanted_indexes()
     local declarations = {spaces.declared()}
-    for _, catalog in ipairs(spaces.other_catalogs()) do
-        table.insert(declarations, catalog.declared)
+    for _, declaration in ipairs(spaces.other_declarations()) do
+        local bound = catalog.bind(declaration)
+        table.insert(declarations, bound)
     end
 
     local wanted = {}
