@@ -22,6 +22,21 @@ const countedFunctions = {
   plans: ['records.schema.alterations', 'list_steps'],
 };
 
+/** Counts the catalogs that a node builds although its last one has the same declaration and schema, and cannot depend on rows. */
+const countRepeatedCatalogs = `
+  local catalog = require('records.catalog.catalog')
+  local build, last = catalog.new, {}
+  calls.catalogs = 0
+  catalog.new = function(source)
+    local built = build(source)
+    if source.own == nil and source.outline == nil and not source.is_in_stored_order then
+      local is_repeated = last.declared == source.declared and last.version == box.info.schema_version
+      calls.catalogs = calls.catalogs + (is_repeated and not last.depends_on_rows and 1 or 0)
+      last = {declared = source.declared, version = box.info.schema_version, depends_on_rows = built.depends_on_rows}
+    end
+    return built
+  end`;
+
 const countCalls = ([key, [module, name]]: [string, string[]]) => `
   local module = require('${module}')
   local original = module.${name}
@@ -31,7 +46,14 @@ const countCalls = ([key, [module, name]]: [string, string[]]) => `
     return original(...)
   end`;
 
-const startCounting = `rawset(_G, 'calls', {}) ${Object.entries(countedFunctions).map(countCalls).join('')}`;
+const startCounting = [
+  `rawset(_G, 'calls', {})`,
+  ...Object.entries(countedFunctions).map(countCalls),
+  countCalls(['nameChecks', ['records.declaration.names', 'check']]),
+  countRepeatedCatalogs,
+].join('');
+
+const countDecodedFormats = countCalls(['formats', ['records.catalog.formats', 'decode']]);
 
 describe('with 200 spaces', needs('Tarantool 3'), () => {
   const releases = new DisposeStack();
@@ -93,6 +115,14 @@ describe('with 200 spaces', needs('Tarantool 3'), () => {
       expect(await cluster.evaluate(name, `return calls.${key}`)).toBeLessThan(limit);
   });
 
+  test('that field has caused no catalog that a node had already', async () => {
+    for (const name of cluster.names) expect(await cluster.evaluate(name, 'return calls.catalogs')).toBe(0);
+  });
+
+  test('the leader has checked the names once for the plan and the reload', async () => {
+    expect(await cluster.evaluate(await cluster.waitForLeader(), 'return calls.nameChecks')).toBe(1);
+  });
+
   test('a node compares a changed space before a request has to', { timeout: timeoutMs }, async () => {
     const leader = await cluster.waitForLeader();
     // Status polls get no chance to do the work.
@@ -120,6 +150,7 @@ describe('with 200 spaces', needs('Tarantool 3'), () => {
 
   test('a killed leader causes one election, and its restart none', { timeout: timeoutMs }, async () => {
     const leader = await cluster.waitForLeader();
+    for (const name of cluster.names) await cluster.evaluate(name, countDecodedFormats);
     const electionsOfKill = await expectNoWriteDisturbed(async () => {
       await cluster.kill(leader);
       await waitForSchema(cluster, { timeoutMs });
@@ -130,5 +161,11 @@ describe('with 200 spaces', needs('Tarantool 3'), () => {
     });
 
     expect([electionsOfKill, electionsOfRestart]).toEqual([1, 0]);
+  });
+
+  test('the new leader has not decoded a format for each field', async () => {
+    const count = await cluster.evaluate(await cluster.waitForLeader(), 'return calls.formats');
+
+    expect(count).toBeLessThan(5 * shape.spaceCount);
   });
 });
