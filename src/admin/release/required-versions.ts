@@ -1,4 +1,5 @@
 import { OperatorError } from '../../base/errors.js';
+import { readPackageVersion } from '../../base/package-root.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import { compareVersions } from '../../config/options/versions.js';
 import { getNodeVersion } from '../../tarantool/node-features.js';
@@ -39,6 +40,8 @@ export function checkVersionsKnowKeys(
   project: ReleasedProject,
   nodes: readonly ObservedNode[],
 ): readonly string[] {
+  if (areAllUpToDate(nodes)) return [];
+
   const keys = listNewerKeys(project);
   const required = listVersions(keys).at(-1);
   if (required === undefined) return [];
@@ -65,6 +68,14 @@ export function checkVersionsKnowKeys(
       ({ name }) =>
         `The version of ${name} cannot be checked while it is unreachable; this project needs ${required} or later`,
     );
+}
+
+/** True if all nodes and gateways are known to understand every key that this version does. */
+function areAllUpToDate(nodes: readonly ObservedNode[]): boolean {
+  const ownVersion = readPackageVersion();
+  const programs = [...nodes.flatMap(identifyNode), ...nodes.flatMap(listGateways)];
+  const areAllReachable = nodes.every(({ status }) => status !== null);
+  return areAllReachable && !programs.some(({ version }) => isBefore(version, ownVersion));
 }
 
 function identifyNode({ name, status }: ObservedNode): readonly Program[] {

@@ -17,7 +17,6 @@ import type { Space } from '../model/space.js';
 import {
   buildSchemaMembers,
   type GeneratedFields,
-  type GeneratedType,
   type SchemaAddition,
   type SchemaFeature,
   type WrittenAddition,
@@ -32,6 +31,8 @@ import {
   type TypeHead,
   type TypeOutline,
 } from './type-outlines.js';
+
+const noTypes: readonly string[] = [];
 
 /**
  * Collects additions to a schema. Of generated types and fields it records only the names: deferred-types.ts. The types of the base
@@ -110,7 +111,7 @@ export class SchemaDraft {
   }
 
   #addAny(addition: SchemaAddition): void {
-    if ('keyword' in addition) this.#addGeneratedType(addition);
+    if ('keyword' in addition) this.#defineType(addition.name, addition);
     else if ('typeName' in addition) this.#addGeneratedFields(addition);
     else this.#addWritten(addition);
   }
@@ -119,7 +120,7 @@ export class SchemaDraft {
     const known = this.#types.get(name);
     if (known !== undefined) return known;
 
-    const outline: TypeOutline = { name, origin: null, extensions: [], relatedTypes: [] };
+    const outline: TypeOutline = { name, origin: null, extensions: null, relatedTypes: noTypes };
     this.#types.set(name, outline);
     return outline;
   }
@@ -138,20 +139,15 @@ export class SchemaDraft {
   }
 
   #extendType(typeName: string, section: Section): void {
-    this.#getOutline(typeName).extensions.push(section);
+    const outline = this.#getOutline(typeName);
+    if (outline.extensions === null) outline.extensions = [section];
+    else outline.extensions.push(section);
   }
 
-  #addGeneratedType({ keyword, name, description, generate }: GeneratedType): void {
-    const section = new GeneratedSection({ keyword, typeName: name, names: [], generate });
-    this.#defineType(name, { keyword, description, section });
-  }
-
-  #addGeneratedFields({ typeName, isInput = false, names, generate }: GeneratedFields): void {
+  #addGeneratedFields(fields: GeneratedFields): void {
+    const { typeName, isInput = false, names } = fields;
     if (names.length === 0) return;
-    this.#extendType(
-      typeName,
-      new GeneratedSection({ keyword: isInput ? 'input' : 'type', typeName, names, generate }),
-    );
+    this.#extendType(typeName, new GeneratedSection(fields));
     if (isInput) return;
     for (const name of names) this.#takenNames.add(`${typeName}.${name}`);
   }
@@ -188,8 +184,9 @@ export class SchemaDraft {
 
     const interfaces = 'interfaces' in node ? (node.interfaces ?? []) : [];
     const unionTypes = 'types' in node ? (node.types ?? []) : [];
-    for (const { name } of [...interfaces, ...unionTypes])
-      this.#getOutline(typeName).relatedTypes.push(name.value);
+    const outline = this.#getOutline(typeName);
+    const relatedTypes = [...interfaces, ...unionTypes].map(({ name }) => name.value);
+    outline.relatedTypes = [...outline.relatedTypes, ...relatedTypes];
   }
 }
 

@@ -1,6 +1,6 @@
 import { Kind, parse, type DefinitionNode, type GraphQLNamedType } from 'graphql';
 import { LRUCache } from 'lru-cache';
-import type { GenerateMembers, SchemaMembers } from './feature.js';
+import type { GeneratedFields, GeneratedType, SchemaMembers } from './feature.js';
 import { listMemberNodes } from './member-configs.js';
 
 /** The keyword with which the schema definition language begins the definition of a type. */
@@ -23,12 +23,15 @@ export interface TypeOutline {
   readonly name: string;
   /** A type of graphql-js that gets further fields, or what is needed to create the type. Null while there are only extensions. */
   origin: GraphQLNamedType | TypeHead | null;
-  readonly extensions: Section[];
+  extensions: Section[] | null;
   /** The names of the interfaces that the type implements, or of the types in a union. */
-  readonly relatedTypes: string[];
+  relatedTypes: readonly string[];
 }
 
-export interface TypeHead {
+/** The definition of a type. A large schema has tens of thousands of generated types, so their sections are created on demand. */
+export type TypeHead = GeneratedType | WrittenType;
+
+interface WrittenType {
   readonly keyword: TypeKeyword;
   readonly description: string | undefined;
   readonly section: Section;
@@ -37,8 +40,12 @@ export interface TypeHead {
 export const isTypeHead = (origin: TypeOutline['origin']): origin is TypeHead =>
   origin !== null && 'keyword' in origin;
 
-export const listSections = ({ origin, extensions }: TypeOutline): readonly Section[] =>
-  isTypeHead(origin) ? [origin.section, ...extensions] : extensions;
+export function listSections({ origin, extensions }: TypeOutline): readonly Section[] {
+  const added = extensions ?? [];
+  if (!isTypeHead(origin)) return added;
+  const own = 'section' in origin ? origin.section : new GeneratedSection(origin);
+  return [own, ...added];
+}
 
 export const keywordsByKind: Partial<Record<Kind, TypeKeyword>> = {
   [Kind.OBJECT_TYPE_DEFINITION]: 'type',
@@ -59,23 +66,16 @@ const parsedTypeDefs = new LRUCache<string, readonly DefinitionNode[]>({
 export const parseTypeDefs = (typeDefs: string): readonly DefinitionNode[] =>
   typeDefs.trim() === '' ? [] : parsedTypeDefs.memo(typeDefs);
 
-interface SectionSource {
-  readonly keyword: TypeKeyword;
-  readonly typeName: string;
-  readonly names: readonly string[];
-  readonly generate: GenerateMembers;
-}
-
 /** A class, because a large schema has tens of thousands of sections. */
 export class GeneratedSection implements Section {
-  readonly #source: SectionSource;
+  readonly #source: GeneratedType | GeneratedFields;
 
-  constructor(source: SectionSource) {
+  constructor(source: GeneratedType | GeneratedFields) {
     this.#source = source;
   }
 
   get names(): readonly string[] {
-    return this.#source.names;
+    return 'names' in this.#source ? this.#source.names : [];
   }
 
   get isWrittenOut(): boolean {
@@ -93,7 +93,9 @@ export class GeneratedSection implements Section {
   }
 
   #wrap(definitions: string): string {
-    return `${this.#source.keyword} ${this.#source.typeName} { ${definitions} }`;
+    const source = this.#source;
+    if ('keyword' in source) return `${source.keyword} ${source.name} { ${definitions} }`;
+    return `${source.isInput === true ? 'input' : 'type'} ${source.typeName} { ${definitions} }`;
   }
 }
 

@@ -65,6 +65,9 @@ export function parseRemovedSpaces(
 }
 
 function checkFormerFieldNames({ space, removed }: ParsedSpace, report: ReportProblem): void {
+  const hasFormerNames = removed.length > 0 || space.fields.some(({ renamedFrom }) => renamedFrom !== null);
+  if (!hasFormerNames) return;
+
   const path = `spaces.${space.name}`;
   const currentNames = space.fields.map(({ name }) => name);
   const reserveName = createNameReserver(currentNames, 'field of the space', report);

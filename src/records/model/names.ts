@@ -1,3 +1,4 @@
+import { memoize } from '../../base/memoize.js';
 import { dateScalar } from '../values/date.js';
 import { fieldScalars, fieldTypes, type TypeName } from '../values/field-types.js';
 import { jsonScalar } from '../values/json.js';
@@ -57,7 +58,7 @@ interface AllocationOptions extends NameOwner {
   readonly needs?: (candidate: string) => readonly string[];
 }
 
-const needsOnlyItself = (candidate: string): readonly string[] => [candidate];
+const noOptions: AllocationOptions = {};
 
 /** The taken names of a schema: types, and fields as `Type.field`. Every name is claimed or allocated here. */
 export class NameRegistry {
@@ -84,18 +85,15 @@ export class NameRegistry {
    * Registers and returns the wanted name, with `_` appended until it is available. Use this method for any name that a new
    * gateway version introduces: a project can already use that name, and must keep working after an upgrade.
    */
-  allocate(wanted: string, options: AllocationOptions = {}): string {
-    const { needs = needsOnlyItself } = options;
-    let name = wanted;
-    while (!this.#areAvailable(needs(name), options)) name += '_';
+  allocate(wanted: string, options = noOptions): string {
+    const { needs } = options;
+    for (let name = wanted; ; name += '_') {
+      const neededNames = needs?.(name) ?? [name];
+      if (!neededNames.every((needed) => this.#isAvailable(needed, options))) continue;
 
-    for (const needed of needs(name)) this.#owners.set(needed, options);
-    return name;
-  }
-
-  #areAvailable(names: readonly string[], owner: NameOwner): boolean {
-    for (const name of names) if (!this.#isAvailable(name, owner)) return false;
-    return true;
+      for (const needed of neededNames) this.#owners.set(needed, options);
+      return name;
+    }
   }
 
   #isAvailable(name: string, { meaning }: NameOwner): boolean {
@@ -122,7 +120,7 @@ export const deriveSpaceNames = ({ plural, singular }: { plural: string; singula
 });
 
 /** The names of the types and queries of a space. */
-export function listSpaceGraphqlNames({ one, many, type, types }: SpaceNames): readonly string[] {
+export const listSpaceGraphqlNames = memoize(({ one, many, type, types }: SpaceNames): readonly string[] => {
   return [
     type,
     ...['Connection', 'Edge', 'Filter', 'Order', 'OrderField'].map((suffix) => type + suffix),
@@ -133,7 +131,7 @@ export function listSpaceGraphqlNames({ one, many, type, types }: SpaceNames): r
     `Query.${one}`,
     `Query.${many}`,
   ];
-}
+});
 
 export const listScalarTypeNames = ({ name }: { readonly name: string }) => [
   name,

@@ -34,6 +34,7 @@ export function findWidenings(matches: DeclarationMatches): readonly string[] {
     report(space.name, compareSpace(match, formulas));
 
     for (const fieldMatch of match.fields) {
+      if (isUnchangedAndOpen(fieldMatch)) continue;
       const subject = `${space.name}.${fieldMatch.field.name}`;
       if (before !== null) report(subject, compareField(fieldMatch, { space, before, formulas }));
       if (match.isStored) report(subject, compareOnRemove(fieldMatch, space));
@@ -41,6 +42,10 @@ export function findWidenings(matches: DeclarationMatches): readonly string[] {
   }
   return lines;
 }
+
+/** A rule of an unchanged field can still become wider, through the rules that it inherits. */
+const isUnchangedAndOpen = ({ field, before }: FieldMatch): boolean =>
+  field === before && field.readRule === null && field.writeRule === null && field.updateRule === null;
 
 const listNames = ({ name, renamedFrom }: Space): readonly string[] =>
   renamedFrom === null ? [name] : [name, renamedFrom];
