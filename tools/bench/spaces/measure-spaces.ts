@@ -21,7 +21,7 @@ interface Subject {
   readonly project: StartedProject;
   /** The figures of all rounds, by the label of their line in the report. */
   readonly samples: Map<string, number[]>;
-  /** The CPU time per time of the idle project. */
+  /** The CPU time per time of the idle project, as last measured. It falls during the first minute after a start. */
   idleShare: number;
 }
 
@@ -29,7 +29,7 @@ const smallShape: Shape = { spaceCount: 16, fieldCount: 12 };
 /** The limits of a declaration. */
 const maxFieldsInAll = 5_000;
 const maxFieldsPerSpace = 100;
-const idleMs = 10_000;
+const idleMs = 4_000;
 const warmUpMs = 8_000;
 const roundMs = 2_000;
 /** The last stage of a release, and the checks of a new leader, follow within this time. */
@@ -124,14 +124,19 @@ async function measureFirstStart(subject: Subject): Promise<void> {
   const { project } = subject;
   const work = await measureStart(project);
   const furtherElections = (await project.readTerm()) - firstTerm;
-  subject.idleShare = await measureCpuShare(project, () => delay(idleMs));
+  await measureIdle(subject);
   recordWork(subject, 'first start', work);
   record(subject, 'first start, further elections', furtherElections);
+}
+
+async function measureIdle(subject: Subject): Promise<void> {
+  subject.idleShare = await measureCpuShare(subject.project, () => delay(idleMs));
   record(subject, 'idle, CPU ms per s', subject.idleShare * 1_000);
 }
 
 async function measureSave(subject: Subject): Promise<void> {
   const { project } = subject;
+  await measureIdle(subject);
   const work = await measureWork(project, () => project.saveField(), await project.readCpuMs());
   recordWork(subject, 'saved field', work);
 }
