@@ -32,6 +32,7 @@ import { createHttpServer } from './http/server.js';
 import type { HttpSettings } from './http/settings.js';
 import type { LogOutput } from './observability/log-output.js';
 import type { Metrics } from './observability/metrics.js';
+import { logRefusals } from './observability/refusal-log.js';
 import { logOperations } from './observability/operation-log.js';
 import type { TaskSource } from './observability/task-source.js';
 import type { Tracing } from './observability/tracing.js';
@@ -235,6 +236,7 @@ export async function createGateway(
     shards.start();
     watchForChanges();
     cleanups.push(logPauses(shards, { log: logger, isConcerned: () => isPausable(tasks.project) }));
+    cleanups.push(logRefusals(logger));
     cleanups.push(() => tasks.stop());
     if (startsTasks) tasks.start();
     cleanups.push(() => server.stop());

@@ -40,6 +40,10 @@ groups:
           {
             summary: 'Requests to {{ $labels.instance }} fail because the cluster is unavailable or the queue is full',
           }
+      - alert: QueueOverloaded
+        expr: increase(employee_gateway_queue_refusals_total[5m]) > 0
+        labels: { severity: ticket }
+        annotations: { summary: 'The queue {{ $labels.queue }} of {{ $labels.instance }} refuses requests' }
       - alert: InternalErrors
         expr: increase(employee_gateway_errors_total{code="INTERNAL_SERVER_ERROR"}[5m]) > 0
         labels: { severity: ticket }

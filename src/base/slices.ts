@@ -1,9 +1,9 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 
 /** A long computation. It yields wherever other work may interrupt it, and returns its result. */
 export type SlicedWork<Result = void> = Generator<void, Result, void>;
 
-/** A request needs several turns of the event loop, and can wait for one slice in each. */
+/** A request needs several iterations of the event loop, and can wait for one slice in each. */
 const sliceMs = 8;
 
 /** Works like `items.map`, and can be interrupted between two items. */
@@ -35,7 +35,7 @@ export async function runInSlices<Result>(work: SlicedWork<Result>): Promise<Res
     if (step.done === true) return step.value;
     if (performance.now() < sliceEndsAt) continue;
 
-    await nextTurn();
+    await nextIteration();
     sliceEndsAt = performance.now() + sliceMs;
   }
 }
@@ -49,7 +49,7 @@ export function createSliceWaiter(): () => Promise<void> {
 
   async function waitIfSliceIsOver(): Promise<void> {
     if (performance.now() < sliceEndsAt) return;
-    await nextTurn();
+    await nextIteration();
     sliceEndsAt = performance.now() + sliceMs;
   }
   return () => {

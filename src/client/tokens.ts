@@ -90,10 +90,10 @@ export class Tokens {
   async renew(refused: Credentials): Promise<Credentials> {
     // A request with its own `Authorization` must not wait for the renewal of a visitor.
     if (this.#getToken === getNoToken) return { ...visitor, origin: 'renewal' };
-    return runWithTimeout(({ signal }) => this.#renewInTurn(refused, signal), this.#deadline);
+    return runWithTimeout(({ signal }) => this.#renewUnderLock(refused, signal), this.#deadline);
   }
 
-  async #renewInTurn(refused: Credentials, signal: AbortSignal): Promise<Credentials> {
+  async #renewUnderLock(refused: Credentials, signal: AbortSignal): Promise<Credentials> {
     // Without `userClaims`, in which two clients of one user can differ.
     const key = identifyUser(refused.authorization ?? '', []) ?? refused.authorization;
     for (let running = renewals.get(key); running !== undefined; running = renewals.get(key)) {

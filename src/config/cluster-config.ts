@@ -47,7 +47,7 @@ export function parseConfig(path: string, text: string): ParsedConfig {
 /** Resolves when the latest call of `parseConfigInSlices` has ended. */
 let lastParse: Promise<unknown> = Promise.resolve();
 
-/** Like {@link parseConfig}, for a gateway that serves requests meanwhile. Calls take turns, so two watchers parse a saved file once. */
+/** Like {@link parseConfig}, for a gateway that serves requests meanwhile. Calls run one at a time, so two watchers parse a saved file once. */
 export function parseConfigInSlices(path: string, text: string): Promise<ParsedConfig> {
   const parsing = lastParse.then(() => runInSlices(interpretConfig(path, text)));
   lastParse = parsing.catch(() => {});

@@ -95,7 +95,7 @@ function keepLineNumbers(program: Program): void {
 }
 
 /**
- * Makes each `import()` start in its own turn of the event loop. Otherwise jiti would give a concurrent `import()` the
+ * Makes each `import()` start in its own iteration of the event loop. Otherwise jiti would give a concurrent `import()` the
  * exports of a file that has not run yet.
  */
 function deferDynamicImports(program: Program): void {

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { ApolloServer, HeaderMap, type HTTPGraphQLRequest } from '@apollo/server';
 import {
   ApolloServerPluginCacheControlDisabled,
@@ -93,9 +93,9 @@ export class Apollo {
 
   /** Stops the server and its plugins. Logs a failure, and never rejects. */
   async stop(): Promise<void> {
-    // Apollo's usage reporting plugin records an operation one event-loop turn after its response. Without this wait, the
+    // Apollo's usage reporting plugin records an operation one event-loop iteration after its response. Without this wait, the
     // plugin would be stopped before it has recorded the last operation.
-    await nextTurn();
+    await nextIteration();
     await runWithTimeout(() => this.#server.stop(), hookTimeoutMs, createHookTimeoutError).catch(
       (error: unknown) => this.#server.logger.error(`Cannot stop the plugins: ${getErrorMessage(error)}`),
     );

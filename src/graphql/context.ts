@@ -40,8 +40,8 @@ export interface OperationSource extends TransportInfo {
   readonly traceContext?: TraceContext | null;
   /** The value of the header `Idempotency-Key`. */
   readonly idempotencyKey: string | null;
-  /** How long the request has waited in the gateway before its operation began. */
-  readonly queuedMs?: number;
+  /** When the request has arrived, on the monotonic clock. The default is now. */
+  readonly receivedAt?: number;
   /** Aborted when the client disconnects. */
   readonly signal: CancelSignal;
   readonly identity: Identity;
@@ -111,12 +111,12 @@ export function createContextFactory(
 
   // This function runs for every operation, so it avoids object spreads, which V8 does not optimize.
   return (source) => {
-    const { requestId, idempotencyKey, signal, transport, byGet, traceContext = null } = source;
+    const { requestId, idempotencyKey, signal, transport, byGet, receivedAt, traceContext = null } = source;
     const identity = extendIdentity(source.identity);
     const { subject } = identity;
     const tracker =
       source.tracker ??
-      new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
+      new OperationTracker({ requestId, transport, traceContext, receivedAt, subject, clock, observers });
 
     const isResumed = source.tracker !== undefined;
     // A resumed subscription can have begun longer ago than the timeout, so its deadline counts from now.
@@ -128,7 +128,7 @@ export function createContextFactory(
       identity,
       authenticated: source.identity,
       isResumed,
-      queuedMs: source.queuedMs ?? 0,
+      queuedMs: tracker.queuedMs,
       clock,
       contention,
       deniedFields: new DeniedFields(),

@@ -19,6 +19,8 @@ import type { OperationTransport } from './transport.js';
 interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 'subject'> {
   readonly transport: OperationTransport;
   readonly traceContext?: TraceContext | null;
+  /** When the request has arrived, if that was earlier. */
+  readonly receivedAt?: number | undefined;
   readonly clock: Clock;
   readonly observers: readonly OperationObserver[];
 }
@@ -32,6 +34,7 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
   readonly transport: OperationTransport;
   readonly traceContext: TraceContext | null;
   readonly startedAt: number;
+  readonly queuedMs: number;
   /** The text of the document. Null until it is known. */
   text: string | null = null;
   /** The operation within its document. Null until the document is validated. */
@@ -54,6 +57,7 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
     this.transport = transport;
     this.traceContext = options.traceContext ?? null;
     this.startedAt = clock.now();
+    this.queuedMs = this.startedAt - (options.receivedAt ?? this.startedAt);
     this.#clock = clock;
     this.#observers = observers;
     for (const observer of observers) observer.received?.(this);
@@ -125,7 +129,7 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
     this.#hasEnded = true;
     if (this.#observers.length === 0) return;
 
-    const result = { durationMs: this.#clock.now() - this.startedAt, codes };
+    const result = { durationMs: this.queuedMs + this.elapsedMs, codes };
     for (const observer of this.#observers) observer.completed?.(this, result);
   }
 }

@@ -1,5 +1,6 @@
 import { GraphQLError } from 'graphql';
 import { createGenerator, iteratorDone, type ClosableGenerator } from '../base/closable-generator.js';
+import { noteWait } from '../base/queues.js';
 import { createSliceWaiter } from '../base/slices.js';
 import type { RecordContext } from '../records/context.js';
 import { DeclarationReplacedError } from '../records/query/position.js';
@@ -60,7 +61,7 @@ export function resumeAcrossReleases(
       return await results.next();
     } catch (error) {
       const resumption = findResumption(error);
-      await waitForSlice();
+      await waitForSlice().then(noteWait('release'));
       const resumed = await resume(resumption);
       if (typeof resumed === 'string') {
         // The new API refuses the operation: send its errors as the last result.

@@ -10,6 +10,7 @@ import {
 import type { ErrorCode } from '../graphql/errors/error-codes.js';
 import { formatError } from '../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
+import type { Clock } from '../base/clock.js';
 import { joinWave } from '../base/waves.js';
 import { closeConnectionsWhenIdle } from './idle-connections.js';
 import {
@@ -23,7 +24,15 @@ import { enableLingeringClose, endWithError } from './raw-response.js';
 import { addJsonBodyParser, createBodyTooLargeError, createUnsupportedMediaError } from './request-body.js';
 import { dataHeaders } from './security-headers.js';
 
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** When the head of the request has arrived, on the monotonic clock. */
+    receivedAt: number;
+  }
+}
+
 interface AppOptions {
+  readonly clock: Clock;
   readonly logger: Logger;
   /** The allowed methods by path, for responses with status 405. */
   readonly methods: ReadonlyMap<string, string>;
@@ -56,7 +65,7 @@ const buildDisabledCompiler = () => () => {
 
 /** Creates the Fastify app with what all routes share: request ids, limits, and errors in the format of GraphQL. */
 export function createApp(options: AppOptions): FastifyInstance {
-  const { maxRequestBytes, keepAliveTimeoutMs, isStopping } = options;
+  const { clock, maxRequestBytes, keepAliveTimeoutMs, isStopping } = options;
   const app = Fastify({
     // Only errors are logged, by `addErrorHandler`.
     logger: false,
@@ -81,8 +90,10 @@ export function createApp(options: AppOptions): FastifyInstance {
   });
   addJsonBodyParser(app, { maxBytes: maxRequestBytes });
 
+  app.decorateRequest('receivedAt', 0);
   // Hooks use callbacks, because a promise for each request costs more than their work.
   app.addHook('onRequest', (request, reply, done) => {
+    request.receivedAt = clock.now();
     void reply.header('x-request-id', request.id);
     // Requests that arrive together continue as one batch (a wave), which takes less CPU time.
     joinWave(done);

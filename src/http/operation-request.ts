@@ -78,10 +78,10 @@ export function buildOperationSource(
   transport: OperationTransport,
   signal: CancelSignal,
 ): OperationSource {
-  const { id: requestId, method, headers, identity, queuedMs = 0 } = request;
+  const { id: requestId, method, headers, identity, receivedAt } = request;
   const idempotencyKey = joinHeaderValues(headers['idempotency-key']);
   const byGet = method === 'GET';
-  return { transport, byGet, requestId, traceContext: headers, idempotencyKey, identity, signal, queuedMs };
+  return { transport, byGet, requestId, traceContext: headers, idempotencyKey, identity, signal, receivedAt };
 }
 
 /** Returns the path of a URL as the router reads it: without repeated slashes, and without a trailing slash. */

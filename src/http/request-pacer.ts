@@ -1,12 +1,15 @@
+import { getHeapStatistics } from 'node:v8';
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from 'fastify';
 import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
+import { describeOverload, noteRefusal } from '../base/queues.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import { isIdempotencyKey } from '../records/query/idempotency-keys.js';
 import type { ReplicaSetLoad } from '../replicaset/replica-set.js';
 import { Throttle } from '../replicaset/throttle.js';
 import { getCommonFailedKeys, type Shards } from '../shards/shards.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
+import { estimateHeapBytes } from './request-size.js';
 
 /** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
 const startsPerIteration = 32;
@@ -20,22 +23,19 @@ const backlogPollMs = 2;
 const acceptingMs = 40;
 /** More than a gateway serves within the longest wait. */
 const maxWaitingRequests = 100_000;
+/** The rest of the heap is for the schema, the caches and the requests in progress. */
+const waitingHeapShare = 0.25;
 /** A short request timeout must not make a harmless burst fail. */
 const minWaitLimitMs = 10_000;
 /** Without jitter, the requests of a surge would expire and return together, again and again. Our client waits 5 s longer. */
 const maxJitterMs = 4_000;
 
-declare module 'fastify' {
-  interface FastifyRequest {
-    /** How long the request has waited for its start, if at all. */
-    queuedMs?: number;
-  }
-}
-
 interface PacerOptions {
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
   readonly shards: Pick<Shards<ReplicaSetLoad>, 'all'>;
+  /** The default is the limit of V8, which `--max-old-space-size` sets. */
+  readonly heapLimitBytes?: number;
 }
 
 /**
@@ -51,13 +51,18 @@ export class RequestPacer {
   #startsPerShortIteration = 1;
   /** After a long iteration, an overtaken backlog rests for as long, so that the requests in progress get short iterations. */
   #restEndsAt = 0;
+  readonly #maxWaitingBytes: number;
+  #waitingBytes = 0;
   #isReleaseScheduled = false;
   #hasNewConnection = false;
   #pollTimer: NodeJS.Timeout | undefined;
 
   constructor(options: PacerOptions) {
     this.#options = options;
+    this.#maxWaitingBytes =
+      waitingHeapShare * (options.heapLimitBytes ?? getHeapStatistics().heap_size_limit);
     this.#throttle = new Throttle({
+      name: 'cpu',
       clock: options.clock,
       failedKeys: getCommonFailedKeys(options.shards),
       slots: startsPerIteration,
@@ -67,26 +72,41 @@ export class RequestPacer {
   }
 
   /** A hook of Fastify. Calls `done` when the request may start, or with the error OVERLOADED. Drops a request whose client has left. */
-  readonly pace = (_request: FastifyRequest, reply: FastifyReply, done: HookHandlerDoneFunction): void => {
+  readonly pace = (request: FastifyRequest, reply: FastifyReply, done: HookHandlerDoneFunction): void => {
     this.#scheduleRelease();
     if (this.#throttle.tryAcquire()) return done();
-    if (this.#throttle.waitingCount >= maxWaitingRequests) return done(this.#overloadedError);
-    void this.#waitForStart(reply, done);
+
+    const bytes = estimateHeapBytes(request);
+    if (!this.#hasRoomFor(bytes)) return this.#refuse(done);
+    void this.#waitForStart(reply, bytes, done);
   };
+
+  /** A request of any size can wait alone. */
+  #hasRoomFor(bytes: number): boolean {
+    const { waitingCount } = this.#throttle;
+    if (waitingCount === 0) return true;
+    return waitingCount < maxWaitingRequests && this.#waitingBytes + bytes <= this.#maxWaitingBytes;
+  }
+
+  #refuse(done: HookHandlerDoneFunction): void {
+    noteRefusal('cpu');
+    done(this.#overloadedError);
+  }
 
   async #waitForStart(
     { request, raw: response }: FastifyReply,
+    bytes: number,
     done: HookHandlerDoneFunction,
   ): Promise<void> {
     const { clock, requestTimeoutMs } = this.#options;
-    const queuedAt = clock.now();
-    const deadlineAt = queuedAt + Math.max(requestTimeoutMs, minWaitLimitMs) + Math.random() * maxJitterMs;
+    const deadlineAt = clock.now() + Math.max(requestTimeoutMs, minWaitLimitMs) + Math.random() * maxJitterMs;
     const signal = new ClientAbortSignal();
     response.once('close', () => signal.abort());
+    this.#waitingBytes += bytes;
     const result = await this.#throttle.acquire({ key: findIdempotencyKey(request), deadlineAt, signal });
-    request.queuedMs = clock.now() - queuedAt;
+    this.#waitingBytes -= bytes;
     if (result === 'acquired') done();
-    if (result === 'expired') done(this.#overloadedError);
+    if (result === 'expired') this.#refuse(done);
   }
 
   /**
@@ -158,7 +178,7 @@ function findIdempotencyKey({ headers, body }: FastifyRequest): string | null {
 
 const createOverloadedError = (): Error =>
   new GraphQLHttpError(
-    'The gateway gets more requests than it can serve; this attempt was not applied. Retry later',
-    { code: 'OVERLOADED' },
+    describeOverload('cpu'),
+    { code: 'OVERLOADED', queue: 'cpu' },
     { status: 503, headers: { 'retry-after': '1' } },
   );

@@ -101,7 +101,6 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   addExportRoute(app, options);
   addImportRoute(app, options);
   const pacer = new RequestPacer(options);
-  app.decorateRequest('queuedMs', 0);
   app.server.on('connection', () => pacer.noteConnection());
   addProjectRoutes(app, { ...options, pacer });
   addGraphQLRoutes(app, { ...options, pacer });

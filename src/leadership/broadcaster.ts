@@ -26,7 +26,7 @@ interface Subscription<T> {
 /**
  * Distributes the values of one source to many listeners. The listeners are notified in batches: the first batch immediately, and each
  * further batch in a later event-loop iteration, so that requests are served in between. If another value is published before a
- * listener's turn, the listener gets both values in one call, and can send them together. Every listener gets the values in order.
+ * listener's batch, the listener gets both values in one call, and can send them together. Every listener gets the values in order.
  */
 export function createBroadcaster<T>({ source, maxPending }: BroadcasterOptions<T>): SubscribeToBroadcast<T> {
   const subscriptions = new Set<Subscription<T>>();

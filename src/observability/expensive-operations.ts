@@ -96,14 +96,16 @@ export class ExpensiveOperations implements OperationObserver {
   }
 
   /** Adds the duration of a query or a mutation, unless it was rejected before its execution. */
-  completed({ definition, isAdmitted }: ObservedOperation, { durationMs }: OperationResult): void {
+  completed({ definition, isAdmitted, queuedMs }: ObservedOperation, { durationMs }: OperationResult): void {
     if (!isAdmitted || definition === null) return;
     if (getOperationKind(definition) === OperationTypeNode.SUBSCRIPTION) return;
 
     const cost = this.#getOrAddCurrentCost(definition);
     cost.count += 1;
-    cost.totalMs += durationMs;
-    cost.maxMs = Math.max(cost.maxMs, durationMs);
+    // The wait before its start does not depend on the operation.
+    const ownMs = durationMs - queuedMs;
+    cost.totalMs += ownMs;
+    cost.maxMs = Math.max(cost.maxMs, ownMs);
   }
 
   /** Forgets the largest reads, whose plans and missing indexes a new declaration can outdate. */

@@ -6,6 +6,7 @@ import type { ClusterSource, ReplicaSetSource } from './cluster-source.js';
 import type { LogOutput } from './log-output.js';
 import { type OperationMetrics, observeOperations } from './operation-metrics.js';
 import { addCounter } from './prometheus.js';
+import { addQueueMetrics } from './queue-metrics.js';
 import { observeReplicaSets } from './replica-set-metrics.js';
 import { observeTasks } from './task-metrics.js';
 import type { AttemptObserver, TaskSource } from './task-source.js';
@@ -47,6 +48,7 @@ export function createMetrics(
 
   const stopReplicaSets = observeReplicaSets(registry, source, clock);
   const stopCalls = observeCalls(registry, source);
+  const stopQueues = addQueueMetrics(registry);
   // Only a sharded cluster has buckets.
   if (source.readBuckets !== null) addBucketGauges(registry, source.readBuckets);
   addCounter(
@@ -70,6 +72,7 @@ export function createMetrics(
     stop() {
       stopReplicaSets();
       stopCalls();
+      stopQueues();
     },
   };
 }

@@ -19,6 +19,8 @@ const maxOperationLinesPerSecond = 20;
 const maxReadLinesPerSecond = 5;
 /** A read that examines this many rows is expensive, however fast it is: it takes a node several milliseconds. */
 const expensiveReadRows = 5_000;
+/** Each request needs some time until its operation begins. */
+const minLoggedQueueMs = 50;
 /** Clients choose the names of their operations, so names are truncated. */
 const maxNameLength = 100;
 
@@ -69,7 +71,7 @@ export function logOperations({ logger, clock, slowMs }: OperationLogOptions): O
     },
 
     completed(operation, result) {
-      const buildDetails = () => ({ ...describeOperation(operation), ...describeResult(result) });
+      const buildDetails = () => ({ ...describeOperation(operation), ...describeResult(operation, result) });
       const isSlow = logsSlowOperations && result.durationMs >= slowMs;
       const hasRouteFailed = operation.route != null && operation.route.status >= 500;
       if (hasServiceError(result.codes) || hasRouteFailed) {
@@ -124,8 +126,9 @@ export function describeOperation(operation: ObservedOperation): object {
   };
 }
 
-const describeResult = ({ durationMs, codes }: OperationResult): object => ({
+const describeResult = ({ queuedMs }: ObservedOperation, { durationMs, codes }: OperationResult): object => ({
   durationMs: Math.round(durationMs * 10) / 10,
+  ...(queuedMs >= minLoggedQueueMs && { queuedMs: Math.round(queuedMs) }),
   codes,
 });
 

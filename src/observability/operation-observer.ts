@@ -19,8 +19,10 @@ export interface ObservedOperation {
   readonly subject: string;
   /** Null on transports without headers. */
   readonly traceContext: TraceContext | null;
-  /** When the operation was received, on the monotonic clock. */
+  /** When the operation has begun, on the monotonic clock. Its deadline counts from then. */
   readonly startedAt: number;
+  /** The time from the arrival of its request until then. It is a part of the duration. */
+  readonly queuedMs: number;
   /** The GraphQL document; null until it is known. */
   readonly text: string | null;
   /** Null until the document is parsed and validated. */

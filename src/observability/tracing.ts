@@ -180,7 +180,8 @@ class OperationSpans {
       'employee_gateway.request_id': operation.requestId,
     };
     const clockOffsetMs = readClockOffsetMs();
-    const options = { kind: SpanKind.SERVER, startTime: operation.startedAt + clockOffsetMs, attributes };
+    const receivedAt = operation.startedAt - operation.queuedMs;
+    const options = { kind: SpanKind.SERVER, startTime: receivedAt + clockOffsetMs, attributes };
     const span = this.#tracer.startSpan('operation', options, parent);
     this.#spans.set(operation, { span, clockOffsetMs });
   }

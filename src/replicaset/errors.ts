@@ -1,5 +1,6 @@
 /** The errors with which a request to a replica set, or a transfer of its leadership, can fail. */
 import { GraphQLError } from 'graphql';
+import { describeOverload, noteRefusal, type QueueName } from '../base/queues.js';
 import type { NodeError } from '../tarantool/errors.js';
 import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { addFullDisks, type ReplicaSetView } from './view.js';
@@ -93,6 +94,19 @@ export function toOutcomeUnknownError(
 /** Too many requests are queued or in flight. Nothing was applied. */
 export class OverloadedError extends Error {
   override readonly name = 'OverloadedError';
+  readonly queue: QueueName;
+
+  /** Clients get the message. */
+  constructor(queue: QueueName, message = describeOverload(queue)) {
+    super(message);
+    this.queue = queue;
+  }
+}
+
+/** Counts a refusal of a queue, and returns its error. */
+export function refuseAsOverloaded(queue: QueueName): OverloadedError {
+  noteRefusal(queue);
+  return new OverloadedError(queue);
 }
 
 /** The leader has no memory for another write. Nothing was applied. */

@@ -147,8 +147,8 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
  * changes, as with a new leader or term, it starts again to release its requests gradually.
  */
 function identifyServingNode(view: ReplicaSetView, target: ReadTarget): string | null {
-  // `turn` and `avoid` only choose among replicas, which all get the same label.
-  const choice = chooseNode(view, target, { turn: 0, avoid: null });
+  // `callNumber` and `avoid` only choose among replicas, which all get the same label.
+  const choice = chooseNode(view, target, { callNumber: 0, avoid: null });
   switch (choice.kind) {
     case 'wait':
       return null;

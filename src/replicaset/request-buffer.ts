@@ -15,21 +15,16 @@
  * No wake-up is lost: a request is queued and checked in one synchronous block, and `wake()` follows each change of the nodes.
  */
 import type { Clock } from '../base/clock.js';
-import { DeadlineSet } from '../tarantool/deadline-set.js';
-import type { SwapRemoveMember } from '../tarantool/swap-remove-set.js';
-import { OverloadedError, StoppingError } from './errors.js';
-import type { CancelSignal, ReadTarget } from './replica-set.js';
+import { refuseAsOverloaded, StoppingError } from './errors.js';
+import type { ReadTarget } from './replica-set.js';
+import { WaitList, type GiveUpReason, type WaitLimits } from './wait-list.js';
 
-export interface QueuedRequest {
+export interface QueuedRequest extends WaitLimits {
   readonly target: ReadTarget;
-  /** The monotonic time at which the request expires. */
-  readonly deadlineAt: number;
   /** Approximate size in memory. */
   readonly bytes: number;
   /** `admitted` if the request was sent or queued before. A full buffer refuses only `new` requests. */
   readonly admission: 'new' | 'admitted';
-  /** Aborted when the client has cancelled. */
-  readonly signal: CancelSignal | null;
 }
 
 /** A `released` request can be sent now. When its call has settled, the caller must call `answered` to free its place in the window. */
@@ -63,11 +58,9 @@ interface RequestBufferOptions {
 /** The number of requests that a drain releases first. At about 50 µs for a write, a leader finishes them within one round trip. */
 export const initialWindow = 8;
 
-interface Waiter extends QueuedRequest, SwapRemoveMember {
-  readonly queue: Queue;
+interface Waiter extends QueuedRequest {
   readonly resolve: (result: WaitResult) => void;
   readonly reject: (error: Error) => void;
-  readonly onAbort: () => void;
 }
 
 interface Drain {
@@ -81,7 +74,7 @@ interface Drain {
 
 interface Queue {
   readonly target: ReadTarget;
-  readonly waiters: Set<Waiter>;
+  readonly waiters: WaitList<Waiter>;
   /** Null unless the queue is draining. */
   drain: Drain | null;
 }
@@ -89,7 +82,6 @@ interface Queue {
 export class RequestBuffer {
   readonly #options: RequestBufferOptions;
   readonly #queues = new Map<string, Queue>();
-  readonly #deadlines: DeadlineSet<Waiter>;
   readonly #counts = { buffered: 0, drained: 0, expired: 0, cancelled: 0, aborted: 0, refused: 0 };
   #waiting = 0;
   #waitingBytes = 0;
@@ -97,9 +89,6 @@ export class RequestBuffer {
 
   constructor(options: RequestBufferOptions) {
     this.#options = options;
-    this.#deadlines = new DeadlineSet(options.clock, (waiters) => {
-      for (const waiter of waiters) this.#endWait(waiter, 'expired');
-    });
   }
 
   get counts(): BufferCounts {
@@ -125,18 +114,19 @@ export class RequestBuffer {
     if (this.#isStopped) return Promise.reject(new StoppingError('The gateway is stopping'));
     if (request.admission === 'new' && !this.#hasRoomFor(request)) {
       this.#counts.refused += 1;
-      return Promise.reject(new OverloadedError(`The request queue is full: ${this.#waiting} requests wait`));
+      return Promise.reject(refuseAsOverloaded('node'));
     }
 
     return new Promise((resolve, reject) => {
       const queue = this.#getOrCreateQueue(request.target);
-      const onAbort = (): void => this.#endWait(waiter, 'cancelled');
-      // The deadline set assigns `index`.
-      const waiter: Waiter = { ...request, queue, resolve, reject, onAbort, index: -1 };
-      this.#add(waiter);
+      const waiter: Waiter = { ...request, resolve, reject };
+      queue.waiters.add(waiter);
+      this.#counts.buffered += 1;
+      this.#waiting += 1;
+      this.#waitingBytes += waiter.bytes;
 
-      if (request.signal?.aborted === true) onAbort();
-      else if (request.deadlineAt <= this.#options.clock.now()) this.#endWait(waiter, 'expired');
+      if (request.signal?.aborted === true) queue.waiters.giveUp(waiter, 'cancelled');
+      else if (request.deadlineAt <= this.#options.clock.now()) queue.waiters.giveUp(waiter, 'expired');
       else this.#resumeWaiters(queue);
     });
   }
@@ -149,10 +139,12 @@ export class RequestBuffer {
   /** Rejects all queued and later requests with StoppingError. */
   stop(): void {
     this.#isStopped = true;
-    for (const waiter of this.#deadlines.drain()) {
-      this.#remove(waiter);
-      this.#counts.aborted += 1;
-      waiter.reject(new StoppingError('The gateway is stopping'));
+    for (const { waiters } of this.#queues.values()) {
+      for (const waiter of waiters) {
+        waiters.delete(waiter);
+        this.#countEnd(waiter, 'aborted');
+        waiter.reject(new StoppingError('The gateway is stopping'));
+      }
     }
   }
 
@@ -165,32 +157,20 @@ export class RequestBuffer {
     const key = toQueueKey(target);
     const existingQueue = this.#queues.get(key);
     if (existingQueue !== undefined) return existingQueue;
-    const queue: Queue = { target, waiters: new Set(), drain: null };
+
+    const waiters = new WaitList<Waiter>('node', this.#options.clock, (waiter, kind) => {
+      this.#countEnd(waiter, kind);
+      waiter.resolve({ kind });
+    });
+    const queue: Queue = { target, waiters, drain: null };
     this.#queues.set(key, queue);
     return queue;
   }
 
-  #add(waiter: Waiter): void {
-    waiter.queue.waiters.add(waiter);
-    this.#deadlines.add(waiter);
-    waiter.signal?.addEventListener('abort', waiter.onAbort);
-    this.#counts.buffered += 1;
-    this.#waiting += 1;
-    this.#waitingBytes += waiter.bytes;
-  }
-
-  #remove(waiter: Waiter): void {
-    waiter.queue.waiters.delete(waiter);
-    this.#deadlines.delete(waiter);
-    waiter.signal?.removeEventListener('abort', waiter.onAbort);
+  #countEnd({ bytes }: Waiter, outcome: GiveUpReason | 'drained' | 'aborted'): void {
+    this.#counts[outcome] += 1;
     this.#waiting -= 1;
-    this.#waitingBytes -= waiter.bytes;
-  }
-
-  #endWait(waiter: Waiter, kind: 'expired' | 'cancelled'): void {
-    this.#remove(waiter);
-    this.#counts[kind] += 1;
-    waiter.resolve({ kind });
+    this.#waitingBytes -= bytes;
   }
 
   /** Resumes as many requests as the window allows. Ends the drain when all requests have been answered. */
@@ -199,7 +179,7 @@ export class RequestBuffer {
     if (drain === null) return;
     for (const waiter of queue.waiters) {
       if (drain.inFlight >= drain.window) return;
-      this.#resume(waiter, drain);
+      this.#resume(waiter, queue, drain);
     }
     if (drain.inFlight === 0) queue.drain = null;
   }
@@ -214,15 +194,15 @@ export class RequestBuffer {
     return queue.drain;
   }
 
-  #resume(waiter: Waiter, drain: Drain): void {
-    this.#remove(waiter);
-    this.#counts.drained += 1;
+  #resume(waiter: Waiter, queue: Queue, drain: Drain): void {
+    queue.waiters.delete(waiter);
+    this.#countEnd(waiter, 'drained');
     drain.inFlight += 1;
 
     const answered = (): void => {
       drain.inFlight -= 1;
       drain.window += 1;
-      if (waiter.queue.drain === drain) this.#resumeWaiters(waiter.queue);
+      if (queue.drain === drain) this.#resumeWaiters(queue);
     };
     waiter.resolve({ kind: 'released', answered });
   }

@@ -26,7 +26,7 @@ import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
-import { OutOfMemoryError, OverloadedError, UnknownNodeError } from './errors.js';
+import { OutOfMemoryError, OverloadedError, refuseAsOverloaded, UnknownNodeError } from './errors.js';
 import { LeaderFailedKeys } from './failed-keys.js';
 import type {
   ReplicaSetReadOptions,
@@ -104,7 +104,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
   readonly #callListeners = new Set<(call: FinishedCall) => void>();
   readonly #waitListeners = new Set<(wait: FinishedWait) => void>();
   /** The number of calls that any replica could serve, for round-robin. */
-  #replicaTurn = 0;
+  #replicaCallCount = 0;
   #pendingRequests = 0;
   #isStopped = false;
 
@@ -116,6 +116,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
       read: (fn, args, options) => this.read(fn, args, options),
     });
     this.#writeThrottle = new Throttle({
+      name: 'writes',
       clock: deps.clock,
       failedKeys: this.failedKeys,
       slots: writeSlots,
@@ -260,7 +261,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     const { view } = this.#deps.tracker;
     // Only the leader knows whether the write of a bookmark exists.
     if (lastFailure?.code === 'BEHIND' && view.leader !== null) return { kind: 'use', node: view.leader };
-    return chooseNode(view, target, { turn: this.#replicaTurn, avoid: lastFailure?.node ?? null });
+    return chooseNode(view, target, { callNumber: this.#replicaCallCount, avoid: lastFailure?.node ?? null });
   }
 
   #throwIfEnded(request: RoutedRequest): void {
@@ -272,8 +273,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
   #throwIfOverloaded(request: RoutedRequest): void {
     const unqueuedCount = this.#counters.inFlight - this.#deps.buffer.waiting;
     if (unqueuedCount <= maxRequestsInFlight) return;
-    const error = new OverloadedError(`${maxRequestsInFlight} requests are in flight already`);
-    throw new RequestFailure('refused', error, request);
+    throw new RequestFailure('refused', refuseAsOverloaded('node'), request);
   }
 
   /**
@@ -312,8 +312,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     if (result === 'acquired') return;
     if (result === 'cancelled') throw createCancelledFailure(request);
     if (tracker.view.leader === null) throw this.#createExpiredFailure(request);
-    const error = new OverloadedError('The leader gets more writes than it can commit');
-    throw new RequestFailure('refused', error, request);
+    throw new RequestFailure('refused', refuseAsOverloaded('writes'), request);
   }
 
   readonly #freeWriteSlot = (): void => this.#writeThrottle.release();
@@ -327,7 +326,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
 
     request.attempts += 1;
     request.admission = 'admitted';
-    if (target.kind === 'replica') this.#replicaTurn += 1;
+    if (target.kind === 'replica') this.#replicaCallCount += 1;
 
     // A call with `toLeader` is aborted as soon as another node leads. A call to a node that the client named must go on instead.
     const isNamedByClient = target.kind === 'node' && target.name === node;

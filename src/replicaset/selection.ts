@@ -12,7 +12,7 @@ export type NodeChoice =
 /** Decides between nodes that are equally good. */
 interface ReplicaPreference {
   /** A counter that rises with each read from a replica, for round-robin. */
-  readonly turn: number;
+  readonly callNumber: number;
   /** The node that has just failed this request. It is used only if no other node can serve the request. */
   readonly avoid: string | null;
 }
@@ -56,17 +56,17 @@ const useOrWait = (node: string | null): NodeChoice =>
   node === null ? { kind: 'wait' } : { kind: 'use', node };
 
 /**
- * Chooses among the healthy followers with the least lag, in turn. Falls back to the leader, and then to the follower that has just
+ * Chooses among the healthy followers with the least lag, round-robin. Falls back to the leader, and then to the follower that has just
  * failed. Returns null if no node can serve the read.
  */
-function chooseReplica(view: ReplicaSetView, { turn, avoid }: ReplicaPreference): string | null {
+function chooseReplica(view: ReplicaSetView, { callNumber, avoid }: ReplicaPreference): string | null {
   const followers = listHealthyFollowers(view);
   const candidates = followers.filter(({ name }) => name !== avoid);
   if (candidates.length === 0) return view.leader ?? followers[0]?.name ?? null;
 
   const leastLag = Math.min(...candidates.map(({ lag }) => lag));
   const bestCandidates = candidates.filter(({ lag }) => lag <= leastLag + lagToleranceSeconds);
-  return bestCandidates[turn % bestCandidates.length]?.name ?? null;
+  return bestCandidates[callNumber % bestCandidates.length]?.name ?? null;
 }
 
 function listHealthyFollowers({ nodes, leader }: ReplicaSetView): { name: string; lag: number }[] {

@@ -1,8 +1,7 @@
 import type { Clock } from '../base/clock.js';
 import { type FailedKeys, FastLane } from '../base/fast-lane.js';
-import { DeadlineSet } from '../tarantool/deadline-set.js';
-import type { SwapRemoveMember } from '../tarantool/swap-remove-set.js';
-import type { CancelSignal } from './replica-set.js';
+import type { QueueName } from '../base/queues.js';
+import { WaitList, type GiveUpReason, type WaitLimits } from './wait-list.js';
 
 /** The rest of a waiter's time is a reserve: an overtaken backlog is served in smaller batches, and so shrinks more slowly than before. */
 const plannedWaitShare = 0.6;
@@ -10,6 +9,7 @@ const plannedWaitShare = 0.6;
 const minWaitToGiveUpMs = 1_000;
 
 interface ThrottleOptions {
+  readonly name: QueueName;
   readonly clock: Clock;
   readonly slots: number;
   readonly failedKeys: FailedKeys;
@@ -19,36 +19,30 @@ interface ThrottleOptions {
   readonly countPassed: () => number;
 }
 
-export interface ThrottledRequest {
+export interface ThrottledRequest extends WaitLimits {
   /** The idempotency key, by which a retry is recognized. */
   readonly key: string | null;
-  /** The monotonic time at which the request stops waiting. */
-  readonly deadlineAt: number;
-  readonly signal: CancelSignal | null;
 }
 
-type ThrottleResult = 'acquired' | 'expired' | 'cancelled';
+type ThrottleResult = 'acquired' | GiveUpReason;
 
-interface Waiter extends ThrottledRequest, SwapRemoveMember {
+interface Waiter extends ThrottledRequest {
   readonly queuedAt: number;
   readonly resolve: (result: ThrottleResult) => void;
-  readonly onAbort: () => void;
 }
 
 /** A semaphore whose waiters have deadlines. They get their slots in order, except after an overload: base/fast-lane.ts. */
 export class Throttle {
   readonly #options: ThrottleOptions;
-  readonly #backlog = new Set<Waiter>();
+  readonly #waiters: WaitList<Waiter>;
+  /** The waiters that go first. The others are the backlog. */
   readonly #overtaking = new Set<Waiter>();
-  readonly #deadlines: DeadlineSet<Waiter>;
   #fastLane = new FastLane();
   #usedSlots = 0;
 
   constructor(options: ThrottleOptions) {
     this.#options = options;
-    this.#deadlines = new DeadlineSet(options.clock, (waiters) => {
-      for (const waiter of waiters) this.#endWait(waiter, 'expired');
-    });
+    this.#waiters = new WaitList(options.name, options.clock, (waiter, reason) => this.#fail(waiter, reason));
   }
 
   get usedSlots(): number {
@@ -56,7 +50,7 @@ export class Throttle {
   }
 
   get waitingCount(): number {
-    return this.#backlog.size + this.#overtaking.size;
+    return this.#waiters.size;
   }
 
   /** Takes a slot if one is free and nobody waits. */
@@ -77,12 +71,8 @@ export class Throttle {
     });
 
     return new Promise((resolve) => {
-      const onAbort = (): void => this.#endWait(waiter, 'cancelled');
-      // The deadline set assigns `index`.
-      const waiter: Waiter = { key, deadlineAt, signal, queuedAt: now, resolve, onAbort, index: -1 };
-      this.#backlog.add(waiter);
-      this.#deadlines.add(waiter);
-      signal?.addEventListener('abort', onAbort);
+      const waiter: Waiter = { key, deadlineAt, signal, queuedAt: now, resolve };
+      this.#waiters.add(waiter);
       if (this.#fastLane.isOpen(now)) void this.#overtakeUnlessRetry(waiter);
       else this.#grantSlots();
     });
@@ -96,10 +86,8 @@ export class Throttle {
   async #overtakeUnlessRetry(waiter: Waiter): Promise<void> {
     const { clock, failedKeys } = this.#options;
     const isRetry = waiter.key !== null && (await failedKeys.has(waiter.key));
-    if (!isRetry && this.#backlog.has(waiter) && this.#fastLane.tryEnter(clock.now())) {
-      this.#backlog.delete(waiter);
+    if (!isRetry && this.#waiters.has(waiter) && this.#fastLane.tryEnter(clock.now()))
       this.#overtaking.add(waiter);
-    }
     this.#grantSlots();
   }
 
@@ -107,34 +95,33 @@ export class Throttle {
     const { clock, slots, hasSpareCapacity } = this.#options;
     for (const waiter of this.#overtaking) {
       if (this.#usedSlots >= slots) return;
-      this.#endWait(waiter, 'acquired');
+      this.#grantSlot(waiter);
     }
 
-    for (const waiter of this.#backlog) {
+    for (const waiter of this.#waiters) {
       if (this.#usedSlots >= slots) return;
       const now = clock.now();
       if (this.#fastLane.isInUse(now) && !hasSpareCapacity()) return;
       this.#fastLane.noteBacklogMove(now);
-      this.#endWait(waiter, 'acquired');
+      this.#grantSlot(waiter);
     }
   }
 
-  #endWait(waiter: Waiter, result: ThrottleResult): void {
-    this.#backlog.delete(waiter);
+  #grantSlot(waiter: Waiter): void {
+    this.#waiters.delete(waiter);
     this.#overtaking.delete(waiter);
-    this.#deadlines.delete(waiter);
-    // A running timer would keep a stopped gateway alive.
-    if (this.waitingCount === 0) this.#deadlines.drain();
-    waiter.signal?.removeEventListener('abort', waiter.onAbort);
-    if (result === 'acquired') this.#usedSlots += 1;
-    else this.#noteFailure(waiter, result);
-    waiter.resolve(result);
+    this.#usedSlots += 1;
+    waiter.resolve('acquired');
   }
 
-  #noteFailure({ key, queuedAt }: Waiter, result: ThrottleResult): void {
+  #fail(waiter: Waiter, reason: GiveUpReason): void {
     const { clock, failedKeys } = this.#options;
+    const { key, queuedAt } = waiter;
+    this.#overtaking.delete(waiter);
+    waiter.resolve(reason);
+
     const now = clock.now();
-    if (result === 'cancelled' && now - queuedAt < minWaitToGiveUpMs) return;
+    if (reason === 'cancelled' && now - queuedAt < minWaitToGiveUpMs) return;
     this.#fastLane.noteFailure(now);
     if (key !== null) failedKeys.add(key);
   }

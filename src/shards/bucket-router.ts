@@ -1,9 +1,10 @@
 import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
+import { noteWait } from '../base/queues.js';
 import {
   CancelledError,
   ClusterUnavailableError,
-  OverloadedError,
+  refuseAsOverloaded,
   StoppingError,
 } from '../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver, ReplicaSetRequestOptions } from '../replicaset/replica-set.js';
@@ -107,10 +108,11 @@ export class BucketRouter {
   }
 
   async #pause(ms: number): Promise<void> {
-    if (this.#waitingCount >= maxWaiting)
-      throw new OverloadedError(`${maxWaiting} requests wait for a bucket`);
+    if (this.#waitingCount >= maxWaiting) throw refuseAsOverloaded('buckets');
     this.#waitingCount += 1;
+    const noteEndOfWait = noteWait('buckets');
     await new Promise((resolve) => void setTimeout(resolve, ms));
+    noteEndOfWait();
     this.#waitingCount -= 1;
   }
 

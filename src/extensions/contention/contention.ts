@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { FailedKeys } from '../../base/fast-lane.js';
-import { OverloadedError } from '../../replicaset/errors.js';
+import { noteWait } from '../../base/queues.js';
+import { refuseAsOverloaded } from '../../replicaset/errors.js';
 import { TurnQueue } from './turns.js';
 
 /** The median of this many durations ignores two outliers, such as turns during a failover. */
@@ -26,12 +27,13 @@ export class Contention {
 
   /** Settles like `wait`. Rejects with OverloadedError if too many calls wait. */
   async limitWaiting(wait: () => Promise<void>): Promise<void> {
-    if (this.#waitingCount >= maxWaitingCalls)
-      throw new OverloadedError(`${maxWaitingCalls} calls wait for a turn`);
+    if (this.#waitingCount >= maxWaitingCalls) throw refuseAsOverloaded('turns');
     this.#waitingCount += 1;
+    const noteEndOfWait = noteWait('turns');
     try {
       await wait();
     } finally {
+      noteEndOfWait();
       this.#waitingCount -= 1;
     }
   }

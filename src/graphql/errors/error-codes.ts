@@ -179,7 +179,7 @@ export const errorCodeGroups = {
     },
     OVERLOADED: {
       cause:
-        "The request queue, the WebSocket or the leader's memory is full. Or a read exceeds the [caller's share](slow-requests.md#overload) of a node.",
+        "Too many requests wait in the [queue](slow-requests.md#overload) that `queue` names. Or the WebSocket or the leader's memory is full.",
       remedy: 'Retry later.',
       retryable: true,
     },

@@ -2,7 +2,7 @@ import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 import { ForbiddenError, AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
 import { BadInputError } from '../../base/errors.js';
 import { OperationError } from '../../extensions/api.js';
-import { ShareExceededError, StoreError } from '../../records/model/errors.js';
+import { StoreError } from '../../records/model/errors.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -160,9 +160,9 @@ function convertClusterError(error: unknown): PublicError | null {
   if (error instanceof CancelledError) {
     return { code: 'CLUSTER_UNAVAILABLE', message: 'The client disconnected; this attempt was not applied' };
   }
-  if (error instanceof ShareExceededError) return { code: 'OVERLOADED', message: error.message };
   if (error instanceof OverloadedError) {
-    return { code: 'OVERLOADED', message: 'The request queue is full; this attempt was not applied' };
+    const { message, queue } = error;
+    return { code: 'OVERLOADED', message, details: { queue } };
   }
   if (error instanceof OutOfMemoryError) {
     const advice =

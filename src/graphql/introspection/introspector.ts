@@ -9,6 +9,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
+import { describeOverload, noteRefusal, noteWait } from '../../base/queues.js';
 import { encodeInSlices, splitJson } from '../../base/sliced-json.js';
 import { runInSlices, type SlicedWork } from '../../base/slices.js';
 import { buildRootFields } from '../../records/api/deferred-types.js';
@@ -98,7 +99,7 @@ export class Introspector {
   async execute(plan: OperationPlan, charge: Charge): Promise<ExecutionResult> {
     try {
       const building = this.#options.sharesResponses ? this.#share(plan) : this.#enqueue(plan);
-      if (building === null) return { errors: [createQueueFullError()] };
+      if (building === null) return { errors: [refuseAsQueueFull()] };
 
       const { data, size } = await building;
       const maxSize = this.#getMaxSize();
@@ -133,7 +134,9 @@ export class Introspector {
     if (this.#queueLength >= maxQueuedResponses) return null;
 
     this.#queueLength += 1;
-    const building = this.#queueEnd.then(() => runInSlices(this.#build(plan)));
+    const building = this.#queueEnd
+      .then(noteWait('introspection'))
+      .then(() => runInSlices(this.#build(plan)));
     const leaveQueue = (): void => {
       this.#queueLength -= 1;
     };
@@ -175,7 +178,8 @@ function estimateFullIntrospection(schema: GraphQLSchema): number {
   return operation == null ? 0 : createCostEstimator(schema)({ document, operation, variables: null });
 }
 
-function createQueueFullError(): GraphQLError {
-  const message = `The gateway is working on ${maxQueuedResponses} other introspection queries; retry later`;
-  return new GraphQLError(message, { extensions: { code: 'OVERLOADED' } });
+function refuseAsQueueFull(): GraphQLError {
+  const queue = 'introspection';
+  noteRefusal(queue);
+  return new GraphQLError(describeOverload(queue), { extensions: { code: 'OVERLOADED', queue } });
 }

@@ -1,5 +1,6 @@
 import { GraphQLError } from 'graphql';
 import { BadInputError, type InputError } from '../../base/errors.js';
+import type { QueueName } from '../../base/queues.js';
 import { OverloadedError } from '../../replicaset/errors.js';
 import type { Space, SpaceField } from './space.js';
 
@@ -270,9 +271,10 @@ function adviseOnScan(index: AdvisedIndex | undefined): string {
 
 /** A read was refused, because the expensive reads of its caller need more than a fair share of a node's time. */
 export class ShareExceededError extends OverloadedError {
-  constructor(index?: AdvisedIndex) {
+  constructor(queue: QueueName, index?: AdvisedIndex) {
     super(
-      `This read would miss its deadline while it waits for other expensive reads: send fewer reads at once, or ${adviseOnScan(index)}`,
+      queue,
+      `This read would miss its deadline in the queue "${queue}", behind other expensive reads: send fewer reads at once, or ${adviseOnScan(index)}`,
     );
   }
 }

@@ -39,8 +39,8 @@ const maxGroups = 100_000;
 const maxTotalKeyLength = 16 * mebibyte;
 /** Estimated memory of a group and of each of its totals, without their strings. */
 const overheadBytes = { group: 300, total: 50 };
-/** Merging this many groups takes about a millisecond. Other requests get a turn between such parts of a larger reply. */
-export const groupsPerTurn = 500;
+/** Merging this many groups takes about a millisecond. Other requests are served between such parts of a larger reply. */
+export const groupsPerSlice = 500;
 
 /**
  * Takes the first reply of each shard (`parts`), fetches all further replies, and returns the merged groups, unsorted.
@@ -53,7 +53,7 @@ export async function mergePartialGroups(
 ): Promise<readonly RowGroup[]> {
   const table = new GroupTable(grouping, budget);
   try {
-    await forEachReply(parts, ({ groups }) => addInTurns(table, groups));
+    await forEachReply(parts, ({ groups }) => addInSlices(table, groups));
   } catch (error) {
     // The aggregation can begin again.
     table.refund();
@@ -62,10 +62,10 @@ export async function mergePartialGroups(
   return table.finish();
 }
 
-async function addInTurns(table: GroupTable, groups: readonly PartialGroup[]): Promise<void> {
-  for (let start = 0; start < groups.length; start += groupsPerTurn) {
-    if (groups.length > groupsPerTurn) await setImmediate();
-    table.add(groups.slice(start, start + groupsPerTurn));
+async function addInSlices(table: GroupTable, groups: readonly PartialGroup[]): Promise<void> {
+  for (let start = 0; start < groups.length; start += groupsPerSlice) {
+    if (groups.length > groupsPerSlice) await setImmediate();
+    table.add(groups.slice(start, start + groupsPerSlice));
   }
 }
 

@@ -1,3 +1,4 @@
+import { noteWait } from '../../base/queues.js';
 import { ClusterUnavailableError, OverloadedError } from '../../replicaset/errors.js';
 import { ReadNotRepeatableError, ScanUnfinishedError } from '../model/errors.js';
 import { maxRepeatedRows, readCosts, type Read, type ReadKind, type ReadResults } from '../query/read.js';
@@ -41,8 +42,12 @@ export class MeteredReader {
   async read(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
     const cost = readCosts[read.kind];
     const mustWait = this.#meter.isEnforced && this.#costInFlight >= maxCostInFlight;
-    if (mustWait) await new Promise<void>((start, refuse) => this.#waiting.push({ cost, start, refuse }));
-    else this.#costInFlight += cost;
+    if (mustWait) {
+      const starting = new Promise<void>((start, refuse) => this.#waiting.push({ cost, start, refuse }));
+      await starting.finally(noteWait('code_reads'));
+    } else {
+      this.#costInFlight += cost;
+    }
 
     try {
       if (this.#meter.error !== null) throw this.#meter.error;

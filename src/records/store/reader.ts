@@ -14,7 +14,7 @@ import {
 import { withOrderFields } from '../query/projection.js';
 import { toPageRead, selectsNoRows, type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import { canReadBatches } from './batches/support.js';
-import { completeGroups, groupsPerTurn, mergePartialGroups } from './groups.js';
+import { completeGroups, groupsPerSlice, mergePartialGroups } from './groups.js';
 import { Join } from './joins/join.js';
 import { NodeReach } from './joins/reach.js';
 import {
@@ -252,7 +252,7 @@ export class Reader {
 
     return this.#home.read(read, step, operation).then((reply) => {
       const budget = beginAggregation(operation);
-      const isSmall = reply.scanned_to === null && reply.groups.length <= groupsPerTurn;
+      const isSmall = reply.scanned_to === null && reply.groups.length <= groupsPerSlice;
       if (isSmall) return completeGroups(read.grouping, reply.groups, budget);
       const scope = { step, operation };
       const parts = [this.#toHomePart(read, reply, scope)];

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
+import { setImmediate as nextIteration, setTimeout as delay } from 'node:timers/promises';
 import { readRowId } from '../../records/model/row.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead, type Read } from '../../records/query/read.js';
@@ -97,9 +97,9 @@ class Slice {
     const writtenSinceRead = new WrittenRows(context.spaces);
     for (const { work } of this.#settlement.batchedRows) writtenSinceRead.add(work.steps);
     const flushing = this.#settlement.flush();
-    // The write is sent within two turns of the event loop, for which a simple function leaves no room.
-    await nextTurn();
-    await nextTurn();
+    // The write is sent within two iterations of the event loop, for which a simple function leaves no room.
+    await nextIteration();
+    await nextIteration();
 
     for (const entry of page.rows) {
       position.after = entry.key;

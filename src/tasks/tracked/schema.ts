@@ -50,7 +50,7 @@ type ${type} {
   state: ${stateType}!
   "The selected rows that the caller could see when the task began. Null until they are counted, and for a task without \`each\`."
   total: Int
-  "The rows whose writes are committed. A row that is gone, hidden or no longer selected at its turn is neither done nor failed."
+  "The rows whose writes are committed. A row that is gone, hidden or no longer selected when the task reaches it is neither done nor failed."
   done: Int!
   "The rows that a rule has refused, or that have failed for another reason."
   failed: Int!

@@ -78,7 +78,7 @@ test('a subscriber whose next changes are neither cached nor in the log gets an 
 });
 
 test('an overloaded gateway pauses a subscription; an outdated node ends it, but not the next one', async () => {
-  const errors = [new OverloadedError('Full'), new NodeOutdatedError('instance001')];
+  const errors = [new OverloadedError('node'), new NodeOutdatedError('instance001')];
   replicaSet.beforeCall = () => {
     if (errors.length > 0) throw errors.shift();
   };

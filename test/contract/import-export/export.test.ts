@@ -26,7 +26,7 @@ async function download(gateway: GatewayUnderTest, path: string) {
 
 const query = (parameters: Readonly<Record<string, string>>) => new URLSearchParams(parameters).toString();
 
-const fail = () => Promise.reject(new OverloadedError('full'));
+const fail = () => Promise.reject(new OverloadedError('node'));
 
 /** Calls back once, when the second page is read. */
 function atSecondPage({ replicaSet }: GatewayUnderTest, act: () => unknown): void {
@@ -128,7 +128,7 @@ test('a page that exceeds a limit is read in shorter ones', async () => {
 
 test('a failure before the first row is a status, and a later one the last line of a broken response', async () => {
   await using gateway = await startGateway({ rows: employees(1_500) });
-  const overloaded = 'OVERLOADED: The request queue is full';
+  const overloaded = 'OVERLOADED: The request queue';
   gateway.replicaSet.beforeCall = fail;
   expect((await download(gateway, 'employees.csv')).status).toBe(503);
   for (const [format, start] of [

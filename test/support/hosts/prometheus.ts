@@ -13,6 +13,7 @@ export type Alert = {
   readonly node?: string;
   readonly peer?: string;
   readonly shard?: string;
+  readonly queue?: string;
 };
 
 /** The gateway's own metrics, without durations and present sicknesses: those depend on the load of the machine. */

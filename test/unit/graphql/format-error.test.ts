@@ -79,7 +79,7 @@ describe('a public error', () => {
       { code: 'CLUSTER_UNAVAILABLE', retryable: true, term: 7, lastLeader: 'a', waitedMs: 5000 },
     ],
     [new StoppingError(secret), { code: 'CLUSTER_UNAVAILABLE', retryable: true }],
-    [new OverloadedError(secret), { code: 'OVERLOADED', retryable: true }],
+    [new OverloadedError('writes'), { code: 'OVERLOADED', queue: 'writes', retryable: true }],
     [
       new MutationOutcomeUnknownError('k', { cause: new Error(secret) }),
       { code: 'OUTCOME_UNKNOWN', retryable: true, idempotencyKey: 'k' },

@@ -1,8 +1,8 @@
 import Fastify from 'fastify';
+import type { GraphQLError } from 'graphql';
 import { expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.js';
-import { checkKeyAge } from '../../../src/graphql/client-retries.js';
-import { buildOperationSource } from '../../../src/http/operation-request.js';
+import { getQueueLength, observeQueues } from '../../../src/base/queues.js';
 import { RequestPacer } from '../../../src/http/request-pacer.js';
 import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
 
@@ -28,22 +28,43 @@ test('a burst starts in several iterations of the event loop, without waiting fo
   expect([...startedCounts].slice(0, 3)).toEqual([32, 64, 96]);
 });
 
-test('a retry is refused if its key can expire because it has queued', async () => {
+test.each([
+  ['long texts', { text: 'x'.repeat(500_000) }],
+  ['many small objects', Array.from({ length: 16_000 }, () => ({}))],
+])('waiting requests with %s take at most a quarter of the heap', async (_, payload) => {
   const app = Fastify();
   onTestFinished(() => app.close());
-  let now = 0;
-  const retention = { requestTimeoutMs: 10_000 };
-  const pacer = new RequestPacer({ clock: { ...systemClock, now: () => now }, shards, ...retention });
-  app.get('/', { preHandler: pacer.pace }, (request, reply) => {
-    queueMicrotask(() => process.nextTick(() => (now += 100)));
-    const { queuedMs = 0 } = buildOperationSource(request, 'http', new AbortController().signal);
-    const error = checkKeyAge({ idempotencyKeyAgeMs: 59_000 }, retention, { queuedMs });
-    void reply.send(error?.extensions['code'] ?? 'applied');
+  const pacer = new RequestPacer({
+    clock: systemClock,
+    requestTimeoutMs: 10_000,
+    shards,
+    heapLimitBytes: 14e6,
   });
+  const requestCount = 40;
+  const arrivals: (() => void)[] = [];
+  app.addHook('preValidation', (_request, _reply, done) => {
+    arrivals.push(done);
+    if (arrivals.length === requestCount) for (const proceed of arrivals.splice(0)) proceed();
+  });
+  app.setErrorHandler((error: GraphQLError, _request, reply) => reply.send(error.extensions['queue']));
+  app.post('/', { preHandler: pacer.pace }, () => 'served');
   await app.ready();
+  const events: string[] = [];
+  onTestFinished(
+    observeQueues({
+      waited: (queue) => events.push(`waited in ${queue}`),
+      refused: (queue) => events.push(`refused by ${queue}`),
+    }),
+  );
+  const send = async () => (await app.inject({ method: 'POST', url: '/', payload })).body;
 
-  const responses = await Promise.all(Array.from({ length: 33 }, () => app.inject('/')));
-  expect(responses.slice(-2).map(({ body }) => body)).toEqual(['applied', 'OUTCOME_UNKNOWN']);
+  // 32 requests start at once, and each other one takes about 1 MB. The second burst shows that the first has freed its bytes.
+  for (const _burst of [1, 2]) {
+    const bodies = await Promise.all(Array.from({ length: requestCount }, send));
+    expect(bodies.filter((body) => body !== 'served')).toEqual(Array(5).fill('cpu'));
+    expect(events.splice(0)).toEqual([...Array(5).fill('refused by cpu'), ...Array(3).fill('waited in cpu')]);
+    expect(getQueueLength('cpu')).toBe(0);
+  }
 });
 
 test('a backlog that is overtaken waits while the leader is busy, and then starts without a further request', async () => {

@@ -13,7 +13,7 @@ let queue: FairQueue<FairJob>;
 
 beforeEach(() => {
   clock = new ManualClock();
-  queue = new FairQueue({ unit: 'jobs', total: 1, perCaller: 1 });
+  queue = new FairQueue('reads', { unit: 'jobs', total: 1, perCaller: 1 });
 });
 
 /** Queues the jobs of `count` operations. */

@@ -8,7 +8,7 @@ import { spaces } from '../../support/spaces.js';
 const count = { kind: 'count', space: findSpace('employees', spaces), filter: {}, mode: leaderMode } as const;
 
 test.each([
-  [new OverloadedError('Too many reads'), 2],
+  [new OverloadedError('reads'), 2],
   [new TypeError('One invalid read'), 100],
 ])('after "%s", %d of 100 counts are sent', async (failure, sentCount) => {
   const read = vi.fn<() => Promise<never>>().mockRejectedValue(failure);

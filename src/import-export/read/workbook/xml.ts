@@ -35,7 +35,7 @@ export async function* parseXml(chunks: AsyncIterable<string>, listener: XmlList
       throw createDamagedError(`a text of more than ${maxRowLength} characters`);
     parser.write(chunk);
     yield;
-    // Chunks that are unpacked already would follow each other without a turn of the event loop.
+    // Chunks that are unpacked already would follow each other without an iteration of the event loop.
     await setImmediate();
   }
   parser.end();

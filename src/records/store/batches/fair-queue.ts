@@ -6,6 +6,8 @@
  * deadlines, so that an overloaded caller finishes some operations instead of beginning all of them.
  */
 
+import { noteWait, type QueueName } from '../../../base/queues.js';
+
 export interface FairJob {
   /** Identifies the caller. */
   readonly subject: string;
@@ -31,6 +33,7 @@ export interface Ticket<Job> {
   readonly job: Job;
   readonly caller: Caller<Job>;
   readonly queuedAt: number;
+  readonly noteEndOfWait: () => void;
   /** What the job adds to the load in flight. */
   load: number;
 }
@@ -79,6 +82,7 @@ const byUrgency = ({ job: a }: Ticket<FairJob>, { job: b }: Ticket<FairJob>): nu
   a.deadlineAt - b.deadlineAt || Number(b.isContinued) - Number(a.isContinued);
 
 export class FairQueue<Job extends FairJob> {
+  readonly name: QueueName;
   limits: FairLimits;
   readonly #callers = new Map<string, Caller<Job>>();
   #waitingCallers: Caller<Job>[] = [];
@@ -89,7 +93,8 @@ export class FairQueue<Job extends FairJob> {
    */
   #minServedMs = 0;
 
-  constructor(limits: FairLimits) {
+  constructor(name: QueueName, limits: FairLimits) {
+    this.name = name;
     this.limits = limits;
   }
 
@@ -106,7 +111,7 @@ export class FairQueue<Job extends FairJob> {
       caller.pace = { since: now, finished: 0 };
       this.#waitingCallers.push(caller);
     }
-    caller.waiting.push({ job, caller, queuedAt: now, load: 0 });
+    caller.waiting.push({ job, caller, queuedAt: now, noteEndOfWait: noteWait(this.name), load: 0 });
     return true;
   }
 
@@ -194,6 +199,7 @@ export class FairQueue<Job extends FairJob> {
       caller.load += ticket.load;
       this.#load += ticket.load;
       previousDeadlineAt = ticket.job.deadlineAt;
+      ticket.noteEndOfWait();
       started.push(ticket);
       count += 1;
     }
@@ -213,6 +219,7 @@ export class FairQueue<Job extends FairJob> {
       caller.waiting = kept;
     }
     this.#dropEmptyQueues();
+    for (const ticket of removed) ticket.noteEndOfWait();
     return removed;
   }
 

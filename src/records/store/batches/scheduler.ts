@@ -1,11 +1,12 @@
+import { noteRefusal, type QueueName } from '../../../base/queues.js';
 import { joinWave } from '../../../base/waves.js';
-import { CancelledError, createNoLeaderError, OverloadedError } from '../../../replicaset/errors.js';
+import { CancelledError, createNoLeaderError, refuseAsOverloaded } from '../../../replicaset/errors.js';
 import { SwapRemoveSet } from '../../../tarantool/swap-remove-set.js';
 import { ShareExceededError } from '../../model/errors.js';
 import { toReadModeKey } from '../../query/read-mode.js';
 import { createLateReadError } from '../late-reads.js';
 import type { BatchScope, BatchSender } from './batch-sender.js';
-import { FairQueue, maxWaitingPerCaller, type FairLimits, type Ticket } from './fair-queue.js';
+import { FairQueue, type FairLimits, type Ticket } from './fair-queue.js';
 import type { ReadJob } from './job.js';
 import { splitCall, type ShortCall } from './short-call.js';
 
@@ -38,14 +39,14 @@ const sweepIntervalMs = 25;
  * | job | waits | call |
  * | --- | --- | --- |
  * | plain rows: by id, with no row-level rule for the node to evaluate | never | short, ahead of the other reads |
- * | any other read, at first | for its caller's turn | short, shared with other reads |
- * | a scan: a read that has proved expensive | for its caller's turn among the scans | long, shared with equal scans |
+ * | any other read, at first | in the queue `reads` | short, shared with other reads |
+ * | a scan: a read that has proved expensive | in the queue `scans` | long, shared with equal scans |
  */
 export class Scheduler {
   readonly #scope: BatchScope;
   readonly #sender: BatchSender;
-  readonly #shortQueue = new FairQueue<ReadJob>(limitShortCalls(0));
-  readonly #scanQueue = new FairQueue<ReadJob>(scanLimits);
+  readonly #shortQueue = new FairQueue<ReadJob>('reads', limitShortCalls(0));
+  readonly #scanQueue = new FairQueue<ReadJob>('scans', scanLimits);
   readonly #shortCalls = new SwapRemoveSet<ShortCall>();
   /** The jobs since the last dispatch. */
   #arrivals: ReadJob[] = [];
@@ -91,8 +92,7 @@ export class Scheduler {
     for (const job of arrivals) {
       const queue = job.step.isScan === true ? this.#scanQueue : this.#shortQueue;
       if (isPlainRowJob(job)) plainRows.push(job);
-      else if (!queue.add(job, now))
-        job.reject(new OverloadedError(`${maxWaitingPerCaller} reads of one caller wait`));
+      else if (!queue.add(job, now)) job.reject(refuseAsOverloaded(queue.name));
     }
     this.#startShortCalls(plainRows, now);
     this.#startScans();
@@ -195,17 +195,20 @@ export class Scheduler {
       if (now - sentAt >= stalledAfterMs) for (const ticket of tickets) this.#shortQueue.release(ticket);
     }
     for (const queue of [this.#shortQueue, this.#scanQueue]) {
-      for (const job of queue.shed(now, isCancelled)) job.reject(this.#explainRefusal(job));
+      for (const job of queue.shed(now, isCancelled)) job.reject(this.#explainRefusal(job, queue.name));
     }
     this.#isSweepDue = false;
     this.#dispatchWithWave();
   }
 
-  #explainRefusal(job: ReadJob): Error {
+  #explainRefusal(job: ReadJob, queue: QueueName): Error {
     const { view } = this.#scope.replicaSet;
     if (view.leader === null) return createNoLeaderError(view);
     const reason = job.isContinued || isCancelled(job) ? this.#findReasonToEnd(job) : null;
-    return reason ?? new ShareExceededError(job.step.missingIndex);
+    if (reason !== null) return reason;
+
+    noteRefusal(queue);
+    return new ShareExceededError(queue, job.step.missingIndex);
   }
 }
 

@@ -20,7 +20,7 @@ import { ChangeLog } from './change-log.js';
 import type { PrepareRow } from './row-matcher.js';
 import { listRowVersions } from './row-versions.js';
 import { createBatchingTextTester } from './text-tests.js';
-import { SubscriberTurns } from './turns.js';
+import { SubscriberQueue } from './subscriber-queue.js';
 
 /** The replica set whose change logs a feed reads. */
 export interface LogSource extends Omit<ChangeLogLocation, 'space' | 'signal'> {
@@ -64,7 +64,7 @@ interface Subscriber extends SubscriberHooks<ChangeLogPosition> {
 export class ChangeFeed {
   readonly #source: LogSource;
   readonly #channels = new Map<Space, Channel>();
-  readonly #turns = new SubscriberTurns();
+  readonly #subscriberQueue = new SubscriberQueue();
   /** The requests of `readLogEnd` that are not sent yet, which further callers can share. */
   readonly #unsentEndReads = new Map<Space, Promise<ChangeLogPosition>>();
 
@@ -172,7 +172,7 @@ export class ChangeFeed {
       }
 
       if (entries.length === 0) await wakeUp;
-      else await this.#turns.waitForTurn(entries.length);
+      else await this.#subscriberQueue.wait(entries.length);
 
       const { prepare } = subscriber;
       if (prepare !== undefined) {

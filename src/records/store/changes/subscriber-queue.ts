@@ -1,23 +1,32 @@
+import { noteWait } from '../../../base/queues.js';
+
 /** Sending this many log entries to subscribers takes about 5 ms, and delays other requests by as much. */
 const entriesPerIteration = 200;
 
 /** Spreads the work of many subscribers of a change log over event-loop iterations, first come, first served. */
-export class SubscriberTurns {
-  readonly #queue = new Set<{ readonly entryCount: number; readonly resolve: () => void }>();
+export class SubscriberQueue {
+  readonly #queue = new Set<{
+    readonly entryCount: number;
+    readonly resolve: () => void;
+    readonly noteEndOfWait: () => void;
+  }>();
 
   /** Resolves when a subscriber may handle this many entries. */
-  waitForTurn(entryCount: number): Promise<void> {
+  wait(entryCount: number): Promise<void> {
     if (this.#queue.size === 0) setImmediate(() => this.#releaseBatch());
-    return new Promise((resolve) => this.#queue.add({ entryCount, resolve }));
+    return new Promise((resolve) =>
+      this.#queue.add({ entryCount, resolve, noteEndOfWait: noteWait('changes') }),
+    );
   }
 
   /** Lets subscribers proceed until this iteration has enough work, and leaves the rest for the next iteration. */
   #releaseBatch(): void {
     let releasedEntries = 0;
-    for (const turn of this.#queue) {
-      this.#queue.delete(turn);
-      turn.resolve();
-      releasedEntries += turn.entryCount;
+    for (const waiter of this.#queue) {
+      this.#queue.delete(waiter);
+      waiter.noteEndOfWait();
+      waiter.resolve();
+      releasedEntries += waiter.entryCount;
       if (releasedEntries >= entriesPerIteration) break;
     }
     if (this.#queue.size > 0) setImmediate(() => this.#releaseBatch());

@@ -23,7 +23,7 @@ import { WatchedRead } from './watched-read.js';
  * | state | the query | an impact | next state |
  * | --- | --- | --- | --- |
  * | `idle` | waits for an impact or a new subscriber | schedules a run if it can alter the result | `scheduled` |
- * | `scheduled` | waits for its change logs, its timer, and then its turn (pacer.ts) | marks lookups | `running` |
+ * | `scheduled` | waits for its change logs, its timer, and then its round (pacer.ts) | marks lookups | `running` |
  * | `running` | executes | marks lookups, and is tested again against the new result | `idle` after publishing; otherwise `scheduled` |
  * | `closed` | has ended by `close` or by an error, from any state | is ignored | none |
  *
@@ -46,7 +46,7 @@ export type ExternalReader = <T>(external: ExternalRead<T>) => Promise<T>;
 export interface LiveRequest<T> extends Pick<StoreOperation, 'observer'> {
   /** The spaces that the query is known to read. Its runs can reveal more. */
   readonly spaces: readonly Space[];
-  /** Identifies the caller. The runs of different callers take turns. */
+  /** Identifies the caller. The runs of different callers alternate. */
   readonly subject: string;
   /** The timeout of each run. */
   readonly timeoutMs: number;

@@ -1,14 +1,20 @@
 import { setImmediate, setTimeout as delay } from 'node:timers/promises';
 import type { Clock } from '../../../base/clock.js';
+import { noteWait } from '../../../base/queues.js';
 
 /** One run of a live query. */
 interface PacedJob {
-  /** Each owner has a queue of jobs, and the queues take turns. */
+  /** Each owner has a queue of jobs, and the queues are served round-robin. */
   readonly owner: string;
   /** The estimated cost: 1 for a small result. */
   readonly weight: number;
   /** Never rejects. */
   readonly run: () => Promise<void>;
+}
+
+interface QueuedJob {
+  readonly job: PacedJob;
+  readonly noteEndOfWait: () => void;
 }
 
 interface PacerOptions {
@@ -37,7 +43,7 @@ const maxRestMs = 2_000;
  */
 export class Pacer {
   readonly #options: PacerOptions;
-  readonly #queuesByOwner = new Map<string, PacedJob[]>();
+  readonly #queuesByOwner = new Map<string, QueuedJob[]>();
   readonly #runningJobs = new Set<Promise<unknown>>();
   #isDraining = false;
 
@@ -48,7 +54,7 @@ export class Pacer {
   add(job: PacedJob): void {
     const queue = this.#queuesByOwner.get(job.owner) ?? [];
     this.#queuesByOwner.set(job.owner, queue);
-    queue.push(job);
+    queue.push({ job, noteEndOfWait: noteWait('live') });
     if (!this.#isDraining) void this.#drainQueues();
   }
 
@@ -84,17 +90,19 @@ export class Pacer {
     }
   }
 
-  /** Starts one job of each owner in turn until the round is full, and returns the promises of these jobs. */
+  /** Starts one job of each owner, round-robin, until the round is full, and returns the promises of these jobs. */
   #startRound(): readonly Promise<unknown>[] {
     const runs: Promise<unknown>[] = [];
     let weight = 0;
     for (const [owner, queue] of this.#queuesByOwner) {
-      const job = queue.shift();
+      const next = queue.shift();
       // An owner that has more jobs moves to the end of the map, where this loop finds it again.
       this.#queuesByOwner.delete(owner);
       if (queue.length > 0) this.#queuesByOwner.set(owner, queue);
-      if (job === undefined) continue;
+      if (next === undefined) continue;
 
+      const { job, noteEndOfWait } = next;
+      noteEndOfWait();
       const run: Promise<unknown> = job.run().then(() => this.#runningJobs.delete(run));
       this.#runningJobs.add(run);
       runs.push(run);

@@ -305,9 +305,9 @@ describe('failing', () => {
   });
 
   test('a request too many says so', async () => {
-    failWith(new OverloadedError('x'));
+    failWith(new OverloadedError('node'));
     expect(await extensionsOf('{ employee(id: 1) { id } }')).toEqual([
-      { code: 'OVERLOADED', retryable: true },
+      { code: 'OVERLOADED', queue: 'node', retryable: true },
     ]);
   });
 

@@ -38,7 +38,7 @@ function viewOf(leader: string | null, ...nodes: readonly NodeView[]): ReplicaSe
 
 const use = (node: string): NodeChoice => ({ kind: 'use', node });
 const wait: NodeChoice = { kind: 'wait' };
-const plain = { turn: 0, avoid: null };
+const plain = { callNumber: 0, avoid: null };
 const replica = { kind: 'replica' } as const;
 const named = (name: string) => ({ kind: 'node', name }) as const;
 
@@ -46,12 +46,12 @@ const leader = reachable(leaderOf('a', 1));
 const follower = (name: string, lagSeconds = 0) => reachable(followerOf('a', name, { lagSeconds }));
 
 /** The choices for consecutive requests. */
-const turns = (view: ReplicaSetView, count = 4) =>
-  Array.from({ length: count }, (_, turn) => chooseNode(view, replica, { turn, avoid: null }));
+const chooseRepeatedly = (view: ReplicaSetView, count = 4) =>
+  Array.from({ length: count }, (_, callNumber) => chooseNode(view, replica, { callNumber, avoid: null }));
 
 /** The choices for consecutive requests that have just failed on a node. */
 const avoiding = (view: ReplicaSetView, avoid: string) =>
-  [0, 1, 2].map((turn) => chooseNode(view, replica, { turn, avoid }));
+  [0, 1, 2].map((callNumber) => chooseNode(view, replica, { callNumber, avoid }));
 
 describe('a request for the leader', () => {
   it('goes to the leader, or waits for one', () => {
@@ -63,12 +63,12 @@ describe('a request for the leader', () => {
 describe('a request for a replica', () => {
   it('goes to the healthy followers in rotation', () => {
     const view = viewOf('a', leader, follower('b'), follower('c', 0.05));
-    expect(turns(view)).toEqual(['b', 'c', 'b', 'c'].map(use));
+    expect(chooseRepeatedly(view)).toEqual(['b', 'c', 'b', 'c'].map(use));
   });
 
   it('skips followers that lag more than the best one', () => {
     const view = viewOf('a', leader, follower('b', 0.5), follower('c', 0.01));
-    expect(turns(view, 2)).toEqual([use('c'), use('c')]);
+    expect(chooseRepeatedly(view, 2)).toEqual([use('c'), use('c')]);
   });
 
   it.each([
@@ -117,8 +117,8 @@ describe('a request for a replica', () => {
     const splitBrain = { status: 'stopped', message: 'Split-Brain discovered: got a request with lsn ...' };
     const diverged = reachable(statusOf('b', { replication: [upstream('a', splitBrain), upstream('c')] }));
     const view = viewOf('a', leader, diverged, follower('c'));
-    expect(turns(view)).toEqual(['c', 'c', 'c', 'c'].map(use));
-    expect(chooseNode(view, replica, { turn: 0, avoid: 'c' })).toEqual(use('a'));
+    expect(chooseRepeatedly(view)).toEqual(['c', 'c', 'c', 'c'].map(use));
+    expect(chooseNode(view, replica, { callNumber: 0, avoid: 'c' })).toEqual(use('a'));
     expect(chooseNode(view, named('b'), plain)).toEqual(use('b'));
   });
 
@@ -132,7 +132,7 @@ describe('a request for a named node', () => {
 
   it('goes to that node, whatever its role', () => {
     expect(chooseNode(view, named('a'), plain)).toEqual(use('a'));
-    expect(chooseNode(view, named('b'), { turn: 1, avoid: 'b' })).toEqual(use('b'));
+    expect(chooseNode(view, named('b'), { callNumber: 1, avoid: 'b' })).toEqual(use('b'));
   });
 
   it('fails at once when the node is unreachable', () => {

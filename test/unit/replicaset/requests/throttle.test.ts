@@ -20,6 +20,7 @@ beforeEach(() => {
   laterQueueLength = 0;
   failedKeys = createFailedKeys();
   throttle = new Throttle({
+    name: 'writes',
     clock,
     failedKeys,
     slots: 2,

@@ -101,7 +101,7 @@ function queueWrite(cell: GridCell): void {
   writeQueue.add(formatCellKey(cell), (signal) => sendDraft(cell, signal));
 }
 
-/** Writes the draft that the cell has when its turn in the queue comes, and records the outcome. */
+/** Writes the draft that the cell has when the earlier writes have ended, and records the outcome. */
 async function sendDraft(cell: GridCell, signal: AbortSignal): Promise<void> {
   const edit = readCellEdits(cell.space)[formatCellKey(cell)];
   // An earlier queued write of this cell may already have saved this draft, or failed with it.
