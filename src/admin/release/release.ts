@@ -14,6 +14,7 @@ import { ProcessedRows } from './processed-rows.js';
  * A release applies a changed config.yaml to a running cluster. The leader of each shard changes its spaces by itself, in three stages:
  * some steps run at once, some when all nodes have the file (`nodesAgree`), and the rest when all gateways have it too (`allAgree`).
  * The code here makes nodes and gateways read the file, and polls the progress of the leaders.
+ * A leader that reads a file with a new node can be read-only for some milliseconds. Gateways then log a lost leader, and writes wait.
  */
 
 /** How long one call waits for a follower to catch up. Between the calls, the command checks whether the leader has changed. */

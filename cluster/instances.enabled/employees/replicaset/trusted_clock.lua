@@ -5,6 +5,9 @@
 -- - Only clock_survey.lua makes the trusted time jump: to the time of a majority of the nodes, or, after a wait, to the wall clock.
 -- - A node that starts long after its last write cannot tell a long pause from a wrong clock. It is "in doubt" until the survey has
 --   decided. Meanwhile earliest() runs on from the time of that write, so that nothing becomes due by the pause.
+--
+-- Tarantool 3.3 itself can exit with "Timeout reached while waiting for box_status_watcher" if the clock jumps ahead at the end of
+-- its start. The deployments of `setup` then start the node again.
 local clock = require('clock')
 local fiber = require('fiber')
 local log = require('log')

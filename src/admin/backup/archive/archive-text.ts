@@ -14,6 +14,7 @@ export function describeArchive(periods: readonly Period[], problems: readonly s
   return lines.join('\n');
 }
 
+/** Names the position, because nodes that were restored from different positions refuse to replicate. */
 export const describeState = ({ timeMs, position }: ExtractedState): string =>
   `The state of ${formatTime(timeMs)}. To get exactly this state on other hosts, give --position ${position}`;
 

@@ -4,6 +4,10 @@
 -- transaction commits between the call and the commit. It replaces the last function of the space; nil removes it.
 -- triggers.set_indexer() sets a second function, which also sees the transactions that are hidden from the first. So does the
 -- function of triggers.set_mirror().
+--
+-- On Tarantool 3, if two open transactions `replace` the same observed row, the later commit fails with a conflict.
+-- On Tarantool 2.6, writes after run_triggers(false) are not observed. If another program's on_replace trigger writes its row again,
+-- the two changes can be observed in the opposite order. Such a program must use before_replace.
 local ffi = require('ffi')
 local fiber = require('fiber')
 local foreign_triggers = require('records.catalog.foreign_triggers')

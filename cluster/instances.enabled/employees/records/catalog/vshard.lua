@@ -9,6 +9,7 @@ local vshard = {}
 -- Seconds. vshard has no settings for these. Its own values, 5 to 300, keep a bucket locked beyond the deadline of a request
 -- when a node fails during a move.
 local TIMES = {
+    -- A chunk has 1,000 rows. A move times out if the network needs longer for them.
     DEFAULT_BUCKET_CHUNK_TIMEOUT = 3,
     DEFAULT_BUCKET_SYNC_TIMEOUT = 1,
     GC_BACKOFF_INTERVAL = 0.5,

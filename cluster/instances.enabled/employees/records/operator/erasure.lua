@@ -1,6 +1,9 @@
 -- The steps of `employee-gateway erase`: removes the copies of removed rows from the change log, stored outcomes and tasks.
 -- An outcome is the reply to a write, kept so that a retry gets the same reply. In all functions, `is_erased` is the set of the rows
 -- to erase, keyed by history.encode_id().
+--
+-- Outcomes are matched by id alone, so the retry of a write to another space with the same id can get RESULT_ERASED too.
+-- Waiting is no substitute for an erasure: outcomes do not age while all nodes are down.
 local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
 local carried_rows = require('records.tasks.carried_rows')

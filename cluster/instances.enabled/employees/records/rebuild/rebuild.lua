@@ -9,6 +9,8 @@
 --
 -- The copy and its state are replicated, so the next leader continues. There is one copy at a time. When a large copy is
 -- swapped or dropped, each node writes a snapshot (checkpoint.lua).
+--
+-- No bucket moves during a rebuild. If a new unique key has duplicates, their correction starts another rebuild.
 local buckets = require('records.catalog.buckets')
 local copier = require('records.rebuild.copier')
 local copy = require('records.rebuild.copy')

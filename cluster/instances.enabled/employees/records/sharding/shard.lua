@@ -239,6 +239,7 @@ function shard.conflict()
 end
 
 -- The share of this shard by weight. vshard stops within `rebalancer_disbalance_threshold` of it.
+-- With a raised threshold, the alert BucketMoveStuck can therefore fire although no move is due.
 local function target(pinned)
     local all, total = vshard.shards(), 0
     for _, other in pairs(all) do

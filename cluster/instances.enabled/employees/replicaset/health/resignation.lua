@@ -5,6 +5,8 @@
 --    majority without the leader.
 -- 2. The leader names the follower with the longest log as its successor; the other followers do not run for election.
 -- 3. The leader abstains: it becomes a node that only votes. That needs no write, and the successor starts an ordinary election.
+--
+-- A new leader cannot resign if its disk hangs before its first write. Mutations then fail at their deadline.
 local asynchronous_writes = require('replicaset.health.asynchronous_writes')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local clock = require('clock')

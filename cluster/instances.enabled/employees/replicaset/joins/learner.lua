@@ -10,6 +10,8 @@
 -- No quorum is ever set: every node computes it from `_cluster`. So the leader can be of any version.
 --
 -- A learner does not listen. Members cannot replicate from it, and a leader that tried so in a reload would become a read-only orphan.
+--
+-- If an emptied member copies the data in less than a second, its return can cause an election.
 local bootstrap = require('replicaset.bootstrap')
 local clock = require('clock')
 local fiber = require('fiber')
