@@ -228,7 +228,7 @@ types.number = {
     number_kind = 'float',
     is_shardable = true,
     operators = ORDERED,
-    -- On Tarantool 2.6, a NaN that another program has stored breaks an index of this type.
+    -- On Tarantool 2.6, a NaN that another program has stored breaks an index of the type `double`.
     -- Returns cdata: Tarantool 2.6 encodes whole Lua numbers as integers, which a double field rejects, and 1e20 overflows.
     parse = function(value)
         value = type(value) ~= 'string' and tonumber(value) or nil
