@@ -72,7 +72,15 @@ export interface ObservedLiveRun {
   readonly durationMs: number;
 }
 
-/** Why the gateway could not tell whether a change concerns an operation: docs/live.md#cost. */
+/**
+ * Why the gateway could not tell whether a change concerns an operation: docs/live.md#cost.
+ *
+ * - `many_rows`: the changed row is linked to too many rows.
+ * - `collation`: a relation has a string key in an existing space, whose index can have a collation.
+ * - `error`: the linked rows could not be read, as during a failover, or for lack of an index.
+ * - `backlog`: the gateway is too far behind the writes.
+ * - `gap`: the change log has a gap, as after a restore.
+ */
 export const wideWatchReasons = ['many_rows', 'collation', 'error', 'backlog', 'gap'] as const;
 
 export type WideWatchReason = (typeof wideWatchReasons)[number];

@@ -274,6 +274,7 @@ const toOutputValue = (field: SpaceField, value: unknown): unknown =>
   value == null ? null : readOutputValue(wrapInRow(field, value), field);
 
 const periodTypes: Readonly<Record<Period, Pick<MemberSpec, 'type' | 'description'>>> = {
+  // An hour that the clocks repeat forms two groups, which differ in their offsets.
   hour: { type: GraphQLString, description: 'The start of the hour, such as "2026-01-31T14:00:00+01:00".' },
   day: { type: GraphQLString, description: 'Such as "2026-01-31".' },
   week: { type: GraphQLString, description: 'The ISO week, which begins on Monday, such as "2026-W05".' },

@@ -40,6 +40,7 @@ function formatOrderLabel(order: Order, getName: (field: SpaceField) => string):
 const isLabelForOrder = (label: string, order: Order): boolean =>
   label === formatOrderLabel(order, getStableName) || label === formatOrderLabel(order, getPresentName);
 
+/** A cursor contains the sort key. Sorting by a long string thus gives long cursors, which a client must send by POST. */
 export function encodeCursor(key: RowSortKey, { order, filterFingerprint }: CursorScope): string {
   const list = encodeList([formatOrderLabel(order, getStableName), filterFingerprint, ...key]);
   return [list, ...createEnumStamps(key, order)].join(stampSeparator);

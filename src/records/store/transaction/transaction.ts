@@ -47,6 +47,7 @@ import { findUpsertedRow } from './upserted-rows.js';
  *    taken, the leader refuses the commit, and the code runs again.
  *
  * A serializable transaction logs all reads. Any other logs its dry runs, because they show what it will store.
+ * A dry run can see the unconfirmed writes of other clients. If a failover undoes them, the code runs again.
  * For code that does not see its own writes, every read has its place before the first step.
  */
 

@@ -105,6 +105,7 @@ local function clear_reference(space, planned_row, field, removal)
     local row = indexes.get(space.name, space.key_definition:extract_key(planned_row))
     local changes = {[field.number] = box.NULL}
     if not removal.keeps_times then
+        -- This counts as an update by the caller who removes the referenced row.
         changes = authors.stamp(space, stamps.advance(space, row, changes), removal.authors)
     end
     local changed = spaces.change(row, changes)
