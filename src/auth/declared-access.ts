@@ -28,7 +28,7 @@ export const accessKeys = {
     type: 'any',
     shape: shapes.permissions,
     description:
-      "The permissions of [visitors](security.md#visitors), who send no token, such as `['articles:read']`. Signed-in users have them too. In production, visitors also need the setting `ANONYMOUS_PERMISSIONS`.",
+      "The permissions of [visitors](security.md#visitors), who send no token, such as `['articles:read']`. Signed-in users have them too.",
   },
   users: {
     since: '0.6.0',

@@ -32,7 +32,7 @@ export const roleKeys = {
     shape: shapes.positiveInteger,
     default: '`500000`',
     description:
-      'How many results of mutations the nodes store for retries. Beyond the [limits on their number and memory](limits.md#writes), results can be removed early.',
+      'How many [results of mutations](limits.md#writes) the nodes store for retries.',
   },
   idempotency_ttl: {
     since: '0.5.0',
@@ -40,7 +40,7 @@ export const roleKeys = {
     shape: shapes.positiveInteger,
     default: `\`${defaultIdempotencyTtl}\``,
     description:
-      'For how many seconds the nodes store the result of a mutation, so that a [retry](writes.md#retries) is not applied twice. Must not be shorter than `REQUEST_TIMEOUT_MS`.',
+      'For how many seconds a [retry](writes.md#retries) of a mutation is recognized. Must not be shorter than `REQUEST_TIMEOUT_MS`.',
   },
   isolation: {
     since: '0.5.0',
@@ -75,7 +75,7 @@ export const roleKeys = {
     since: '0.5.0',
     type: 'any',
     shape: shapes.map,
-    description: 'The [spaces](spaces.md) (tables) by name. Each gets queries, mutations and a subscription.',
+    description: 'The [spaces](spaces.md) (tables) by name.',
   },
 } satisfies KeyDefinitions;
 

@@ -51,7 +51,7 @@ const serverVariables = {
   PORT: integerInRange({ min: 0, max: 65_535, note: ' (0: any free port)' })
     .default(4000)
     .describe(
-      'The port to listen on. 0 takes any free port. Without it, `start` takes the next free port if another `start` has the default.',
+      'The port to listen on. 0 takes any free port.',
     ),
   CORS_ORIGINS: httpOriginList
     .default([])
@@ -67,12 +67,12 @@ const serverVariables = {
     defaultText: 'as `INTROSPECTION`',
   }),
   PROJECT_NAME: nullByDefault(z.string()).meta({
-    description: 'The title of the console. `setup` writes it into a new `gateway.env`.',
+    description: 'The title of the console.',
     defaultText: 'the name in `package.json`, or of its folder',
   }),
   RESPONSE_COMPRESSION: nullByDefault(onOrOff).meta({
     description:
-      'Compresses exports, and responses of 8 KiB or more, with gzip. Event streams are never compressed. Set `off` behind a proxy that compresses.',
+      'Compresses exports, and responses of 8 KiB or more, with gzip. Set `off` behind a proxy that compresses.',
     defaultText: '`off` in local mode, else `on`',
   }),
   // Adds `_service` and `_entities`, which only an Apollo Federation router needs.
@@ -91,7 +91,7 @@ const serverVariables = {
   STOP_DELAY_MS: integerInRange({ min: 0, max: 60_000 })
     .default(0)
     .describe(
-      'How long the gateway still accepts connections after SIGTERM, so that load balancers can notice the shutdown. Set it to the time of two health checks.',
+      'How long the gateway still accepts connections after SIGTERM. Set it to the time of two health checks.',
     ),
   // The default is that of REQUEST_TIMEOUT_MS.
   STOP_TIMEOUT_MS: integerInRange({ min: 0, max: 600_000 })
@@ -114,7 +114,7 @@ const defineClusterVariables = ({ cwd, packageRoot, projectConfig }: Directories
     'A file with the password of that user.',
   ),
   TARANTOOL_NEXT_PASSWORD_FILE: nullByDefault(pathRelativeTo(cwd)).describe(
-    'A file with the next password, for [password rotation](operations.md#passwords). The file can be missing or empty.',
+    'A file with the next password, for [password rotation](operations.md#passwords).',
   ),
   TARANTOOL_PASSWORD: nullByDefault(z.string()).meta({
     description: 'The password itself, instead of a file.',
@@ -146,13 +146,13 @@ const defineClusterVariables = ({ cwd, packageRoot, projectConfig }: Directories
   DATA_DIR: pathRelativeTo(cwd)
     .default(chooseDefaultDataDir(cwd, projectConfig))
     .describe(
-      'The folder for the data and logs of a [local cluster](local-cluster.md). The default is in the folder of the project.',
+      'The folder for the data and logs of a [local cluster](local-cluster.md).',
     ),
   TARANTOOL: nullByDefault(
     z.string().transform((value) => (value.includes('/') ? resolve(cwd, value) : value)),
   ).meta({
     description:
-      'The path or name of the Tarantool binary for `start`, and for the commands that open backups and archives.',
+      'The Tarantool binary for `start`, backups and archives.',
     defaultText: '`tarantool` on the `PATH`',
   }),
 });
@@ -188,7 +188,7 @@ const defineAuthenticationVariables = ({ cwd }: Directories) => ({
   JWT_ROLE_PERMISSIONS: rolePermissionMap
     .default(new Map())
     .describe(
-      '[Adds permissions](security.md#permissions-in-the-environment) to roles, such as `hr=employees:read,salaries:read;ops=cluster:read`.',
+      '[Adds permissions](security.md#permissions-in-the-environment) to roles.',
     ),
   CONSOLE_CLIENT_ID: nullByDefault(consoleClient).describe(
     'The OIDC client for [signing in to the console](sign-in.md#the-console). Makes `console` the default of `WEB_UIS`.',
@@ -197,7 +197,7 @@ const defineAuthenticationVariables = ({ cwd }: Directories) => ({
   ANONYMOUS_PERMISSIONS: nullByDefault(
     commaSeparatedList.transform((names) => (names.join() === 'none' ? [] : names)),
   ).describe(
-    'Serves [visitors](security.md#visitors), who send no token. With `none`, they get only `access.visitors`. A list such as `tags:read` adds permissions for visitors alone.',
+    'Serves [visitors](security.md#visitors), who send no token. Either `none`, or their permissions beyond `access.visitors`.',
   ),
   TRUSTED_PROXIES: commaSeparatedList
     .refine((networks) => networks.every(isNetwork), {
@@ -221,7 +221,7 @@ const defineAuthenticationVariables = ({ cwd }: Directories) => ({
 const defineLimitVariables = ({ cwd }: Directories) => ({
   RATE_LIMIT: nullByDefault(integerInRange({ min: 0, max: 1_000_000, note: ' (0: no limit)' })).meta({
     description:
-      'Operations per second for each subject, on each gateway. Further operations fail with `RATE_LIMITED`. 0 means no limit.',
+      'Operations per second for each subject, on each gateway. 0 means no limit.',
     defaultText: '0 in local mode, else 100',
   }),
   MAX_CONNECTIONS_PER_SUBJECT: nullByDefault(
@@ -235,18 +235,18 @@ const defineLimitVariables = ({ cwd }: Directories) => ({
   MAX_DEPTH: integerInRange({ min: 1, max: 100 })
     .default(defaultLimits.depth)
     .describe(
-      'How deeply the fields of an operation can be nested. Introspection needs 15. A deeper operation fails with `LIMIT_EXCEEDED`.',
+      'How deeply the fields of an operation can be nested. Introspection needs 15.',
     ),
   MAX_COST: integerInRange({ min: 100, max: 1_000_000_000 })
     .default(defaultLimits.cost)
     .describe(
-      'The highest [cost](limits.md#query-cost) of an operation. A more expensive operation fails with `LIMIT_EXCEEDED`.',
+      'The highest [cost](limits.md#query-cost) of an operation.',
     ),
   // Room for 100 rows of 40 kB. The largest row that a node takes has 1 MiB.
   MAX_REQUEST_BYTES: integerInRange({ min: 1_024, max: 2 ** 27 })
     .default(4 * 2 ** 20)
     .describe(
-      'The size of a WebSocket message or a request body, also for a route. A larger body fails with `PAYLOAD_TOO_LARGE`.',
+      'The size of a WebSocket message or a request body, also for a route.',
     ),
   // Off by default, because the web UIs send documents that are in no manifest.
   TRUSTED_DOCUMENTS: ignoreCase(z.enum(['off', 'log', 'enforce'], { error: 'use off, log or enforce' }))

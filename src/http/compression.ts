@@ -4,7 +4,8 @@ import { constants, createGzip, gzip } from 'node:zlib';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import Negotiator from 'negotiator';
 
-// docs/performance.md#compression has the measurements behind the threshold and the level.
+// Any compression costs 0.2 ms, so small responses are not compressed. Level 3 shrinks a list from 222 to 50 kB in 2.6 ms,
+// and level 6 takes twice as long for 47 kB.
 const minLengthToCompress = 8 * 1024;
 const gzipLevel = 3;
 

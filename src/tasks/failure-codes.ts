@@ -2,7 +2,7 @@
 export const taskFailureCodes = {
   TIMEOUT: {
     cause: 'The attempt did not finish within `timeoutMs`.',
-    remedy: 'The task is retried. If the error persists, raise `timeoutMs` or split the work.',
+    remedy: 'If retries fail too, raise `timeoutMs` or split the work.',
   },
   CONFLICT: {
     cause: 'Another write has changed rows that a serializable task has read.',
@@ -41,15 +41,15 @@ export const taskFailureCodes = {
   },
   EACH_MISSING: {
     cause: 'The task was stored with `each`, but a gateway declares it without.',
-    remedy: 'The task waits for a gateway that declares `each`. Finish the release, or cancel the task.',
+    remedy: 'Finish the release, or cancel the task.',
   },
   CHANGES_MISSED: {
     cause:
-      'Some changes got no task. The change log dropped them too early, the space was truncated, or one row had too many waiting tasks.',
+      'Some changes [got no task](tasks.md#a-task-for-each-change).',
     remedy: 'Bring the receiver up to date from a list of the rows, and cancel this task.',
   },
   CHAIN_TOO_LONG: {
-    cause: 'Tasks kept triggering each other by their writes. The 33rd task of a chain does not run.',
+    cause: 'More than 32 change tasks have triggered each other.',
     remedy: 'Compare `before` and `after`, so that a task does not react to its own write.',
   },
   ROW_TOO_LARGE: {
@@ -59,7 +59,7 @@ export const taskFailureCodes = {
   FAILED_TASKS_DROPPED: {
     cause:
       'The failed tasks of this kind exceeded `maxQueued` or `maxQueuedBytes`, so the oldest were removed.',
-    remedy: 'Correct the cause of the failures, and cancel this task. The removed tasks cannot be retried.',
+    remedy: 'Correct the cause of the failures, and cancel this task.',
   },
 };
 

@@ -36,7 +36,7 @@ export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFa
     run: checkSchema,
   },
   'start-hook': {
-    rule: 'Tarantool 3 has loaded `internal/config/extras.lua`, which guards the founding of a replica set, joins and restarts.',
+    rule: 'Tarantool 3 has loaded `internal/config/extras.lua`.',
     run: checkStartHook,
   },
 };

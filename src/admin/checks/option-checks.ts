@@ -22,7 +22,7 @@ interface OptionFacts {
 
 export const optionChecks: Readonly<Record<string, DeploymentCheck<OptionFacts>>> = {
   options: {
-    rule: 'Tarantool knows the name of every option in `config.yaml`. Also with `--settings`.',
+    rule: 'Tarantool knows the name of every option in `config.yaml`.',
     run: ({ cluster, versions }) => {
       const problems = checkOptions(cluster, versions);
       return problems.length > 0 ? problems : ok('all names are known');

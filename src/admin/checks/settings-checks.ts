@@ -160,7 +160,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
         : ok(user),
   },
   'password-source': {
-    rule: 'The password is in a file: an environment is visible in `/proc` and inherited by child processes.',
+    rule: 'The password is in a file, not in the environment.',
     run: ({ settings }) =>
       settings.tarantoolPassword === null
         ? ok(settings.tarantoolPasswordFile ?? settings.clusterConfig)
@@ -175,7 +175,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     },
   },
   warnings: {
-    rule: 'The gateway starts without a warning, such as one about a misspelt setting.',
+    rule: 'The gateway starts without a warning.',
     run: ({ warnings, cluster }) => {
       // Access rules and Tarantool options have checks of their own.
       const remainingWarnings = omitRuleAndOptionWarnings(warnings, cluster);
@@ -219,7 +219,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     },
   },
   algorithms: {
-    rule: 'Tokens have asymmetric signatures: a key that verifies tokens cannot sign them.',
+    rule: 'Tokens have asymmetric signatures.',
     run: ({ algorithms }) => {
       const symmetric = algorithms.filter(isSymmetric).join(', ');
       return symmetric === ''

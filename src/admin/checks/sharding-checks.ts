@@ -61,7 +61,7 @@ export const shardingChecks: Readonly<Record<string, DeploymentCheck<ClusterFact
     },
   },
   'vshard-rights': {
-    rule: 'The user of the gateway cannot call the functions of vshard, which run as `admin`.',
+    rule: 'The user of the gateway cannot call the functions of vshard.',
     run: (facts) => {
       const nodes = listDiagnosedNodes(facts).filter(({ diagnosis: { rights, publicRights } }) =>
         [...rights, ...publicRights].some(allowsVshardCall),

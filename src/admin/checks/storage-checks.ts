@@ -36,7 +36,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   archive: archiveCheck,
   expiry: expiryCheck,
   rebuild: {
-    rule: 'No write waits for the index of a new unique key or reference. Shows the progress of a rebuild.',
+    rule: 'No write waits for the index of a new unique key or reference.',
     run: checkRebuilds,
   },
   disk: {

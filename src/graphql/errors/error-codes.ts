@@ -47,12 +47,12 @@ export const errorCodeGroups = {
       retryable: false,
     },
     METHOD_NOT_ALLOWED: {
-      cause: 'A mutation was sent with GET, or a subscription or live query asked for a JSON response.',
+      cause: 'A mutation was sent with GET, or a subscription or live query asked for JSON.',
       remedy: 'Use POST for mutations, and a [streaming transport](clients.md#requests) for the others.',
       retryable: false,
     },
     UNSUPPORTED_MEDIA_TYPE: {
-      cause: 'The body is not JSON, or has an unknown charset or compression.',
+      cause: 'The body is not JSON, or has an unknown encoding.',
       remedy: 'Set `content-type: application/json`.',
       retryable: false,
     },
@@ -101,7 +101,7 @@ export const errorCodeGroups = {
     },
     RESULT_ERASED: {
       cause:
-        'Before this retry, its row was [erased](erasure.md), or its result type has changed. Or the response of its route was [too large to store](routes.md#retries).',
+        'The stored result for this retry was [erased](erasure.md), is outdated, or was [too large](routes.md#retries).',
       remedy: 'Nothing: the first attempt succeeded. For a route, check `applied` and `status` first.',
       retryable: false,
       applied: 'yes',
@@ -127,8 +127,8 @@ export const errorCodeGroups = {
   data: {
     NOT_AVAILABLE: {
       cause:
-        'The cluster lacks an index, privilege, role or sequence that the request [needs](features.md). Or a row-level rule has a [mistake](row-rules.md#declaration), or a read of a custom mutation [cannot be checked](own-operations.md#isolation).',
-      remedy: 'Add or correct what the message names.',
+        'The cluster lacks an index, privilege, role or sequence that the request [needs](features.md). Or a rule has a [mistake](row-rules.md#declaration), or a serializable read [cannot be checked](own-operations.md#isolation).',
+      remedy: 'See the message.',
       retryable: false,
     },
     INVALID_STORED_VALUE: {
@@ -208,7 +208,7 @@ export const errorCodeGroups = {
       cause:
         'The `node` has an older version than the gateway or another `config.yaml`, or a space [differs from its declaration](releases.md).',
       remedy:
-        'See the message. [Finish the upgrade](upgrading.md) or the [release](releases.md), or correct the declaration.',
+        '[Finish the upgrade](upgrading.md) or the [release](releases.md), or correct the declaration.',
       retryable: true,
     },
     TRANSFER_REFUSED: {

@@ -30,7 +30,7 @@ export const derivedKeys = {
   average: {
     since: '0.8.0',
     type: 'string',
-    description: 'The average over a list, such as `deals.amount`. Null without values.',
+    description: 'The average over a list, such as `deals.amount`.',
   },
   collation: {
     since: '0.7.0',
@@ -48,7 +48,7 @@ export const derivedKeys = {
     since: '0.8.0',
     type: 'list',
     shape: terms,
-    description: 'The first of two numbers, divided by the second. Null if that is 0.',
+    description: 'The first of two numbers, divided by the second.',
   },
   filter: {
     since: '0.7.0',

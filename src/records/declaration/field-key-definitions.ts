@@ -37,7 +37,7 @@ export const fieldKeys = {
     type: 'boolean',
     default: '`true` if the key is the first field',
     description:
-      'Whether the nodes generate the [ids](spaces.md#ids) of a primary key of one `unsigned` field. With `false`, clients must give the ids. A `uuid` id is generated without this key.',
+      'Whether the nodes generate the [ids](spaces.md#ids) of a primary key of one `unsigned` field. With `false`, clients must give the ids.',
   },
   immutable: {
     since: '0.6.0',
@@ -90,7 +90,7 @@ export const fieldKeys = {
     type: 'number',
     default: 'depends on the [type](spaces.md#types)',
     description:
-      'The lowest value of a number, or the least length of a string. For `varbinary`, it counts bytes. `min: 0` allows the empty string.',
+      'The lowest value of a number, or the least length of a string. `min: 0` allows the empty string.',
   },
   multiline: {
     since: '0.5.0',
@@ -112,7 +112,7 @@ export const fieldKeys = {
     shape: oneOf(['restrict', 'cascade', 'set_null']),
     default: '`restrict`',
     description:
-      'For a reference: what happens [when the referenced row is removed](writes.md#removing-what-depends-on-a-row). `restrict` refuses the removal, `cascade` removes this row too, and `set_null` clears the field.',
+      'For a reference: what happens [when the referenced row is removed](writes.md#removing-what-depends-on-a-row).',
   },
   on_update: {
     since: '0.5.0',
@@ -133,7 +133,7 @@ export const fieldKeys = {
     since: '0.6.0',
     type: 'string',
     description:
-      'A [regular expression](spaces.md#patterns) that the string must match, after trimming and `lowercase`. Not for references and enums.',
+      'A [regular expression](spaces.md#patterns) that the string must match, after trimming and `lowercase`.',
   },
   permission: {
     since: '0.5.0',
@@ -157,7 +157,7 @@ export const fieldKeys = {
     since: '0.5.0',
     type: 'string',
     description:
-      'The former name of the field. A [release](releases.md#changes) renames the field in the API, and keeps its values.',
+      'The former name of the field. A [release](releases.md#changes) keeps its values.',
   },
   same: {
     since: '0.6.0',
@@ -191,7 +191,7 @@ export const fieldKeys = {
     type: 'boolean',
     default: '`true`',
     description:
-      'With `false`, the string keeps leading and trailing white space, as Markdown and code need.',
+      'With `false`, the string keeps leading and trailing white space.',
   },
   type: {
     since: '0.5.0',
@@ -200,7 +200,7 @@ export const fieldKeys = {
     shape: oneOf(declarableTypes),
     isRequired: true,
     description:
-      'The [type](spaces.md#types) of the values. A reference has the type of the primary key that it refers to.',
+      'The [type](spaces.md#types) of the values.',
   },
   unique: {
     since: '0.5.0',

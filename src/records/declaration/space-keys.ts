@@ -47,7 +47,7 @@ export const spaceKeys = {
     type: 'any',
     shape: shapes.list,
     isRequired: true,
-    description: 'The fields (columns) of the space. Each needs a `name` and a `type`.',
+    description: 'The fields (columns) of the space.',
   },
   indexes: {
     since: '0.5.0',
@@ -74,9 +74,9 @@ export const spaceKeys = {
     since: '0.5.0',
     type: 'list',
     shape: shapes.fieldNames,
-    default: 'a field such as `name` or `title`, else the first string, else the id',
+    default: 'a field such as `name` or `title`',
     description:
-      'The fields that name a row in the console, such as `[first_name, last_name]`. They also decide the [order by a reference](spaces.md#labels) to the row. A change needs no release: send SIGHUP to the gateways.',
+      'The fields that [name a row](spaces.md#labels), such as `[first_name, last_name]`. A change needs no release: send SIGHUP to the gateways.',
   },
   mutations: {
     since: '0.5.0',
@@ -123,7 +123,7 @@ export const spaceKeys = {
     since: '0.5.0',
     type: 'string',
     description:
-      'The former name of the space. A [release](releases.md#changes) renames the space in the API, and keeps its rows.',
+      'The former name of the space. A [release](releases.md#changes) keeps its rows.',
   },
   rows: {
     since: '0.5.0',

@@ -1,3 +1,4 @@
+/* Reads the rows of one sheet, including its hidden rows and columns. Of merged cells, only the first has the value. */
 import { isBlank, type CellKind, type CsvRecord } from '../csv-records.js';
 import { createUnreadableError, maxFileBytes, quoteExcerpt } from '../row-file.js';
 import { createDamagedError, createTooLargeError } from './archive.js';
