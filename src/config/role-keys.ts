@@ -31,8 +31,7 @@ export const roleKeys = {
     type: 'number',
     shape: shapes.positiveInteger,
     default: '`500000`',
-    description:
-      'How many [results of mutations](limits.md#writes) the nodes store for retries.',
+    description: 'How many [results of mutations](limits.md#writes) the nodes store for retries.',
   },
   idempotency_ttl: {
     since: '0.5.0',

@@ -50,9 +50,7 @@ const serverVariables = {
   // The port in the examples of Apollo Server.
   PORT: integerInRange({ min: 0, max: 65_535, note: ' (0: any free port)' })
     .default(4000)
-    .describe(
-      'The port to listen on. 0 takes any free port.',
-    ),
+    .describe('The port to listen on. 0 takes any free port.'),
   CORS_ORIGINS: httpOriginList
     .default([])
     .describe(
@@ -145,14 +143,11 @@ const defineClusterVariables = ({ cwd, packageRoot, projectConfig }: Directories
     .describe('The total size of the arguments of the waiting requests.'),
   DATA_DIR: pathRelativeTo(cwd)
     .default(chooseDefaultDataDir(cwd, projectConfig))
-    .describe(
-      'The folder for the data and logs of a [local cluster](local-cluster.md).',
-    ),
+    .describe('The folder for the data and logs of a [local cluster](local-cluster.md).'),
   TARANTOOL: nullByDefault(
     z.string().transform((value) => (value.includes('/') ? resolve(cwd, value) : value)),
   ).meta({
-    description:
-      'The Tarantool binary for `start`, backups and archives.',
+    description: 'The Tarantool binary for `start`, backups and archives.',
     defaultText: '`tarantool` on the `PATH`',
   }),
 });
@@ -187,9 +182,7 @@ const defineAuthenticationVariables = ({ cwd }: Directories) => ({
     .describe("The claim that has the user's roles. Can be a path, such as `realm_access.roles`."),
   JWT_ROLE_PERMISSIONS: rolePermissionMap
     .default(new Map())
-    .describe(
-      '[Adds permissions](security.md#permissions-in-the-environment) to roles.',
-    ),
+    .describe('[Adds permissions](security.md#permissions-in-the-environment) to roles.'),
   CONSOLE_CLIENT_ID: nullByDefault(consoleClient).describe(
     'The OIDC client for [signing in to the console](sign-in.md#the-console). Makes `console` the default of `WEB_UIS`.',
   ),
@@ -220,8 +213,7 @@ const defineAuthenticationVariables = ({ cwd }: Directories) => ({
 
 const defineLimitVariables = ({ cwd }: Directories) => ({
   RATE_LIMIT: nullByDefault(integerInRange({ min: 0, max: 1_000_000, note: ' (0: no limit)' })).meta({
-    description:
-      'Operations per second for each subject, on each gateway. 0 means no limit.',
+    description: 'Operations per second for each subject, on each gateway. 0 means no limit.',
     defaultText: '0 in local mode, else 100',
   }),
   MAX_CONNECTIONS_PER_SUBJECT: nullByDefault(
@@ -234,20 +226,14 @@ const defineLimitVariables = ({ cwd }: Directories) => ({
   // src/graphql/limits explains the defaults of the depth and the cost.
   MAX_DEPTH: integerInRange({ min: 1, max: 100 })
     .default(defaultLimits.depth)
-    .describe(
-      'How deeply the fields of an operation can be nested. Introspection needs 15.',
-    ),
+    .describe('How deeply the fields of an operation can be nested. Introspection needs 15.'),
   MAX_COST: integerInRange({ min: 100, max: 1_000_000_000 })
     .default(defaultLimits.cost)
-    .describe(
-      'The highest [cost](limits.md#query-cost) of an operation.',
-    ),
+    .describe('The highest [cost](limits.md#query-cost) of an operation.'),
   // Room for 100 rows of 40 kB. The largest row that a node takes has 1 MiB.
   MAX_REQUEST_BYTES: integerInRange({ min: 1_024, max: 2 ** 27 })
     .default(4 * 2 ** 20)
-    .describe(
-      'The size of a WebSocket message or a request body, also for a route.',
-    ),
+    .describe('The size of a WebSocket message or a request body, also for a route.'),
   // Off by default, because the web UIs send documents that are in no manifest.
   TRUSTED_DOCUMENTS: ignoreCase(z.enum(['off', 'log', 'enforce'], { error: 'use off, log or enforce' }))
     .default('off')

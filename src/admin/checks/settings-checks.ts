@@ -160,6 +160,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
         : ok(user),
   },
   'password-source': {
+    // An environment is visible in /proc, and inherited by child processes.
     rule: 'The password is in a file, not in the environment.',
     run: ({ settings }) =>
       settings.tarantoolPassword === null

@@ -156,8 +156,7 @@ export const fieldKeys = {
   renamed_from: {
     since: '0.5.0',
     type: 'string',
-    description:
-      'The former name of the field. A [release](releases.md#changes) keeps its values.',
+    description: 'The former name of the field. A [release](releases.md#changes) keeps its values.',
   },
   same: {
     since: '0.6.0',
@@ -190,8 +189,7 @@ export const fieldKeys = {
     since: '0.5.0',
     type: 'boolean',
     default: '`true`',
-    description:
-      'With `false`, the string keeps leading and trailing white space.',
+    description: 'With `false`, the string keeps leading and trailing white space.',
   },
   type: {
     since: '0.5.0',
@@ -199,8 +197,7 @@ export const fieldKeys = {
     type: 'any',
     shape: oneOf(declarableTypes),
     isRequired: true,
-    description:
-      'The [type](spaces.md#types) of the values.',
+    description: 'The [type](spaces.md#types) of the values.',
   },
   unique: {
     since: '0.5.0',

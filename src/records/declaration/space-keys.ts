@@ -122,8 +122,7 @@ export const spaceKeys = {
   renamed_from: {
     since: '0.5.0',
     type: 'string',
-    description:
-      'The former name of the space. A [release](releases.md#changes) keeps its rows.',
+    description: 'The former name of the space. A [release](releases.md#changes) keeps its rows.',
   },
   rows: {
     since: '0.5.0',
