@@ -61,7 +61,7 @@ async function testRules(
   );
   const expected = alerts.map((alert) => Object.entries(alert).map(([name, value]) => `${name}="${value}"`));
   const query = {
-    expr: `count by (alertname, shard, node, peer) (${firing})`,
+    expr: `count by (alertname, shard, node, peer, queue) (${firing})`,
     eval_time: at,
     exp_samples: expected.map((labels) => ({ labels: `{${labels.join()}}`, value: 1 })),
   };
