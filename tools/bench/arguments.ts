@@ -35,8 +35,8 @@ export type BenchArguments =
 /** Many short rounds: other load on the machine then affects neighbouring measurements alike, and not the median. */
 const full = { rounds: 15, seconds: 0.5, warmUpFactor: 10 };
 const quick = { rounds: 3, seconds: 0.25, warmUpFactor: 2 };
-/** A round must be far longer than a response to one of 64 clients. At 100 requests a second, V8 needs a minute to optimize a server. */
-const orders = { rounds: 5, seconds: 3, warmUpFactor: 20 };
+/** A round must be far longer than a response to one of 64 clients. At 100 requests a second, V8 needs two minutes to optimize a server. */
+const orders = { rounds: 5, seconds: 3, warmUpFactor: 40 };
 
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
        npm run bench -- --archive [--rounds N] [--seconds S] [--rows N]

@@ -4,8 +4,8 @@ import { readUsage } from './process-usage.js';
 import { type Measurement, measure } from './results.js';
 import type { Workload } from './workloads.js';
 
-/** Hot code is compiled by then. */
-const warmUpResponses = 4_000;
+/** V8 optimizes a function that runs once for each request only after thousands of requests. */
+const warmUpResponses = 20_000;
 
 export interface Output {
   readonly terminal: Terminal;

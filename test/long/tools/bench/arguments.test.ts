@@ -28,7 +28,7 @@ describe('The arguments of npm run bench', () => {
       { kind: 'fan-out', subscribers: 300, rounds: 1 },
     ],
     [['--archive'], { kind: 'archive', ...full, rows: 1_000_000 }],
-    [['--orders'], { kind: 'orders', rounds: 5, measureMs: 3_000, warmUpMs: 60_000 }],
+    [['--orders'], { kind: 'orders', rounds: 5, measureMs: 3_000, warmUpMs: 120_000 }],
     [['--archive', '--rows=5'], { kind: 'archive', ...full, rows: 5 }],
     [['--writes'], { kind: 'writes', ...full }],
     [['--soak'], { kind: 'soak', minutes: 10 }],
