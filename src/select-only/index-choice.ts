@@ -1,5 +1,5 @@
 import type { Space, SpaceField } from '../records/model/space.js';
-import type { RowFilter } from '../records/query/filter.js';
+import { flattenFilter, type RowFilter } from '../records/query/filter.js';
 import { findUsedOperators } from '../records/values/filter-operators.js';
 import { estimateNarrowness, findIndexRanges, type IndexRanges } from './ranges.js';
 import type { ReadableTable } from './table.js';
@@ -8,13 +8,6 @@ import type { ReadableTable } from './table.js';
  * Chooses the indexes for a filter. A choice is a list of index ranges that together contain all matching rows. The ranges can also
  * contain rows that do not match: the fewer such rows, the narrower the choice.
  */
-
-/** Returns a filter and all filters inside it. */
-function flattenFilter(filter: RowFilter): readonly RowFilter[] {
-  const { $and = [], $or = [], $not = [] } = filter;
-  const subfilters = [$and, $or, $not].flat();
-  return [filter, ...subfilters.flatMap(flattenFilter)];
-}
 
 /** Returns the fields that are in no index, although the filter has a condition on them that an index could serve. */
 export function findUnindexedFields(

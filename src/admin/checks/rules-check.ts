@@ -1,16 +1,11 @@
 import { joinItemNames } from '../../config/instances.js';
 import { allowsLocalVisitors, decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
+import { listClaimComparisons } from '../../records/model/claim-comparisons.js';
 import { findOwnConstraint } from '../../records/model/constraints.js';
-import { flattenRule, type Rule } from '../../records/model/rule.js';
+import { flattenRule } from '../../records/model/rule.js';
 import { summarizeRuleMistakes } from '../../records/model/rule-mistakes.js';
-import {
-  listDeclaredSpaces,
-  findField,
-  findSpace,
-  findRulePath,
-  type Space,
-} from '../../records/model/space.js';
+import { listDeclaredSpaces, findField, findRulePath, type Space } from '../../records/model/space.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 import { warnOfOpenRows } from './open-rows.js';
 import { warnOfReadersThatWrite } from './reading-roles.js';
@@ -83,31 +78,15 @@ function warnOfUnguardedTrees(spaces: readonly Space[]): readonly CheckVerdict[]
   });
 }
 
-/** Returns `space.field` for each field with a collation that the rule, or a nested rule, compares with a claim. */
-function findCollatedClaimFields(rule: Rule, space: Space, spaces: readonly Space[]): readonly string[] {
-  if (typeof rule === 'boolean') return [];
-  if (rule.kind === 'relation') {
-    const relatedSpace = findSpace(rule.space, spaces);
-    return findCollatedClaimFields(rule.rule, relatedSpace, spaces);
-  }
-  if (rule.kind === 'not') return findCollatedClaimFields(rule.rule, space, spaces);
-  // The kinds `and` and `or`.
-  if ('rules' in rule)
-    return rule.rules.flatMap((operand) => findCollatedClaimFields(operand, space, spaces));
-  if (rule.kind !== 'claim') return [];
-
-  const { collation } = findField(rule.field, space);
-  return collation === null ? [] : [`${space.name}.${rule.field}`];
-}
-
 /**
  * Warns if a rule compares a claim with a field that has a collation. The collation treats different strings as equal, so the claims
  * of different users can match the same row.
  */
 function warnOfCollatedClaims(spaces: readonly Space[]): readonly CheckVerdict[] {
-  const fields = listDeclaredSpaces(spaces).flatMap((space) =>
-    [...space.rules.values()].flatMap((rule) => findCollatedClaimFields(rule, space, spaces)),
-  );
+  const fields = listDeclaredSpaces(spaces)
+    .flatMap((space) => listClaimComparisons(space, spaces))
+    .filter(({ space, fieldName }) => findField(fieldName, space).collation !== null)
+    .map(({ space, fieldName }) => `${space.name}.${fieldName}`);
   return [...new Set(fields)].map((field) =>
     warning(
       `a rule compares ${field} with a claim, and unicode_ci also ignores accents: a token for jose@exämple.com gets the rows of jose@example.com`,

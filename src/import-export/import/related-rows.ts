@@ -1,6 +1,6 @@
 import { explainViolation } from '../../records/model/constraint-texts.js';
 import { toAllRowsPermissions } from '../../records/model/permissions.js';
-import type { Rule } from '../../records/model/rule.js';
+import { isCombination, listSubrules, type Rule } from '../../records/model/rule.js';
 import {
   findField,
   isRequired,
@@ -76,8 +76,8 @@ export function createPendingParentLookup(plan: ImportPlan) {
 function canPlaceholderGrant(reference: SpaceField, { space, context }: FileJob): boolean {
   function canGrant(rule: Rule, spaceName: string, isNegated: boolean): boolean {
     if (typeof rule === 'boolean' || rule.kind === 'permission') return false;
-    if ('rules' in rule) return rule.rules.some((part) => canGrant(part, spaceName, isNegated));
-    if (rule.kind === 'not') return canGrant(rule.rule, spaceName, true);
+    if (isCombination(rule))
+      return listSubrules(rule).some((part) => canGrant(part, spaceName, isNegated || rule.kind === 'not'));
     if (rule.kind === 'relation' && canGrant(rule.rule, rule.space, isNegated)) return true;
 
     const owner = rule.kind === 'relation' && rule.isList ? rule.space : spaceName;

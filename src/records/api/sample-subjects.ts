@@ -1,7 +1,7 @@
 import type { RecordContext } from '../context.js';
+import { listClaimComparisons } from '../model/claim-comparisons.js';
 import { Row } from '../model/row.js';
-import type { Rule } from '../model/rule.js';
-import { findField, findSpace, listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
+import { findField, listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
 import { everyRow } from '../query/filter.js';
 import { leaderMode } from '../query/read-mode.js';
 import { createFirstRowsRead } from '../query/read.js';
@@ -27,18 +27,7 @@ export async function readSampleSubjects({ spaces, store }: RecordContext): Prom
 }
 
 function collectSubjectFields(spaces: readonly Space[]): ReadonlyMap<SpaceField, Space> {
-  const fields = new Map<SpaceField, Space>();
-
-  function visit(rule: Rule, space: Space): void {
-    if (typeof rule === 'boolean') return;
-    if (rule.kind === 'claim' && rule.claim === 'sub') fields.set(findField(rule.field, space), space);
-    if (rule.kind === 'relation') visit(rule.rule, findSpace(rule.space, spaces));
-    if (rule.kind === 'not') visit(rule.rule, space);
-    if ('rules' in rule) for (const part of rule.rules) visit(part, space);
-  }
-
-  for (const space of listDeclaredSpaces(spaces)) {
-    for (const rule of space.rules.values()) visit(rule, space);
-  }
-  return fields;
+  const comparisons = listDeclaredSpaces(spaces).flatMap((space) => listClaimComparisons(space, spaces));
+  const ofSubject = comparisons.filter(({ claim }) => claim === 'sub');
+  return new Map(ofSubject.map(({ space, fieldName }) => [findField(fieldName, space), space]));
 }

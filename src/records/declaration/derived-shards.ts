@@ -1,6 +1,6 @@
 import { findShardCrossing } from '../model/colocation.js';
 import { listOperands } from '../model/derived.js';
-import type { Rule } from '../model/rule.js';
+import { listRuleTerms, type Rule } from '../model/rule.js';
 import {
   findRulePath,
   findSpace,
@@ -51,23 +51,24 @@ function collectRelations(
 
   const { relation, filter } = derivation;
   const ofOperands = toRelationRule(relation, { kind: 'and', rules });
-  const ofFilter = addReadRules(toRelationRule(relation, filter), space, spaces);
+  const ofFilter = collectFilterRelations(toRelationRule(relation, filter), space, spaces);
   const ofReference = relation.isList || getRule(space, relation.field.readRule);
   return { kind: 'and', rules: [ofOperands, ofFilter, ofReference] };
 }
 
-/** Adds to a filter the rules of the fields and spaces that it tests. */
-function addReadRules(filter: Rule, space: Space, spaces: readonly Space[]): Rule {
-  if (typeof filter === 'boolean' || filter.kind === 'permission') return true;
-  if ('rules' in filter)
-    return { ...filter, rules: filter.rules.map((part) => addReadRules(part, space, spaces)) };
-  if (filter.kind === 'not') return addReadRules(filter.rule, space, spaces);
-  if ('field' in filter) {
-    const field = listReadableFields(space).find(({ name }) => name === filter.field);
-    return field === undefined || collectRelations(field, space, spaces);
-  }
+/** Returns a rule that has the relations of a filter, and the rules of the fields and spaces that the filter tests. */
+function collectFilterRelations(filter: Rule, space: Space, spaces: readonly Space[]): Rule {
+  const rules = listRuleTerms(filter).map((term): Rule => {
+    if (term.kind === 'permission') return true;
+    if (term.kind !== 'relation') {
+      const field = listReadableFields(space).find(({ name }) => name === term.field);
+      return field === undefined || collectRelations(field, space, spaces);
+    }
 
-  const related = findSpace(filter.space, spaces);
-  const rules = [addReadRules(filter.rule, related, spaces), getRule(related, findRulePath(related, 'read'))];
-  return { ...filter, rule: { kind: 'and', rules } };
+    const related = findSpace(term.space, spaces);
+    const ofFilter = collectFilterRelations(term.rule, related, spaces);
+    const ofSpace = getRule(related, findRulePath(related, 'read'));
+    return { ...term, rule: { kind: 'and', rules: [ofFilter, ofSpace] } };
+  });
+  return { kind: 'and', rules };
 }

@@ -8,7 +8,7 @@ import {
 } from '../model/derived.js';
 import { camelCase, snakeCase } from '../model/names.js';
 import { listPermissionsToFollow, listPermissionsToSelect } from '../model/permissions.js';
-import type { Rule } from '../model/rule.js';
+import { listRuleTerms, type Rule } from '../model/rule.js';
 import {
   isId,
   isNumeric,
@@ -274,24 +274,22 @@ function parseFilter(given: unknown, context: FormulaContext): Rule {
   return rule;
 }
 
-function listFilterPermissions(filter: Rule, context: FormulaContext): readonly string[] {
-  if (typeof filter === 'boolean') return [];
-  if ('rules' in filter) return filter.rules.flatMap((part) => listFilterPermissions(part, context));
-  if (filter.kind === 'not') return listFilterPermissions(filter.rule, context);
-  if (filter.kind === 'condition') return listPermissionsToSelect(requireField(filter.field, context));
-  if (filter.kind !== 'relation')
-    throw createError(
-      context,
-      `its filter cannot test a ${filter.kind}; the rules of the caller apply by themselves`,
-    );
+const listFilterPermissions = (filter: Rule, context: FormulaContext): readonly string[] =>
+  listRuleTerms(filter).flatMap((term) => {
+    if (term.kind === 'condition') return listPermissionsToSelect(requireField(term.field, context));
+    if (term.kind !== 'relation')
+      throw createError(
+        context,
+        `its filter cannot test a ${term.kind}; the rules of the caller apply by themselves`,
+      );
 
-  const related = enterSpace(filter.space, context);
-  const field = requireField(filter.by, filter.isList ? related : context);
-  return [
-    ...listPermissionsToFollow({ space: filter.space, field }),
-    ...listFilterPermissions(filter.rule, related),
-  ];
-}
+    const related = enterSpace(term.space, context);
+    const field = requireField(term.by, term.isList ? related : context);
+    return [
+      ...listPermissionsToFollow({ space: term.space, field }),
+      ...listFilterPermissions(term.rule, related),
+    ];
+  });
 
 function parseArithmetic(kind: ArithmeticKind, given: readonly unknown[], context: FormulaContext): Formula {
   if (kind === 'divide' && given.length !== 2)

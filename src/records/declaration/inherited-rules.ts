@@ -1,5 +1,5 @@
 import { asObject } from '../../base/json.js';
-import { flattenRule, intersectRules, type Rule } from '../model/rule.js';
+import { flattenRule, intersectRules, isCombination, listSubrules, type Rule } from '../model/rule.js';
 import { describeInheritedMistake } from '../model/rule-mistakes.js';
 import { ruleKinds, type Space } from '../model/space.js';
 import { identifierRule, isIdentifier, type DeclaredMap } from './declared-entries.js';
@@ -72,8 +72,8 @@ export function labelRule(value: unknown): string | null {
   if (entry === undefined || otherEntries.length > 0) return null;
 
   const [key, operand] = entry;
-  const isCombination = (key === 'and' || key === 'or') && Array.isArray(operand);
-  if (isCombination) return operand.every(isIdentifier) ? operand.join(` ${key} `) : null;
+  const isList = (key === 'and' || key === 'or') && Array.isArray(operand);
+  if (isList) return operand.every(isIdentifier) ? operand.join(` ${key} `) : null;
   const isDeclaredName = isIdentifier(operand) && !isBuiltInName(operand);
   return isDeclaredName ? `${key}: ${operand}` : null;
 }
@@ -191,9 +191,7 @@ function describeCycle(cycle: readonly ChainLink[], heir: Heir): string {
 function measureDepth(rule: Rule, counts: (part: Exclude<Rule, boolean>) => boolean): number {
   if (typeof rule === 'boolean') return 0;
   const own = counts(rule) ? 1 : 0;
-  if ('rule' in rule) return own + measureDepth(rule.rule, counts);
-  if ('rules' in rule) return own + Math.max(0, ...rule.rules.map((part) => measureDepth(part, counts)));
-  return 0;
+  return own + Math.max(0, ...listSubrules(rule).map((part) => measureDepth(part, counts)));
 }
 
 /** Returns the problem of a rule that exceeds a limit together with the rules that it inherits, or null. */
@@ -209,7 +207,7 @@ export function findExpansionProblem(rule: Rule): string | null {
   if (relations > maxRelations)
     return `must be ${maxRelations} relations deep at most with the rules that it inherits, not ${relations}; ${advice}`;
 
-  const depth = measureDepth(rule, () => true);
+  const depth = measureDepth(rule, (part) => isCombination(part) || part.kind === 'relation');
   if (depth > maxDepth)
     return `must be nested ${maxDepth} levels deep at most with the rules that it inherits, not ${depth}; ${advice}`;
   return null;

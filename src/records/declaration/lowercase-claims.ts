@@ -1,5 +1,5 @@
-import type { Rule } from '../model/rule.js';
-import { listDeclaredSpaces, lookUpSpace, type Space, type SpaceField } from '../model/space.js';
+import { listClaimComparisons } from '../model/claim-comparisons.js';
+import { listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
 import type { ReportProblem } from './declared-entries.js';
 
 /*
@@ -9,37 +9,13 @@ import type { ReportProblem } from './declared-entries.js';
 
 const subjectClaim = 'sub';
 
-interface ClaimComparison {
-  readonly claim: string;
-  readonly field: SpaceField;
-}
-
-/** Yields the fields that a rule of `space` compares with a claim, also those of related spaces. */
-function* findComparedFields(rule: Rule, space: Space, spaces: readonly Space[]): Iterable<ClaimComparison> {
-  if (typeof rule === 'boolean') return;
-
-  if (rule.kind === 'claim') {
-    yield* space.fields
-      .filter(({ name }) => name === rule.field)
-      .map((field) => ({ claim: rule.claim, field }));
-  } else if (rule.kind === 'relation') {
-    const relatedSpace = lookUpSpace(rule.space, spaces);
-    if (relatedSpace !== undefined) yield* findComparedFields(rule.rule, relatedSpace, spaces);
-  } else if (rule.kind === 'not') {
-    yield* findComparedFields(rule.rule, space, spaces);
-  } else if ('rules' in rule) {
-    for (const part of rule.rules) yield* findComparedFields(part, space, spaces);
-  }
-}
-
 /** Returns the fields that the rules of these spaces compare with each claim. */
 export function groupFieldsByClaim(spaces: readonly Space[]): ReadonlyMap<string, ReadonlySet<SpaceField>> {
   const fieldsByClaim = new Map<string, Set<SpaceField>>();
-  for (const space of spaces) {
-    for (const rule of space.rules.values()) {
-      for (const { claim, field } of findComparedFields(rule, space, spaces))
-        fieldsByClaim.set(claim, (fieldsByClaim.get(claim) ?? new Set<SpaceField>()).add(field));
-    }
+  for (const { claim, space, fieldName } of spaces.flatMap((each) => listClaimComparisons(each, spaces))) {
+    const field = space.fields.find(({ name }) => name === fieldName);
+    if (field !== undefined)
+      fieldsByClaim.set(claim, (fieldsByClaim.get(claim) ?? new Set<SpaceField>()).add(field));
   }
   return fieldsByClaim;
 }

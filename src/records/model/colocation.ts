@@ -1,4 +1,4 @@
-import type { Rule } from './rule.js';
+import { listRuleTerms, type Rule } from './rule.js';
 import { findField, isShardedById, lookUpSpace, type Space, type SpaceField } from './space.js';
 
 /* Tells whether related rows are always on one shard, so that a node can follow their relation. */
@@ -27,18 +27,17 @@ export function areColocated(a: JoinSide, b: JoinSide): boolean {
 
 /** Returns the first reference by which a rule of `space` leaves the shard of its row, such as `orders.customer_id`, or null. */
 export function findShardCrossing(rule: Rule, space: Space, spaces: readonly Space[]): string | null {
-  if (typeof rule === 'boolean') return null;
-  if ('rules' in rule)
-    return rule.rules.flatMap((part) => findShardCrossing(part, space, spaces) ?? [])[0] ?? null;
-  if (rule.kind === 'not') return findShardCrossing(rule.rule, space, spaces);
-  if (rule.kind !== 'relation') return null;
+  for (const relation of listRuleTerms(rule).filter((term) => term.kind === 'relation')) {
+    const other = lookUpSpace(relation.space, spaces);
+    if (other === undefined) continue;
+    const referring = relation.isList ? other : space;
+    const target = relation.isList ? space : other;
+    const reference = { space: referring, field: findField(relation.by, referring) };
+    if (!areColocated(reference, { space: target, field: target.key[0] }))
+      return `${referring.name}.${relation.by}`;
 
-  const other = lookUpSpace(rule.space, spaces);
-  if (other === undefined) return null;
-  const referring = rule.isList ? other : space;
-  const target = rule.isList ? space : other;
-  const reference = { space: referring, field: findField(rule.by, referring) };
-  if (!areColocated(reference, { space: target, field: target.key[0] }))
-    return `${referring.name}.${rule.by}`;
-  return findShardCrossing(rule.rule, other, spaces);
+    const nestedCrossing = findShardCrossing(relation.rule, other, spaces);
+    if (nestedCrossing !== null) return nestedCrossing;
+  }
+  return null;
 }

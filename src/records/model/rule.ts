@@ -49,12 +49,25 @@ export interface UpdateCase<Condition = Rule> {
   readonly after: Condition;
 }
 
-/** Returns a rule and all rules nested in it, except for the constants true and false. */
-export function flattenRule(rule: Rule): readonly Exclude<Rule, boolean>[] {
+type Combination = Extract<Rule, { kind: 'and' | 'or' | 'not' }>;
+
+export const isCombination = (rule: Exclude<Rule, boolean>): rule is Combination =>
+  rule.kind === 'and' || rule.kind === 'or' || rule.kind === 'not';
+
+/** Lists the rules directly inside a rule. That of a relation tests the related row. */
+export function listSubrules(rule: Exclude<Rule, boolean>): readonly Rule[] {
+  if ('rules' in rule) return rule.rules;
+  return 'rule' in rule ? [rule.rule] : [];
+}
+
+/** Returns a rule and all rules nested in it, also inside relations, except for the constants true and false. */
+export const flattenRule = (rule: Rule): readonly Exclude<Rule, boolean>[] =>
+  typeof rule === 'boolean' ? [] : [rule, ...listSubrules(rule).flatMap(flattenRule)];
+
+/** Lists what a rule combines with `and`, `or` and `not`, except for constants. Does not enter relations. */
+export function listRuleTerms(rule: Rule): readonly Exclude<Rule, boolean | Combination>[] {
   if (typeof rule === 'boolean') return [];
-  if ('rules' in rule) return [rule, ...rule.rules.flatMap(flattenRule)];
-  if ('rule' in rule) return [rule, ...flattenRule(rule.rule)];
-  return [rule];
+  return isCombination(rule) ? listSubrules(rule).flatMap(listRuleTerms) : [rule];
 }
 
 const splitAnd = (rule: Rule): readonly Rule[] =>

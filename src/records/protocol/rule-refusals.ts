@@ -1,5 +1,5 @@
 import { nameFieldInPath } from '../model/field-paths.js';
-import { decideRule, type Permissions, type Rule } from '../model/rule.js';
+import { decideRule, listRuleTerms, type Permissions, type Rule } from '../model/rule.js';
 import { findRulePath, type Space, type SpaceField } from '../model/space.js';
 import { listGuardedFields, type GuardedField } from '../query/guarded-fields.js';
 import { listGivenFields, listRuleKinds, listWriteRulePaths, type WriteStep } from '../query/write.js';
@@ -94,9 +94,8 @@ function hintAtBefore(step: WriteStep, rowPaths: readonly string[]): string {
 }
 
 /** Lists the fields of the row itself that a rule depends on. */
-function listTestedFieldNames(rule: Rule): readonly string[] {
-  if (typeof rule === 'boolean' || rule.kind === 'permission') return [];
-  if (rule.kind === 'relation') return rule.isList ? [] : [rule.by];
-  if (rule.kind === 'not') return listTestedFieldNames(rule.rule);
-  return 'rules' in rule ? rule.rules.flatMap(listTestedFieldNames) : [rule.field];
-}
+const listTestedFieldNames = (rule: Rule): readonly string[] =>
+  listRuleTerms(rule).flatMap((term) => {
+    if (term.kind === 'relation') return term.isList ? [] : term.by;
+    return term.kind === 'permission' ? [] : term.field;
+  });

@@ -5,7 +5,9 @@ import {
   everyRow,
   intersectFilters,
   listTestedFields,
-  type FieldConditions,
+  isFlat,
+  listSubfilters,
+  mapFilter,
   type RelationFilter,
   type RowFilter,
 } from './filter.js';
@@ -28,12 +30,11 @@ function listFilteredFields(
   filter: RowFilter,
   spaces: readonly Space[],
 ): readonly (readonly [Space, SpaceField])[] {
-  const { $and = [], $or = [], $not = [], $related = [] } = filter;
   const ownFields = listTestedFields(space, filter).filter(isDerived);
   return [
     ...ownFields.map((field) => [space, field] as const),
-    ...[$and, $or, $not].flat().flatMap((nested) => listFilteredFields(space, nested, spaces)),
-    ...$related.flatMap((related) =>
+    ...listSubfilters(filter).flatMap((nested) => listFilteredFields(space, nested, spaces)),
+    ...(filter.$related ?? []).flatMap((related) =>
       listFilteredFields(findSpace(related.space, spaces), related.filter, spaces),
     ),
   ];
@@ -46,8 +47,7 @@ export function hasDerivedFields(read: Read, spaces: readonly Space[]): boolean 
   if (read.kind === 'groups' && listGroupingFields(read.grouping).some(isDerived)) return true;
 
   const { space, filter } = read;
-  const isFlat = (filter.$and ?? filter.$or ?? filter.$not ?? filter.$related) === undefined;
-  if (isFlat) return space.derived.some(({ name }) => name in filter);
+  if (isFlat(filter)) return space.derived.some(({ name }) => name in filter);
   return listFilteredFields(space, filter, spaces).length > 0;
 }
 
@@ -75,8 +75,6 @@ export function toDependencyFilter(read: Read): RowFilter {
 interface Scope {
   readonly space: string;
   readonly definitions: DerivedDefinitions;
-  /** True inside an odd number of `$not`. */
-  readonly isNegated?: boolean;
 }
 
 /** Returns a filter that matches all rows, and yet contains these filters. `uniteFilters` would drop them. */
@@ -112,19 +110,13 @@ const replaceInRelation = (related: RelationFilter, { definitions }: Scope): Rel
 
 /** Replaces each condition on a derived field by the constant that lets more rows match. */
 function replaceDerived(filter: RowFilter, scope: Scope): RowFilter {
-  const { $and = [], $or, $not, $related, ...others } = filter;
-  const parts = Object.entries<FieldConditions>(others).map(([name, conditions]) => {
-    if (scope.definitions.find(scope.space, name) === undefined) return { [name]: conditions };
-    const always = mentionField(name, scope);
-    return scope.isNegated ? createCompoundFilter({ $not: always }) : always;
+  return mapFilter(filter, {
+    field(name, conditions, { isNegated }) {
+      if (scope.definitions.find(scope.space, name) === undefined) return { [name]: conditions };
+      const always = mentionField(name, scope);
+      return isNegated ? createCompoundFilter({ $not: always }) : always;
+    },
+    relation: (related) => createCompoundFilter({ $related: [replaceInRelation(related, scope)] }),
+    simplifies: false,
   });
-  parts.push(...$and.map((nested) => replaceDerived(nested, scope)));
-  if ($or) parts.push(createCompoundFilter({ $or: $or.map((nested) => replaceDerived(nested, scope)) }));
-  if ($not)
-    parts.push(
-      createCompoundFilter({ $not: replaceDerived($not, { ...scope, isNegated: !scope.isNegated }) }),
-    );
-  if ($related)
-    parts.push(createCompoundFilter({ $related: $related.map((each) => replaceInRelation(each, scope)) }));
-  return intersectFilters(parts);
 }

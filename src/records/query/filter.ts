@@ -44,6 +44,7 @@ export interface RelationFilter {
  */
 type Search = { readonly fields: readonly string[]; readonly text: string };
 
+/** A new key with nested filters also belongs into `isFlat`, `omitNestedFilters`, `listSubfilters` and `mapFilter`. */
 interface Combinations {
   readonly $and?: readonly RowFilter[];
   readonly $or?: readonly RowFilter[];
@@ -122,36 +123,92 @@ export function createIdFilter({ key }: Space, id: Id): RowFilter {
   return Object.fromEntries(key.map(({ name }, index) => [name, { eq: parts[index] ?? null }]));
 }
 
-/**
- * Returns the relations of a filter, including those under `$and`, `$or` and `$not`, but not those inside other
- * relations.
- */
-export function listRelationFilters({
-  $and = [],
-  $or = [],
-  $not,
-  $related = [],
-}: RowFilter): readonly RelationFilter[] {
-  const nestedFilters = [...$and, ...$or];
-  if ($not) nestedFilters.push($not);
-  return [...$related, ...nestedFilters.flatMap(listRelationFilters)];
+/** True if a filter has neither subfilters nor relations. */
+export const isFlat = ({ $and, $or, $not, $related }: RowFilter): boolean =>
+  ($and ?? $or ?? $not ?? $related) === undefined;
+
+/** Returns the conditions on fields and the search at the top level of a filter. */
+export function omitNestedFilters(filter: RowFilter): RowFilter {
+  const { $and: _and, $or: _or, $not: _not, $related: _related, ...conditions } = filter;
+  return conditions;
 }
 
-/** Returns a filter in which each relation that `listRelationFilters` finds is replaced by the result of `replace`. */
-export function replaceRelations(
+/** Lists the filters directly under `$and`, `$or` and `$not`. They test the same row, unlike the filter of a relation. */
+export const listSubfilters = ({ $and = [], $or = [], $not }: RowFilter): readonly RowFilter[] =>
+  $not === undefined ? [...$and, ...$or] : [...$and, ...$or, $not];
+
+/** Lists a filter and its subfilters at any depth, each before its own subfilters. Does not enter relations. */
+export function flattenFilter(filter: RowFilter): readonly RowFilter[] {
+  // This runs for each read, and `flatMap` is slow in V8.
+  if (isFlat(filter)) return [filter];
+  const parts: RowFilter[] = [];
+  const visit = (part: RowFilter): void => {
+    parts.push(part);
+    for (const subfilter of listSubfilters(part)) visit(subfilter);
+  };
+  visit(filter);
+  return parts;
+}
+
+/** Like `flattenFilter`, but enters only `$and`, so a row must match all listed filters. */
+export const flattenAnd = (filter: RowFilter): readonly RowFilter[] => [
+  filter,
+  ...(filter.$and ?? []).flatMap(flattenAnd),
+];
+
+/** Lists the relations of a filter and of its subfilters, but not those inside other relations. */
+export function listRelationFilters(filter: RowFilter): readonly RelationFilter[] {
+  const relations: RelationFilter[] = [];
+  for (const { $related } of flattenFilter(filter)) if ($related) relations.push(...$related);
+  return relations;
+}
+
+/** `isNegated` is true inside an odd number of `$not`. */
+type Polarity = { readonly isNegated: boolean };
+
+export type RelationReplacer = (related: RelationFilter, polarity: Polarity) => RowFilter;
+
+interface FilterMapping {
+  /** Replaces the conditions on one field. If absent, a filter without relations stays the same object. */
+  readonly field?: (name: string, conditions: FieldConditions, polarity: Polarity) => RowFilter;
+  readonly relation: RelationReplacer;
+  /** If true, a filter that is decided by its parts becomes `everyRow` or `noRow`, and so loses its other parts. */
+  readonly simplifies: boolean;
+}
+
+/** Rebuilds a filter and its subfilters from the replacements of their parts. Does not enter relations. */
+export function mapFilter(
   filter: RowFilter,
-  replace: (related: RelationFilter) => RowFilter,
+  mapping: FilterMapping,
+  polarity: Polarity = { isNegated: false },
 ): RowFilter {
-  if (listRelationFilters(filter).length === 0) return filter;
+  const { field, relation, simplifies } = mapping;
+  if (field === undefined && listRelationFilters(filter).length === 0) return filter;
 
-  const { $and = [], $or, $not, $related = [], ...unchanged } = filter;
-  const replaceNested = (nested: RowFilter) => replaceRelations(nested, replace);
-  const orFilter = $or ? createCompoundFilter({ $or: $or.map(replaceNested) }) : everyRow;
-  const notFilter = $not ? createCompoundFilter({ $not: replaceNested($not) }) : everyRow;
-  const andFilters = $and.map(replaceNested);
-  const replacements = $related.map(replace);
-  return intersectFilters([unchanged, ...andFilters, orFilter, notFilter, ...replacements]);
+  const { $and = [], $or, $not, $related = [] } = filter;
+  const mapNested = (nested: RowFilter) => mapFilter(nested, mapping, polarity);
+  const alternatives = $or?.map(mapNested);
+  const excluded = $not && mapFilter($not, mapping, { isNegated: !polarity.isNegated });
+
+  const own = omitNestedFilters(filter);
+  const parts =
+    field === undefined
+      ? [own]
+      : Object.entries<FieldConditions>(own).map(([key, value]) =>
+          isCompoundKey(key) ? { [key]: value } : field(key, value, polarity),
+        );
+  parts.push(...$and.map(mapNested));
+  if (alternatives)
+    parts.push(simplifies ? uniteFilters(alternatives) : createCompoundFilter({ $or: alternatives }));
+  if (excluded) parts.push(simplifies ? negateFilter(excluded) : createCompoundFilter({ $not: excluded }));
+  for (const related of $related) parts.push(relation(related, polarity));
+
+  if (!simplifies) return intersectFilters(parts);
+  if (parts.includes(noRow)) return noRow;
+  return parts.some(hasConditions) ? intersectFilters(parts) : everyRow;
 }
+
+export const hasConditions = (filter: RowFilter): boolean => Object.keys(filter).length > 0;
 
 /** Returns the two fields that are equal in related rows: `near` is the field of `space`, and `far` the field of `other`. */
 export function getJoinFields(

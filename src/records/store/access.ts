@@ -30,10 +30,12 @@ import {
   everyRow,
   createCompoundFilter,
   listRelatedSpaceNames,
-  replaceRelations,
   listTestedFields,
   withEqualCondition,
+  flattenFilter,
+  mapFilter,
   type RowFilter,
+  type RelationFilter,
 } from '../query/filter.js';
 import type { RowGrouping } from '../query/grouping.js';
 import { replaceOrderFields, type Order } from '../query/order.js';
@@ -348,9 +350,9 @@ export class Access implements Viewpoint {
    */
   #restrictFilter(space: Space, filter: RowFilter): RowFilter {
     if (filter === everyRow) return filter;
-    this.#assertFilteredFieldsVisible(space, filter);
+    for (const part of flattenFilter(filter)) this.assertVisible(space, listTestedFields(space, part));
 
-    return replaceRelations(filter, (related) => {
+    const restrictRelation = (related: RelationFilter): RowFilter => {
       const relatedSpace = findSpace(related.space, this.spaces);
       const referringSpace = related.is_list ? relatedSpace : space;
       this.assertVisible(referringSpace, [findField(related.by, referringSpace)]);
@@ -359,13 +361,8 @@ export class Access implements Viewpoint {
       const restricted = { ...related, filter: this.#restrictFilter(relatedSpace, related.filter) };
       if (relatedSpace.hasRules) restricted.access = access;
       return createCompoundFilter({ $related: [restricted] });
-    });
-  }
-
-  #assertFilteredFieldsVisible(space: Space, filter: RowFilter): void {
-    this.assertVisible(space, listTestedFields(space, filter));
-    const { $and = [], $or = [], $not = [] } = filter;
-    for (const nested of [$and, $or, $not].flat()) this.#assertFilteredFieldsVisible(space, nested);
+    };
+    return mapFilter(filter, { relation: restrictRelation, simplifies: false });
   }
 
   /**

@@ -1,7 +1,13 @@
 import type { TextTest } from '../protocol/changes.js';
 import { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
-import { createCompoundFilter, type FieldConditions, type RowFilter } from '../query/filter.js';
+import {
+  createCompoundFilter,
+  flattenFilter,
+  mapFilter,
+  type FieldConditions,
+  type RowFilter,
+} from '../query/filter.js';
 import { portableTextPattern } from '../values/collation.js';
 
 /*
@@ -27,14 +33,12 @@ export interface UncertainConditions extends CollatedConditions {
 /** Finds the conditions on fields with a collation at any depth of a filter, except inside relations. */
 export function findCollatedConditions(space: Space, filter: RowFilter): readonly CollatedConditions[] {
   const found: CollatedConditions[] = [];
-  for (const field of space.fields) {
-    const conditions = filter[field.name];
-    if (field.collation !== null && conditions !== undefined) found.push({ field, conditions });
+  for (const part of flattenFilter(filter)) {
+    for (const field of space.fields) {
+      const conditions = part[field.name];
+      if (field.collation !== null && conditions !== undefined) found.push({ field, conditions });
+    }
   }
-
-  const { $and = [], $or = [], $not = [] } = filter;
-  const nestedFilters = [$and, $or, $not].flat();
-  for (const nested of nestedFilters) found.push(...findCollatedConditions(space, nested));
   return found;
 }
 
@@ -74,27 +78,14 @@ export async function resolveUncertainConditions(
     results.set(conditions, matches);
   };
   await Promise.all(uncertain.map(recordResult));
-  return substituteResults(filter, results);
-}
 
-/** Returns a copy of the filter in which the conditions with a known result are replaced by that result. */
-function substituteResults(
-  filter: RowFilter,
-  results: ReadonlyMap<FieldConditions, boolean | null>,
-): RowFilter {
-  const entries = Object.entries<FieldConditions>(filter).map(([key, conditions]) => {
-    const matches = results.get(conditions) ?? null;
-    if (matches === null) return [key, conditions] as const;
-    // The value of the row is a string, so `is_null: false` always matches and `is_null: true` never does.
-    return [key, { is_null: !matches }] as const;
+  return mapFilter(filter, {
+    field(name, conditions) {
+      const matches = results.get(conditions) ?? null;
+      // The value of the row is a string, so `is_null: false` always matches and `is_null: true` never does.
+      return { [name]: matches === null ? conditions : { is_null: !matches } };
+    },
+    relation: (related) => createCompoundFilter({ $related: [related] }),
+    simplifies: false,
   });
-
-  const { $and, $or, $not } = filter;
-  const substituteNested = (nested: RowFilter): RowFilter => substituteResults(nested, results);
-  const combinations = {
-    ...($and && { $and: $and.map(substituteNested) }),
-    ...($or && { $or: $or.map(substituteNested) }),
-    ...($not && { $not: substituteNested($not) }),
-  };
-  return createCompoundFilter(combinations, Object.fromEntries(entries));
 }

@@ -1,7 +1,7 @@
 import { GraphQLError } from 'graphql';
 import { formatIndexDeclaration } from '../model/errors.js';
 import type { Space, SpaceField } from '../model/space.js';
-import { everyRow, type RowFilter } from '../query/filter.js';
+import { everyRow, flattenAnd } from '../query/filter.js';
 import type { Read, ReadResults } from '../query/read.js';
 
 /** The largest offset that the gateway applies itself. It equals the number of rows that a linearizable list may examine. */
@@ -55,11 +55,6 @@ function adviseOnIndex(read: Read<'page'>): string {
 
 /** The operators whose matches are ranges of an index: `is_interval` in read/conditions.lua. */
 const intervalOperators = new Set(['eq', 'in', 'gt', 'gte', 'lt', 'lte', 'starts_with', 'is_null']);
-
-const flattenAnd = (filter: RowFilter): readonly RowFilter[] => [
-  filter,
-  ...(filter.$and ?? []).flatMap(flattenAnd),
-];
 
 /** Returns the fields that must have one value, and the field with a range. Null if no index can enforce the filter and the rule. */
 function classifyTestedFields({ space, filter, rule = everyRow }: Read<'page'>) {

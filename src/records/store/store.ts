@@ -6,7 +6,7 @@ import type { Space, SpaceField } from '../model/space.js';
 import type { ChangeLogEntry } from '../protocol/changes.js';
 import { type DerivedDefinition, DerivedDefinitions, type Viewpoint } from '../query/derived-definitions.js';
 import { hasDerivedFields, mention } from '../query/derived-reads.js';
-import { everyRow, intersectFilters, type RowFilter } from '../query/filter.js';
+import { everyRow, hasConditions, intersectFilters, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
 import type { Order } from '../query/order.js';
 import {
@@ -52,7 +52,6 @@ import { SnapshotReader } from './snapshot-reader.js';
 import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
 import { StoreTransaction, type TransactionOptions } from './transaction/transaction.js';
 import { Alarm } from './watches/alarm.js';
-import { hasConditions } from './watches/patterns.js';
 
 /** Creates the services that all stores share, and returns the function that opens a store. */
 export function createStores(

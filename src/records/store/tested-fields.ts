@@ -1,5 +1,5 @@
 import { findField, type Space, type SpaceField } from '../model/space.js';
-import { everyRow, listTestedFields, type RowFilter } from '../query/filter.js';
+import { everyRow, listTestedFields, flattenFilter, type RowFilter } from '../query/filter.js';
 import type { ReadSelection } from '../query/read.js';
 
 type Fields = readonly SpaceField[];
@@ -29,10 +29,11 @@ function getExtendedList(space: Space, selected: Fields, filter: RowFilter): Fie
 
 /** Lists the fields of `space` that a filter tests or joins by, at any depth. */
 export function listNeededFields(space: Space, filter: RowFilter): Fields {
-  const { $and = [], $or = [], $not = [], $related = [] } = filter;
-  const joinFields = $related.map((related) =>
-    related.is_list ? space.key[0] : findField(related.by, space),
-  );
-  const nestedFields = [$and, $or, $not].flat().flatMap((nested) => listNeededFields(space, nested));
-  return [...listTestedFields(space, filter), ...joinFields, ...nestedFields];
+  const fields: SpaceField[] = [];
+  for (const part of flattenFilter(filter)) {
+    fields.push(...listTestedFields(space, part));
+    for (const related of part.$related ?? [])
+      fields.push(related.is_list ? space.key[0] : findField(related.by, space));
+  }
+  return fields;
 }

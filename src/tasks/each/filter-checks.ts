@@ -5,9 +5,10 @@ import { type Space } from '../../records/model/space.js';
 import { toDependencyFilter } from '../../records/query/derived-reads.js';
 import {
   createCompoundFilter,
-  type FieldConditions,
   intersectFilters,
   listRelationFilters,
+  flattenAnd,
+  type FieldConditions,
   type RowFilter,
 } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
@@ -55,13 +56,11 @@ export const createFilterCheck = (planned: Read, keys: RowFilter, rowCount: numb
 });
 
 /** Splits a filter into the smallest parts that must all match. */
-function splitConditions({ $and = [], $related = [], ...others }: RowFilter): readonly RowFilter[] {
-  return [
+const splitConditions = (filter: RowFilter): readonly RowFilter[] =>
+  flattenAnd(filter).flatMap(({ $and: _and, $related = [], ...others }) => [
     ...Object.entries<FieldConditions>(others).map(([key, value]) => ({ [key]: value })),
     ...$related.map((related) => createCompoundFilter({ $related: [related] })),
-    ...$and.flatMap(splitConditions),
-  ];
-}
+  ]);
 
 const createCount = (filter: RowFilter, { space, completeRead }: FilterScope): Read =>
   completeRead({ kind: 'count', space, filter, mode: leaderMode });

@@ -11,13 +11,14 @@ import {
   noRow,
   negateFilter,
   listRelationFilters,
-  replaceRelations,
-  listTestedFields,
   createIdFilter,
+  mapFilter,
+  omitNestedFilters,
   type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
 import { readJoinValue, testRow, type RowTestScope } from '../row-tests.js';
+import { listNeededFields } from '../tested-fields.js';
 import { rewindTree } from './rewind-tree.js';
 import { createLenientMatcher } from './row-matcher.js';
 import { listRowVersions } from './row-versions.js';
@@ -67,13 +68,12 @@ export function canAffectFilter(
     if (related.is_recursive !== undefined && canAlterPaths(change, findField(related.by, relatedSpace)))
       return true;
 
-    const testedFields = [relatedField, ...listDecidingFields(relatedSpace, related.filter, spaces)];
+    const testedFields = [relatedField, ...listNeededFields(relatedSpace, related.filter)];
     const readTestedValues = (row: Row | null) =>
       row && testedFields.map((field) => Row.readOrDefault(row, field));
     if (isDeepStrictEqual(readTestedValues(change.previous), readTestedValues(change.row))) return false;
 
-    const { $and: _and, $or: _or, $not: _not, $related: _related, ...fieldConditions } = related.filter;
-    const canMatch = createLenientMatcher(relatedSpace, fieldConditions);
+    const canMatch = createLenientMatcher(relatedSpace, omitNestedFilters(related.filter));
     return listRowVersions(change).some(canMatch);
   });
 }
@@ -112,21 +112,6 @@ export function findParentSpaces(
   return new Set([...reachedNames].filter((name) => !unenforcedNames.has(name)));
 }
 
-/** Returns the fields of `space` that decide whether a row matches a filter, including the fields by which its relations join. */
-export function listDecidingFields(
-  space: Space,
-  filter: RowFilter,
-  spaces: readonly Space[],
-): readonly SpaceField[] {
-  const { $and = [], $or = [], $not = [], $related = [] } = filter;
-  const subfilters = [$and, $or, $not].flat();
-  return [
-    ...listTestedFields(space, filter),
-    ...subfilters.flatMap((subfilter) => listDecidingFields(space, subfilter, spaces)),
-    ...$related.map((related) => resolveJoin(space, related, spaces).ownField),
-  ];
-}
-
 interface RewoundFilter {
   /** Matches now what the filter matched before the changes. */
   readonly before: RowFilter;
@@ -144,7 +129,10 @@ export async function rewindFilter(
   for (const related of listRelationFilters(filter))
     rewound.set(related, await rewindRelation(space, related, scope));
   return {
-    before: replaceRelations(filter, (related) => rewound.get(related)?.before ?? noRow),
+    before: mapFilter(filter, {
+      relation: (related) => rewound.get(related)?.before ?? noRow,
+      simplifies: false,
+    }),
     linkedRows: uniteFilters([...rewound.values()].map(({ linkedRows }) => linkedRows)),
   };
 }

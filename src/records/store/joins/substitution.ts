@@ -3,13 +3,12 @@ import {
   intersectFilters,
   uniteFilters,
   createCompoundFilter,
-  everyRow,
   noRow,
-  negateFilter,
-  listRelationFilters,
+  flattenAnd,
+  mapFilter,
   type FieldConditions,
-  type RelationFilter,
   type RowFilter,
+  type RelationReplacer,
 } from '../../query/filter.js';
 import type { Read } from '../../query/read.js';
 import { maxListLength } from '../../values/filter-operators.js';
@@ -21,45 +20,21 @@ import type { StoredValue } from '../../values/stored-value.js';
  * field.
  */
 
-/** Returns the filter that replaces a relation. `isNegated` is true inside an odd number of `$not`. */
-export type RelationReplacer = (
-  related: RelationFilter,
-  context: { readonly isNegated: boolean },
-) => RowFilter;
-
 /** Replaces each relation of a filter. Simplifies the result to `everyRow` or `noRow` if the replacements decide it. */
-export function substituteRelations(
-  filter: RowFilter,
-  replace: RelationReplacer,
-  { isNegated } = { isNegated: false },
-): RowFilter {
-  if (listRelationFilters(filter).length === 0) return filter;
-
-  const { $and = [], $or, $not, $related = [], ...fields } = filter;
-  const substituteNested = (nested: RowFilter) => substituteRelations(nested, replace, { isNegated });
-  const parts: RowFilter[] = [fields, ...$and.map(substituteNested)];
-  if ($or) parts.push(uniteFilters($or.map(substituteNested)));
-  if ($not) {
-    const excluded = substituteRelations($not, replace, { isNegated: !isNegated });
-    parts.push(negateFilter(excluded));
-  }
-  for (const related of $related) parts.push(replace(related, { isNegated }));
-
-  if (parts.includes(noRow)) return noRow;
-  const hasConditions = parts.some((part) => Object.keys(part).length > 0);
-  return hasConditions ? intersectFilters(parts) : everyRow;
-}
+export const substituteRelations = (filter: RowFilter, replace: RelationReplacer): RowFilter =>
+  mapFilter(filter, { relation: replace, simplifies: true });
 
 /**
  * Splits a filter into clauses that must all match: one for each `$or`, `$not` and relation. Other conditions are
  * omitted.
  */
-export function splitIntoClauses({ $and = [], $or, $not, $related = [] }: RowFilter): readonly RowFilter[] {
+export function splitIntoClauses(filter: RowFilter): readonly RowFilter[] {
   const clauses: RowFilter[] = [];
-  if ($or) clauses.push(createCompoundFilter({ $or }));
-  if ($not) clauses.push(createCompoundFilter({ $not }));
-  for (const related of $related) clauses.push(createCompoundFilter({ $related: [related] }));
-  for (const nested of $and) clauses.push(...splitIntoClauses(nested));
+  for (const { $or, $not, $related = [] } of flattenAnd(filter)) {
+    if ($or) clauses.push(createCompoundFilter({ $or }));
+    if ($not) clauses.push(createCompoundFilter({ $not }));
+    for (const related of $related) clauses.push(createCompoundFilter({ $related: [related] }));
+  }
   return clauses;
 }
 

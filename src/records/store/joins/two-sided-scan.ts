@@ -8,6 +8,7 @@ import {
   listRelationFilters,
   type RelationFilter,
   type RowFilter,
+  type RelationReplacer,
 } from '../../query/filter.js';
 import type { Read, ReadSelection } from '../../query/read.js';
 import type { StoredValue } from '../../values/stored-value.js';
@@ -16,13 +17,7 @@ import type { TextJudge } from '../text-judge.js';
 import type { NodeReach, RelationOrigin } from './reach.js';
 import type { RelationMatches } from './relation.js';
 import { BatchScan, isReadLimitError, type ReadPage, type RowBatch } from './scan.js';
-import {
-  buildValuesFilter,
-  splitIntoChunks,
-  splitIntoClauses,
-  substituteRelations,
-  type RelationReplacer,
-} from './substitution.js';
+import { buildValuesFilter, splitIntoChunks, splitIntoClauses, substituteRelations } from './substitution.js';
 
 /**
  * The most join values that replace one relation in a filter. A client may put the same number of values in a

@@ -10,8 +10,8 @@ import type { ReadMode } from '../../query/read-mode.js';
 import type { Read } from '../../query/read.js';
 import { findParent } from '../alike-reads.js';
 import { TemplateCache } from '../batches/templates.js';
-import { listDecidingFields } from '../changes/rewind.js';
 import { readJoinValue } from '../row-tests.js';
+import { listNeededFields } from '../tested-fields.js';
 import type { Impact, ImpactReceiver } from '../watches/router.js';
 import { toValueCode } from '../watches/value-codes.js';
 import type { FieldSpan } from '../watches/watch-keys.js';
@@ -82,7 +82,7 @@ export class WatchedRead implements ImpactReceiver {
 
     const filter = toDependencyFilter({ ...sample, filter: parent?.sharedFilter ?? sample.filter });
     this.#filter = intersectFilters([filter, rule]);
-    const testedFields = listDecidingFields(space, this.#filter, options.spaces);
+    const testedFields = listNeededFields(space, this.#filter);
     const decidingFields = [...this.#keyFields, ...testedFields, ...listOrderOrGroupFields(sample)];
     this.#decidingFields = [...new Set(decidingFields.map(({ index }) => index))];
   }

@@ -4,10 +4,9 @@ import {
   getJoinFields,
   intersectFilters,
   listRelationFilters,
-  negateFilter,
   noRow,
-  uniteFilters,
-  type FieldConditions,
+  hasConditions,
+  mapFilter,
   type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
@@ -62,8 +61,6 @@ const maxPatterns = 32;
 
 const anyRow: Pattern = { filter: everyRow, locator: null, linked: [] };
 
-export const hasConditions = (filter: RowFilter): boolean => Object.keys(filter).length > 0;
-
 /** True if a link leads to at most one row on each level. */
 export const leadsToOneRow = ({ space, to }: Link): boolean => space.key.length === 1 && space.key[0] === to;
 
@@ -110,7 +107,7 @@ export function narrowPatterns(
   filter: RowFilter,
   scope: FilterScope,
 ): readonly Pattern[] {
-  const ownFilter = removeRelations(filter, { assumeMatch: true });
+  const ownFilter = removeRelations(filter);
   let narrowed = patterns.map((pattern) => combinePatterns(pattern, { ...anyRow, filter: ownFilter }));
 
   for (const clause of splitIntoClauses(filter)) {
@@ -189,23 +186,10 @@ export function prependLink(link: Link, { filter, locator, linked }: Pattern): P
   return { ...anyRow, linked: [{ path: [link], filter, locator }, ...furtherTests] };
 }
 
-/**
- * Replaces each relation of a filter with the constant `assumeMatch`, and with its opposite below a `$not`. With true, the result
- * matches every row that the filter could match. Also drops the parts that test nothing.
- */
-function removeRelations(filter: RowFilter, { assumeMatch }: { assumeMatch: boolean }): RowFilter {
-  const { $and = [], $or, $not, $related, ...others } = filter;
-  const convert = (subfilter: RowFilter) => removeRelations(subfilter, { assumeMatch });
-  const tested = Object.entries<FieldConditions>(others).filter(([, conditions]) => hasOperators(conditions));
-  const parts = [
-    Object.fromEntries(tested),
-    ...$and.map(convert),
-    $or ? uniteFilters($or.map(convert)) : everyRow,
-    $not ? negateFilter(removeRelations($not, { assumeMatch: !assumeMatch })) : everyRow,
-    $related && !assumeMatch ? noRow : everyRow,
-  ];
-  if (parts.includes(noRow)) return noRow;
-  return parts.some(hasConditions) ? intersectFilters(parts) : everyRow;
-}
-
-const hasOperators = (conditions: FieldConditions): boolean => Object.keys(conditions).length > 0;
+/** Returns a filter without relations that matches every row that `filter` could match. Also drops the parts that test nothing. */
+const removeRelations = (filter: RowFilter): RowFilter =>
+  mapFilter(filter, {
+    field: (name, conditions) => (Object.keys(conditions).length > 0 ? { [name]: conditions } : everyRow),
+    relation: (_related, { isNegated }) => (isNegated ? noRow : everyRow),
+    simplifies: true,
+  });

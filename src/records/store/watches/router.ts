@@ -1,12 +1,12 @@
 import type { WideWatchReason } from '../../../observability/operation-observer.js';
 import type { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
+import { hasConditions } from '../../query/filter.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import { createLenientMatcher } from '../changes/row-matcher.js';
 import { listNeededFields } from '../tested-fields.js';
 import type { Change } from './journal.js';
 import {
-  hasConditions,
   leadsToOneRow,
   type Link,
   type LinkedTest,

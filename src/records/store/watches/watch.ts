@@ -1,6 +1,6 @@
 import type { Space, SpaceField } from '../../model/space.js';
 import { createCompoundFilter, everyRow, listRelationFilters, type RowFilter } from '../../query/filter.js';
-import { listDecidingFields } from '../changes/rewind.js';
+import { listNeededFields } from '../tested-fields.js';
 import { narrowPatterns, prependLink, resolveRelation, type Locator, type Pattern } from './patterns.js';
 import type { FieldSpan } from './watch-keys.js';
 
@@ -55,7 +55,7 @@ function watchRelations(
       context: otherConditions.map((pattern) => prependLink(backwards, pattern)),
     };
 
-    const testedFields = listDecidingFields(forwards.space, relatedFilter, spaces);
+    const testedFields = listNeededFields(forwards.space, relatedFilter);
     const watches = [
       watchFields(relatedRows, [forwards.to, ...testedFields], spaces),
       ...watchRelations(relatedRows, spaces),
