@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => packed.remove());
 
-test('The package holds the program, its pages and the cluster, and no sources, tests or trials', () => {
+test('The package holds the program, its pages and the cluster, no tests or trials, and only the sources to which the README links', async () => {
   expect(packed.files).toEqual(
     expect.arrayContaining([
       'package.json',
@@ -37,9 +37,10 @@ test('The package holds the program, its pages and the cluster, and no sources, 
       'dist/pages/graphiql/index.html',
     ]),
   );
-  const unwanted =
+  const developmentFile =
     /^(?:src|test|web)\/|^dist\/(?!bundled\/|pages\/|api\/|employee-gateway\.js$)|^(?!examples\/).*(?<!\.d)\.ts$/;
-  expect(packed.files.filter((file) => unwanted.test(file))).toEqual([]);
+  const linkedSources = (await packed.read('README.md')).match(/(?<=\]\()src\/[^)#]+/g) ?? [];
+  expect(new Set(packed.files.filter((file) => developmentFile.test(file)))).toEqual(new Set(linkedSources));
 });
 
 test('It has the pages, examples and deployment files that its program names', async () => {
