@@ -15,7 +15,7 @@ import { taskCommands } from './tasks/commands.js';
 const developmentCommands: CommandDefinitions = {
   init: {
     summary: 'Create a project in this folder',
-    details: 'Writes config.yaml, an example operation and its test. Overwrites nothing.',
+    details: 'Writes config.yaml, a README, an example operation and its test. Overwrites nothing.',
     options: {
       '--from': {
         placeholder: 'folder',

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { OperatorError, getErrorMessage } from '../base/errors.js';
 import { asObject } from '../base/json.js';
@@ -10,9 +10,14 @@ import { writeSpaceTypes } from '../extensions/space-types.js';
 import type { CommandArguments } from './command-arguments.js';
 import { exitCodes } from './exit-codes.js';
 import { buildProjectConfigText } from './project-config-text.js';
+import { buildProjectReadme, type ProjectContents } from './project-readme.js';
 import type { Shutdown } from './run-command.js';
 
-const exampleFiles = ['operations/salaries.ts', 'test/salaries.test.mjs'];
+const exampleTest = 'test/salaries.test.mjs';
+const exampleFiles = ['operations/salaries.ts', exampleTest];
+
+/** Matches a README in any case, with any ending or none. */
+const readmeName = /^readme(?:\.|$)/i;
 
 /**
  * Patterns of .gitignore for the data of the nodes. Tarantool names its files with zero-padded numbers, so `0*.snap` matches its
@@ -68,6 +73,7 @@ export async function runInitCommand(
   }
 
   await createGitignore();
+  await createReadme({ configPath });
   printLine('\nNext: npx employee-gateway start');
   return exitCodes.success;
 }
@@ -89,6 +95,7 @@ async function initFromFiles(
 
   await createFile(basename(configPath), configText);
   await createGitignore();
+  await createReadme({ configPath, importAdvice });
   printLine(`\nA comment in ${basename(configPath)} marks each guess. Correct them before the first start.`);
   printLine('\nNext:\nnpx employee-gateway start');
   printLine(`\nThen, in another terminal:\n${importAdvice}`);
@@ -98,6 +105,18 @@ async function initFromFiles(
 async function createGitignore(): Promise<void> {
   const isNew = await createFile('.gitignore', `${gitignoreLines.join('\n')}\n`);
   if (!isNew) await printMissingPatterns();
+}
+
+async function createReadme(contents: Omit<ProjectContents, 'hasExampleTest'>): Promise<void> {
+  const fileNames = await readdir('.');
+  const existingName = fileNames.find((fileName) => readmeName.test(fileName));
+  if (existingName !== undefined) {
+    printLine(`Kept  ${existingName}`);
+    return;
+  }
+
+  const text = buildProjectReadme({ ...contents, hasExampleTest: existsSync(exampleTest) });
+  await createFile('README.md', text);
 }
 
 async function copyExamples(): Promise<void> {

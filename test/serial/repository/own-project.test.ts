@@ -120,6 +120,8 @@ function testProject(install: string, type: 'commonjs' | 'module'): void {
     await run('npx --no employee-gateway init');
     await run('"$CLONE/node_modules/.bin/tsc" -p operations');
     expect(await run('node --test')).toMatch(/pass 2\n.*fail 0/);
+    const [manual = ''] = /(?<=\]\().+(?=\))/.exec(await read('README.md')) ?? [];
+    expect(await read(manual)).toMatch(/^# Manual/);
     expect(await read('config.yaml')).toMatch(/^# yaml-language-server: .*\nroles:/);
     await run(
       "sed -i 's/^    spaces:/&\\n      rooms: { fields: [{ name: id, type: unsigned }, { name: title, type: string }] }/' config.yaml",

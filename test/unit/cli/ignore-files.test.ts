@@ -1,11 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { join, matchesGlob } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { CommandArguments } from '../../../src/cli/command-arguments.js';
-import { runInitCommand } from '../../../src/cli/init.js';
+import { expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { runInit } from '../../support/init.js';
 
 const dataFiles = [
   'backups/monday/backup.json',
@@ -22,23 +20,6 @@ const dataFiles = [
   'restored/development.key',
 ];
 const projectFiles = ['config.yaml', 'operations/copy.ts', 'test/__snapshots__/salaries.test.mjs.snap'];
-
-/** Runs `init` in a new folder with these files. Resolves to the folder and the output. */
-async function runInit(files: Readonly<Record<string, string>>) {
-  const folder = await mkdtemp(join(tmpdir(), 'init-'));
-  const previous = process.cwd();
-  onTestFinished(() => rm(folder, { recursive: true }));
-  for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
-  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  process.chdir(folder);
-  try {
-    await runInitCommand(new CommandArguments([], []), { signal: new AbortController().signal });
-    return { folder, output: write.mock.calls.map(([text]) => String(text)).join('') };
-  } finally {
-    process.chdir(previous);
-    write.mockRestore();
-  }
-}
 
 test('git ignores the snapshots, logs and backups of a new project', async () => {
   const { folder: cwd } = await runInit({});
