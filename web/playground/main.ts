@@ -35,7 +35,8 @@ probe.addEventListener('error', () => void reportBlockedSockets());
 setTimeout(() => probe.close(), connectTimeoutMs);
 
 function openEditor(): void {
-  const examplesFromLink = parseLinkedExamples(location.search);
+  // The link of a table in the console has its parameters in the fragment.
+  const examplesFromLink = parseLinkedExamples(location.search || location.hash.slice(1));
   // Removes the query string, from which Playground would read an endpoint: a crafted link could send a user's queries to another site.
   history.replaceState(null, '', location.pathname);
 

@@ -8,8 +8,9 @@ import {
   buildRowQuery,
   buildUpdateManyMutation,
   buildRowMutation,
+  buildSuggestionsQuery,
 } from '../../../web/console/graphql/records.js';
-import { buildFamilyQuery, buildSuggestionsQuery } from '../../../web/console/graphql/row-queries.js';
+import { buildFamilyQuery } from '../../../web/console/graphql/row-queries.js';
 import { findChildLists } from '../../../web/console/state/child-forms.js';
 import { buildInvalidInput, parseForm } from '../../../web/console/state/record-form.js';
 import { describeWithout, personSpace, schema } from './console-spaces.js';

@@ -4,9 +4,8 @@
  */
 
 import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import type { ApiRow } from '../graphql/records.js';
+import { type ApiRow, buildSuggestionsQuery } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
-import { buildSuggestionsQuery } from '../graphql/row-queries.js';
 import type { FilterVariable } from '../state/conditions.js';
 import {
   type ReferenceCandidates,

@@ -142,6 +142,16 @@ export function buildRowQuery(
   };
 }
 
+export const maxSuggestions = 10;
+
+/** Builds the query for the rows that the input of a reference suggests. */
+export const buildSuggestionsQuery = (
+  space: SpaceDescription,
+): TypedOperation<{ readonly page: Pick<ListPage, 'nodes'> }, { readonly filter: object }> => ({
+  name: 'Search',
+  text: `query Search($filter: ${space.type}Filter) { page: ${space.many}(first: ${maxSuggestions}, filter: $filter) { nodes { ${buildRowSelection(space)} } } }`,
+});
+
 /** Builds the mutation of one row, such as `addEmployee`. */
 export function buildRowMutation(
   kind: 'add' | 'update' | 'remove',

@@ -1,21 +1,11 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import type { TypedOperation } from './operations.js';
-import { type ListPage, type ApiRow, buildRowSelection } from './records.js';
+import { type ApiRow, buildRowSelection } from './records.js';
 
 /*
- * Builds the GraphQL queries for the suggestions of a reference input, and for the detail page of a row. The children of a row are the
- * rows that refer to it. `space.one` and `space.many` are the query fields of a space, such as `employee` and `employees`.
+ * Builds the GraphQL queries for the detail page and the form of a row. The children of a row are the rows that refer to it.
+ * `space.one` and `space.many` are the query fields of a space, such as `employee` and `employees`.
  */
-
-export const maxSuggestions = 10;
-
-/** Builds the query for the rows that the input of a reference suggests. */
-export const buildSuggestionsQuery = (
-  space: SpaceDescription,
-): TypedOperation<{ readonly page: Pick<ListPage, 'nodes'> }, { readonly filter: object }> => ({
-  name: 'Search',
-  text: `query Search($filter: ${space.type}Filter) { page: ${space.many}(first: ${maxSuggestions}, filter: $filter) { nodes { ${buildRowSelection(space)} } } }`,
-});
 
 /** The rows of one space that refer to a row. */
 export interface ChildList {

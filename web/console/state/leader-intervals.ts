@@ -1,6 +1,6 @@
 /* Turns the leadership history of a replica set into a timeline. Points in time are milliseconds since the epoch. */
 
-import type { LeadershipHistoryEntry, NodeSicknessReason } from '../graphql/operations.js';
+import type { LeadershipHistoryEntry } from '../graphql/operations.js';
 
 /** A time with one leader, or without one (`leader` is null). `until` is null for the current interval. */
 export interface LeaderInterval {
@@ -32,45 +32,6 @@ export function toLeaderIntervals(history: readonly LeadershipHistoryEntry[]): r
       until: next === undefined ? null : Date.parse(next.at),
     };
   });
-}
-
-/** A time between two leaders. */
-export interface LeaderlessInterval {
-  /** The name of the previous leader; null if unknown. */
-  readonly from: string | null;
-  /** The name of the new leader. */
-  readonly to: string;
-  /** The duration of the interval. */
-  readonly ms: number;
-  readonly term: number;
-  /** The time at which the interval ended. */
-  readonly at: number;
-  /** The health problem that made the previous leader resign; null if the change had another cause. */
-  readonly reason: NodeSicknessReason | null;
-}
-
-/** True if the entry ends a time without a leader whose length is known: by an election, or by a reconnect to the same leader. */
-function endsLeaderlessInterval({ kind, isElection, leaderlessMs }: LeadershipHistoryEntry): boolean {
-  if (kind !== 'ELECTED' || leaderlessMs === null) return false;
-  return isElection || leaderlessMs > 0;
-}
-
-/** Returns the last completed interval without a leader, or null if the history has no such interval. */
-export function findLastLeaderlessInterval(
-  changes: readonly LeadershipHistoryEntry[],
-): LeaderlessInterval | null {
-  const change = changes.findLast(endsLeaderlessInterval);
-  if (change?.leader == null || change.leaderlessMs === null) return null;
-
-  const { leader, previousLeader, leaderlessMs, term, reason } = change;
-  return {
-    from: previousLeader?.name ?? null,
-    to: leader.name,
-    ms: leaderlessMs,
-    term,
-    at: Date.parse(change.at),
-    reason,
-  };
 }
 
 /** An interval with its left edge and its width, in percent of the timeline. */

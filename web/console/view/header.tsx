@@ -1,18 +1,16 @@
-import { useEffect, useState } from 'preact/hooks';
-import { loadServedPages } from '../../page-headers.js';
 import { askForSignIn } from '../../token-store.js';
 import { usePageAccess, ViewAs } from '../../view-as.js';
 import { decodeViewer } from '../../viewer.js';
 import type { TopologyState } from '../graphql/operations.js';
 import type { ConsoleAddress } from '../state/address.js';
 import { formatTimeSpan, formatTime, formatUptime } from '../state/format.js';
-import { findLastLeaderlessInterval } from '../state/leader-intervals.js';
+import { findLastLeaderlessInterval } from '../state/leaderless-interval.js';
 import type { LiveState } from '../state/live-state.js';
 import { describeClusterStatus, describeTopologyDetails, sicknessLabels } from '../state/messages.js';
 import { Button } from './button.js';
 import { dropDrafts, signOut } from './drafts.js';
 import { HealthLabels } from './health-labels.js';
-import { useNow, useToken } from './hooks.js';
+import { useIsPageServed, useNow, useToken } from './hooks.js';
 import { lazy } from './lazy.js';
 import { ProjectHeading } from './project-heading.js';
 import { Tabs } from './tabs.js';
@@ -89,12 +87,10 @@ const otherPages = [
   { name: 'Schema', path: '/schema.graphql' },
 ];
 
-/** Links to the other pages that the gateway serves. Usually it serves all, so all links are shown until it responds. */
+/** Links to the other pages that the gateway serves. */
 function PageLinks() {
-  const [servedPaths, setServedPaths] = useState<ReadonlySet<string> | null>(null);
-  useEffect(() => void loadServedPages().then(setServedPaths), []);
-
-  const pages = otherPages.filter(({ path }) => servedPaths === null || servedPaths.has(path));
+  const isPageServed = useIsPageServed();
+  const pages = otherPages.filter(({ path }) => isPageServed(path));
   return (
     <nav class="pages" aria-label="Other pages">
       {pages.map(({ name, path }) => (

@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { type Abilities, fetchAbilities } from '../../fetch-spaces.js';
-import { loadPageHeaders, watchSchema } from '../../page-headers.js';
+import { loadPageHeaders, loadServedPages, watchSchema } from '../../page-headers.js';
 import { waitBeforeReconnect } from '../../socket-client.js';
 import { onTokenChange, type TokenState, getTokenState } from '../../token-store.js';
 import { setKnownSpaces } from '../api/known-spaces.js';
@@ -36,6 +36,14 @@ export function useToken(): TokenState {
   const [state, setState] = useState(getTokenState);
   useLayoutEffect(() => onTokenChange(() => setState(getTokenState())), []);
   return state;
+}
+
+/** Returns a test of whether the gateway serves a page, such as `/graphiql`. Usually it serves all, so all pass until it responds. */
+export function useIsPageServed(): (path: string) => boolean {
+  const [servedPaths, setServedPaths] = useState<ReadonlySet<string> | null>(null);
+  // With `useEffect`, a link to a missing page would be painted once, even if the response is already known.
+  useLayoutEffect(() => void loadServedPages().then(setServedPaths), []);
+  return (path) => servedPaths === null || servedPaths.has(path);
 }
 
 /**

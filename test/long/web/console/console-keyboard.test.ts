@@ -80,6 +80,7 @@ test('Tab reaches all controls in page order, each with a visible focus outline'
   // The table is one stop, with the controls of its current row.
   expect(order.slice(order.indexOf('Add employee'))).toEqual([
     'Add employee',
+    'Open in Playground',
     'Search',
     'Add filter',
     'Refresh',

@@ -57,3 +57,11 @@ test('Playground works at /staff/playground/', async () => {
   await run.click();
   await seeText(page, '#root', /"kind": "CURRENT"/);
 });
+
+test('a table at /staff/ opens its query in Playground', async () => {
+  const { page } = await visit(`${proxy.url}/#space=employees&name-eq=Jane Smith`);
+  await page.getByRole('link', { name: 'Open in Playground' }).click();
+  await seeText(page, '.CodeMirror', /query Employees/);
+  await page.locator('[title="Execute Query (Ctrl-Enter)"]').click();
+  await seeText(page, '#root', /"name": "Jane Smith"[^]*"totalCount": 1\b/);
+});

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import {
-  findLastLeaderlessInterval,
   toLeaderIntervals,
   chooseTimelineSpanMs,
   layOutTimeline,
 } from '../../../../web/console/state/leader-intervals.js';
+import { findLastLeaderlessInterval } from '../../../../web/console/state/leaderless-interval.js';
 import { elected, instant, lost } from './cluster-fixtures.js';
 
 const changes = [

@@ -1,11 +1,7 @@
 import type { LeadershipHistoryEntry } from '../../graphql/operations.js';
 import { formatTimeSpan, formatTime, splitDuration } from '../../state/format.js';
-import {
-  findLastLeaderlessInterval,
-  toLeaderIntervals,
-  chooseTimelineSpanMs,
-  layOutTimeline,
-} from '../../state/leader-intervals.js';
+import { toLeaderIntervals, chooseTimelineSpanMs, layOutTimeline } from '../../state/leader-intervals.js';
+import { findLastLeaderlessInterval } from '../../state/leaderless-interval.js';
 import { findLeaderlessStart, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeLeaderRoute, sicknessLabels } from '../../state/messages.js';
 import { useNow } from '../hooks.js';

@@ -19,6 +19,7 @@ import { closeDialog, navigate } from '../navigation.js';
 import { recordDialogWrite } from '../table/undo-steps.js';
 import { Tabs } from '../tabs.js';
 import { getVisibleColumns } from '../table/columns.js';
+import { PlaygroundLink } from './playground-link.js';
 import { RecordList } from './record-list.js';
 import { noActivity, StatusLine } from './status-line.js';
 import { useLinkNotice } from './use-link-notice.js';
@@ -52,7 +53,8 @@ export function RecordsPanel(props: Props) {
   const reload = () => setReloadCount((count) => count + 1);
   // Grows when the live updates must restart, such as after an election.
   const restartCount = useRestartCount(live);
-  const derived = getVisibleColumns(space, address).filter((column) => space.derived.includes(column));
+  const columns = getVisibleColumns(space, address);
+  const derived = columns.filter((column) => space.derived.includes(column));
   // The list is also loaded behind the groups, which take their filter from it. A new `revision` reloads the list.
   const listRequest = { spaces, space, address: removeGrouping(address), derived, revision: reloadCount };
   const records = useRecords(listRequest, restartCount);
@@ -117,7 +119,17 @@ export function RecordsPanel(props: Props) {
         list={view === 'list' ? records : null}
         activity={activity}
         status={status}
-      />
+      >
+        {view === 'list' && records.page !== null && (
+          <PlaygroundLink
+            spaces={spaces}
+            space={space}
+            address={address}
+            columns={columns}
+            page={records.page}
+          />
+        )}
+      </StatusLine>
       {linkNotice !== null && (
         <p class="notice outdated-link" role="alert">
           {linkNotice}

@@ -1,8 +1,7 @@
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
 import type { ReferenceLookup } from '../../api/find-rows.js';
-import type { ApiRow } from '../../graphql/records.js';
-import { maxSuggestions } from '../../graphql/row-queries.js';
+import { type ApiRow, maxSuggestions } from '../../graphql/records.js';
 import {
   describeCandidateRow,
   isChoiceText,

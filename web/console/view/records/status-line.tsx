@@ -31,10 +31,12 @@ interface Props {
   readonly activity: ViewActivity;
   /** The message about the user's last action. */
   readonly status: ComponentChildren;
+  /** A link at the end of the line. */
+  readonly children: ComponentChildren;
 }
 
 /** The line for the messages that come and go. It is always there and never wraps, so a message moves nothing. */
-export function StatusLine({ address, live, list, activity, status }: Props) {
+export function StatusLine({ address, live, list, activity, status, children }: Props) {
   const isLoading = list?.isLoading ?? activity.isLoading;
   return (
     <div class="status-line">
@@ -47,6 +49,7 @@ export function StatusLine({ address, live, list, activity, status }: Props) {
       </p>
       {/* The key restarts the notice with each character that is typed into the search or a filter. */}
       {isLoading && <PendingNotice key={serializeSearchAndFilter(address)} live={live} action="Loading" />}
+      {children}
     </div>
   );
 }

@@ -16,6 +16,7 @@ import { type ChosenRow, listSharedValues, withSharedValuesOf } from '../../stat
 import { formatFieldTitle, formatValue } from '../../state/values.js';
 import { Button } from '../button.js';
 import { LabeledInput } from '../records/labeled-input.js';
+import '../../style/children.css';
 
 /*
  * The inputs of the dialog that adds or edits a row. The dialog can also write children: rows that refer to that row,
