@@ -141,12 +141,14 @@ describe('a rebuild', needs('Tarantool 3'), () => {
 
   test('does not fail a write that has waited since before the swap', async () => {
     const { complete } = await beginRelease(books({ code: { unique: true }, title: { index: true } }));
-    await lua(`local attempts, id = require('records.write.attempts'), box.space.books.id
-      local wait = attempts.wait_for_turn
-      function attempts.wait_for_turn()
-        attempts.wait_for_turn = wait
+    await lua(`local write_gate, id = require('records.storage.write_gate'), box.space.books.id
+      local pass = write_gate.pass
+      function write_gate.pass(options)
+        if box.session.type() ~= 'binary' or options ~= nil then return pass(options) end
+        write_gate.pass = pass
         rawset(_G, 'is_write_waiting', true)
         while box.space.books.id == id do require('fiber').sleep(0.01) end
+        return pass()
       end`);
     const updated = update('id: 1, code: "Late"');
     await waitFor('the write waits', () => lua(`return rawget(_G, 'is_write_waiting')`));

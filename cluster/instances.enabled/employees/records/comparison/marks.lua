@@ -2,12 +2,11 @@
 --
 -- The leader logs a mark: a transaction that inserts a row with a question into `_schema`, and deletes it again. A trigger on each
 -- node reads the data when the mark arrives, and keeps the result until the command collects it.
-local admission = require('replicaset.joins.admission')
 local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
-local long_writes = require('records.storage.long_writes')
+local write_gate = require('records.storage.write_gate')
 
 local marks = {}
 
@@ -68,11 +67,7 @@ end
 --- Logs a mark, and returns when a majority has it. Raises an error if this node does not lead.
 ---@param mark Mark
 function marks.write(mark)
-    admission.wait()
-    long_writes.wait()
-    if not leadership.may_write() then
-        error(leadership.NOT_LEADER, 0)
-    end
+    write_gate.pass_or_raise()
     box.begin()
     box.space._schema:replace({KEY, mark})
     box.space._schema:delete(KEY)

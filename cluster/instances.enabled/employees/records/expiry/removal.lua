@@ -1,6 +1,5 @@
 -- Removes expired rows by the step `remove_many` of records.write, so that they are ordinary removals. No outcome is stored: no client
 -- retries such a removal, and a row that is still there is simply found again.
-local admission = require('replicaset.joins.admission')
 local buckets = require('records.catalog.buckets')
 local dependents = require('records.write.dependents')
 local fibers = require('replicaset.fibers')
@@ -11,6 +10,7 @@ local recorder = require('records.changes.recorder')
 local steps = require('records.write.steps')
 local transient_errors = require('replicaset.transient_errors')
 local wire = require('records.values.wire')
+local write_gate = require('records.storage.write_gate')
 
 local removal = {}
 
@@ -97,9 +97,7 @@ end
 -- `attempts` is the state of long_writes.apply().
 ---@return RemovalResult
 local function run_transaction(step, attempts, is_allowed)
-    admission.wait()
-    long_writes.wait()
-    if not is_allowed() then
+    if not write_gate.pass({is_bulk = true}) or not is_allowed() then
         return POSTPONED
     end
 

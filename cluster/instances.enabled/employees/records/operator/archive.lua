@@ -1,5 +1,4 @@
 -- The steps of `employee-gateway archive` (src/admin/backup/archive) on a leader.
-local admission = require('replicaset.joins.admission')
 local archive_mark = require('records.storage.archive_mark')
 local buckets = require('records.catalog.buckets')
 local leadership = require('replicaset.leadership')
@@ -7,6 +6,7 @@ local own_file = require('records.releases.own_file')
 local steps = require('records.operator.steps')
 local trusted_clock = require('replicaset.trusted_clock')
 local vshard = require('records.catalog.vshard')
+local write_gate = require('records.storage.write_gate')
 
 local archive = {}
 
@@ -61,7 +61,7 @@ archive.mark = steps.writing_on_leader(function(request)
     if request.dataId ~= get_data_id() then
         return nil
     end
-    admission.wait()
+    write_gate.pass_or_raise()
 
     box.begin({is_sync = true})
     local at = math.floor(1e6 * trusted_clock.now())
@@ -79,7 +79,7 @@ end)
 
 -- Removes the mark, so that the nodes report no archive any more.
 archive.retire = steps.writing_on_leader(function()
-    admission.wait()
+    write_gate.pass_or_raise()
     box.begin({is_sync = true})
     box.space._schema:delete(archive_mark.KEY)
     box.space._schema:replace({archive_mark.RETIRED_KEY, true})

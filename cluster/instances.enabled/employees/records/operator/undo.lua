@@ -21,6 +21,7 @@ local stamps = require('records.values.stamps')
 local steps = require('records.operator.steps')
 local targets = require('records.write.targets')
 local undo_rows = require('records.operator.undo_rows')
+local write_gate = require('records.storage.write_gate')
 local write_pause = require('records.storage.write_pause')
 
 local undo = {}
@@ -268,6 +269,7 @@ local function readmit_without_authors(items)
 end
 
 local function restore_rows(request, hold_bucket)
+    write_gate.pass_or_raise({is_bulk = true})
     local schema_version = binding.schema_version()
     local items = {}
     local items_with_authors = {}
@@ -287,6 +289,7 @@ local function restore_rows(request, hold_bucket)
     while not try_transaction(items, author) do
         readmit_without_authors(items_with_authors)
         fiber.yield()
+        write_gate.pass_or_raise()
         if binding.schema_version() ~= schema_version then
             -- A rebuild can have replaced the indexes that the items refer to.
             return restore_rows(request, hold_bucket)

@@ -12,13 +12,11 @@ local row_progress = require('records.storage.row_progress')
 local slices = require('records.storage.slices')
 local transient_errors = require('replicaset.transient_errors')
 
-local copier = {idle_pause = 0.05}
+local copier = {idle_pause = 0.05, is_bulk = true}
 
 -- The limits of one transaction, besides a slice of CPU time. The slice does not cover the commit, whose time grows with the bytes.
 local MAX_ROWS = 1000
 local MAX_BYTES = 2 ^ 20
--- A commit waits only for a majority. If another follower lacks more rows than this, the copier slows down: a failover can need it.
-local MAX_FOLLOWER_LAG = 5 * MAX_ROWS
 
 local NO_MEMORY = 'memtx.memory is nearly full, and clients need the rest; raise it'
 
@@ -172,19 +170,6 @@ local function copy_batch_or_drop_index(definition)
     leadership.commit()
 end
 
-local function has_lagging_follower()
-    for _, replica in pairs(box.info.replication) do
-        local downstream = replica.downstream
-        if downstream ~= nil and downstream.status == 'follow' then
-            local acknowledged = downstream.vclock[box.info.id] or 0
-            if box.info.lsn - acknowledged > MAX_FOLLOWER_LAG then
-                return true
-            end
-        end
-    end
-    return false
-end
-
 local function has_work()
     if not leadership.info().writable or not copier.is_valid() then
         return false
@@ -198,8 +183,7 @@ function copier.sweep()
     if definition == nil or not has_work() then
         return false
     end
-    local succeeded = copier.attempt(definition.space_name, function() copy_batch_or_drop_index(definition) end)
-    return succeeded and not has_lagging_follower()
+    return copier.attempt(definition.space_name, function() copy_batch_or_drop_index(definition) end)
 end
 
 return copier

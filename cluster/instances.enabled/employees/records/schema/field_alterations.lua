@@ -40,7 +40,7 @@ function field_alterations.plan_default(space, field, add_step)
             text = 'store the former default in the rows that show it',
             run = function()
                 if field.implied ~= nil then
-                    backfill.store_implied_default(space, field)
+                    backfill.store_default(space, field)
                 end
                 record_default()
             end,

@@ -6,6 +6,7 @@ local outcomes = require('records.storage.outcomes')
 local ownership = require('records.catalog.ownership')
 local survey = require('records.sharding.survey')
 local vshard = require('records.catalog.vshard')
+local write_gate = require('records.storage.write_gate')
 
 local earlier_outcomes = {}
 
@@ -18,6 +19,7 @@ local COPY_TIMEOUT = 5
 local last
 
 local function insert(rows)
+    write_gate.pass_or_raise({is_bulk = true})
     local requests = ownership.requests()
     box.begin()
     for _, row in ipairs(rows) do

@@ -1,89 +1,41 @@
 -- Sets one field in many rows of a space, in short transactions on the leader. The usual case is to store the default of a new field
 -- in the rows that are older than the field. Each exported function is idempotent, and yields.
+local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
-local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
-local leadership = require('replicaset.leadership')
-local row_progress = require('records.storage.row_progress')
-local slices = require('records.storage.slices')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
-local triggers = require('records.catalog.triggers')
 
 local backfill = {}
 
--- The limits of one transaction, besides a limit on its CPU time (a slice). The slice does not cover the commit, whose time grows with
--- the bytes.
+-- The limit of one transaction.
 local MAX_ROWS = 100
-local MAX_BYTES = 2 ^ 20
 
----@class BackfillJob
----@field number integer The position of the field.
----@field compute_value fun(row: table): any Returns the new value for a row.
----@field should_write fun(stored: any, new: any): boolean True if the new value replaces the stored value.
----@field next_batch (fun(): table[])? Returns up to MAX_ROWS rows that still need the change. Without it, all rows are read.
----@field is_hidden boolean? True if subscribers are not told of the changes.
-
-local function is_missing(stored)
-    return stored == nil
-end
-
--- Changes rows until a limit of the transaction is reached. Returns the row after which the job continues, or nil if it is complete.
-local function change_batch(stored_space, rows, job)
-    local slice = slices.start()
-    local bytes = 0
-    for _, row in ipairs(rows) do
-        local value = job.compute_value(row)
-        if job.should_write(row[job.number], value) then
-            stored_space:replace(spaces.change(row, {[job.number] = value}))
-        end
-        row_progress.add(1)
-        bytes = bytes + row:bsize()
-        if bytes >= MAX_BYTES or slice:is_over() then
-            return row
-        end
-    end
-    -- Nil unless the batch was full, in which case more rows can follow.
-    return rows[MAX_ROWS]
-end
-
----@param job BackfillJob
-local function run_job(space, job)
+-- Stores compute_value(row) at a position of each row. A result of nil keeps the row as it is.
+---@param options BatchOptions
+local function set_field(space, number, compute_value, options)
     local stored_space = box.space[space.name]
-    local key_definition = indexes.definition_of(stored_space.index[0])
-    local last_row
-    local function scan_next_batch()
-        local last_key = last_row and key_definition:extract_key(last_row)
-        return stored_space:select(last_key, {iterator = 'GT', limit = MAX_ROWS})
+    local function change(row)
+        local value = compute_value(row)
+        -- Only type() tells nil from box.NULL.
+        if type(value) ~= 'nil' and (row[number] == nil or value ~= row[number]) then
+            stored_space:replace(spaces.change(row, {[number] = value}))
+        end
     end
-    local next_batch = job.next_batch or scan_next_batch
-
-    repeat
-        -- This isolation level sees the writes that wait for their quorum, which would otherwise abort the transaction.
-        box.begin({txn_isolation = 'read-committed'})
-        if job.is_hidden then
-            triggers.skip_transaction()
-        end
-        last_row = change_batch(stored_space, next_batch(), job)
-        leadership.commit()
-
-        if last_row ~= nil then
-            garbage.collect_after(MAX_ROWS)
-            fiber.yield()
-        end
-    until last_row == nil
+    batches.change_rows(stored_space.index[0], nil, change, options)
 end
 
--- Stores the default of a field in the rows without a value. Clients see no change, so the log gets none. `next_batch` is optional.
-local function store_default(space, field, next_batch)
-    run_job(space, {
-        number = field.number,
-        compute_value = function() return stamps.choose_default(field) end,
-        should_write = is_missing,
-        next_batch = next_batch,
-        is_hidden = true,
-    })
+-- Stores the default that the rows without a value have shown so far. Clients see no change, so the log gets none. `select_rows` is
+-- optional.
+function backfill.store_default(space, field, select_rows)
+    local function compute_default(row)
+        if row[field.number] ~= nil then
+            return nil
+        end
+        return stamps.choose_default(field)
+    end
+    set_field(space, field.number, compute_default, {max_rows = MAX_ROWS, is_hidden = true, select_rows = select_rows})
 end
 
 -- Stores the default of a field, if it has one, in the rows without a value. An index needs the stored value to sort these rows
@@ -93,16 +45,11 @@ function backfill.default(space, field, index)
     if not field.has_default then
         return
     end
-    local next_batch
+    local select_rows
     if index then
-        next_batch = function() return index:select({box.NULL}, {limit = MAX_ROWS}) end
+        select_rows = function() return index:select({box.NULL}, {limit = MAX_ROWS}) end
     end
-    store_default(space, field, next_batch)
-end
-
--- Stores the default that the rows without a value have shown so far, so that they keep it when the declared default changes.
-function backfill.store_implied_default(space, field)
-    store_default(space, field)
+    backfill.store_default(space, field, select_rows)
 end
 
 -- Replaces each value at a position with change(value). A result of nil keeps the value, and box.NULL clears it.
@@ -114,12 +61,8 @@ function backfill.rewrite(space, number, change, options)
         end
         return change(row[number]) or nil
     end
-    local function is_changed(stored, new)
-        -- Only type() tells nil from box.NULL.
-        return type(new) ~= 'nil' and new ~= stored
-    end
     local is_hidden = options == nil or not options.is_recorded
-    run_job(space, {number = number, compute_value = compute_value, should_write = is_changed, is_hidden = is_hidden})
+    set_field(space, number, compute_value, {max_rows = MAX_ROWS, is_hidden = is_hidden})
 end
 
 -- Stores the bucket id in each row of a space that becomes sharded. Raises an error if a row has another value at that position.
@@ -132,7 +75,7 @@ function backfill.buckets(space)
         end
         return bucket
     end
-    run_job(space, {number = space.bucket_number, compute_value = compute_bucket, should_write = is_missing, is_hidden = true})
+    set_field(space, space.bucket_number, compute_bucket, {max_rows = MAX_ROWS, is_hidden = true})
 end
 
 -- Returns the primary keys of the rows of a bucket that have no value in a field. A bucket can have any number of rows, so this
@@ -157,7 +100,7 @@ local function store_default_in_bucket(space, field, bucket)
     for first = 1, #keys, MAX_ROWS do
         local last = math.min(#keys, first + MAX_ROWS - 1)
         -- Reads the rows again, because they can have been changed or removed since their keys were found.
-        local function next_batch()
+        local function select_rows()
             local rows = {}
             for i = first, last do
                 local row = indexes.get(space.name, keys[i])
@@ -167,7 +110,7 @@ local function store_default_in_bucket(space, field, bucket)
             end
             return rows
         end
-        store_default(space, field, next_batch)
+        backfill.store_default(space, field, select_rows)
     end
 end
 

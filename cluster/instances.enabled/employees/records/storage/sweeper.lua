@@ -1,12 +1,11 @@
 -- Runs background jobs that work in small batches. Most of these jobs remove rows that are no longer needed.
-local admission = require('replicaset.joins.admission')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
-local long_writes = require('records.storage.long_writes')
 local slices = require('records.storage.slices')
 local triggers = require('records.catalog.triggers')
+local write_gate = require('records.storage.write_gate')
 
 local sweeper = {
     -- Deleting this many rows takes about 0.2 ms of Tarantool's thread, several times more on the first run.
@@ -17,6 +16,7 @@ local sweeper = {
 ---@field sweep fun(): boolean Does one batch of work. Returns true if more work may be due.
 ---@field busy_pause number? The seconds to wait after sweep() has returned true.
 ---@field idle_pause number? The seconds to wait after sweep() has returned false.
+---@field is_bulk boolean? As in write_gate.pass().
 ---@field condition table? A fiber.cond() whose signal ends the wait early.
 
 local DEFAULT_BUSY_PAUSE = 0
@@ -26,8 +26,7 @@ local DEFAULT_IDLE_PAUSE = 1
 function sweeper.remove(space, keys)
     local removed = 0
     while removed < #keys do
-        -- A long write is a transaction that yields (storage/long_writes.lua). A commit during that yield would force it to start again.
-        long_writes.wait()
+        write_gate.pass_or_raise()
         box.begin()
         triggers.skip_transaction()
 
@@ -50,10 +49,8 @@ end
 ---@param job SweeperJob
 function sweeper.start(name, job)
     return fibers.loop(name, function()
-        -- Waits while a node joins the replica set, and while a long write is open.
-        admission.wait()
-        long_writes.wait()
-
+        -- Jobs also run on followers, so each job tests by itself whether it may write.
+        write_gate.pass({is_bulk = job.is_bulk})
         local has_more = job.sweep()
         local pause
         if has_more then

@@ -17,7 +17,7 @@ local words = require('records.values.words')
 
 -- A job of storage/sweeper.lua, which calls sweep(), and waits `idle_pause` seconds when nothing is left to do.
 local MIN_IDLE_PAUSE = 0.1
-local backlog = {idle_pause = MIN_IDLE_PAUSE}
+local backlog = {idle_pause = MIN_IDLE_PAUSE, is_bulk = true}
 -- Each sweep looks at all indexes, and so the next one waits this many seconds for each indexed space.
 local IDLE_PAUSE_PER_SPACE = 0.02
 local MAX_IDLE_PAUSE = 1

@@ -1,7 +1,6 @@
 -- Serves the requests of gateways about the queue of tasks: {queue = name of an operation, arguments, bucket}. They arrive through
 -- records.write, because an existing config.yaml would not grant a function of their own. Each operation is idempotent.
 local admin = require('records.tasks.admin')
-local admission = require('replicaset.joins.admission')
 local buckets = require('records.catalog.buckets')
 local declared_kinds = require('records.tasks.declared_kinds')
 local fiber = require('fiber')
@@ -11,7 +10,6 @@ local inspection = require('records.tasks.inspection')
 local later_rows = require('records.tasks.later_rows')
 local leadership = require('replicaset.leadership')
 local leases = require('records.tasks.leases')
-local long_writes = require('records.storage.long_writes')
 local ownership = require('records.catalog.ownership')
 local progress = require('records.tasks.progress')
 local readiness = require('replicaset.readiness')
@@ -20,6 +18,7 @@ local storage = require('records.tasks.storage')
 local tracked_calls = require('records.tasks.tracked_calls')
 local transient_errors = require('replicaset.transient_errors')
 local validation = require('records.values.validation')
+local write_gate = require('records.storage.write_gate')
 
 local calls = {}
 
@@ -82,9 +81,7 @@ local function wait_for_work(request)
 end
 
 local function run_transaction(request)
-    admission.wait()
-    long_writes.wait()
-    if not leadership.may_write() then
+    if not write_gate.pass() then
         return NOT_LEADER
     end
 

@@ -8,6 +8,7 @@ local storage = require('records.tasks.storage')
 local sweeper = require('records.storage.sweeper')
 local task_clock = require('records.tasks.clock')
 local tracking = require('records.tasks.tracking')
+local write_gate = require('records.storage.write_gate')
 
 local cleanup = {}
 
@@ -24,6 +25,7 @@ local function remove_expired(kind, state)
         return 0
     end
 
+    write_gate.pass_or_raise()
     -- An operator can have retried a task just now, so the rows are read again, with the changes that wait for their quorum.
     box.begin({txn_isolation = 'read-committed'})
     local count = 0
@@ -49,6 +51,7 @@ local function remove_excess()
         return 0
     end
 
+    write_gate.pass_or_raise()
     excess.count = excess.count - count
     box.begin({txn_isolation = 'read-committed'})
     for _, record in ipairs(tasks.index.queue:select({'', 'ended'}, {limit = count})) do

@@ -20,6 +20,7 @@ local trusted_clock = require('replicaset.trusted_clock')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
 local vshard = require('records.catalog.vshard')
+local write_gate = require('records.storage.write_gate')
 
 local later_rows = {}
 
@@ -239,6 +240,7 @@ function later_rows.sweep()
         return false
     end
 
+    write_gate.pass_or_raise()
     box.begin({txn_isolation = 'read-committed'})
     if has_expired(read_traversal(id)) then
         -- The task of a failed row can ask again, and must then read the log from the start.

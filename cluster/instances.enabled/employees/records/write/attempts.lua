@@ -1,5 +1,4 @@
 -- Opens and ends the transaction around the work of a write (write/modes.lua), and repeats it while an unconfirmed write is in the way.
-local admission = require('replicaset.joins.admission')
 local clock = require('clock')
 local dry_runs = require('records.write.dry_runs')
 local fiber = require('fiber')
@@ -13,6 +12,7 @@ local senders = require('records.write.senders')
 local steps = require('records.write.steps')
 local transient_errors = require('replicaset.transient_errors')
 local vinyl_writes = require('records.write.vinyl_writes')
+local write_gate = require('records.storage.write_gate')
 
 local attempts = {}
 
@@ -145,19 +145,13 @@ local function attempt_dry_run(write)
     return reply_to_error(reply, 'row')
 end
 
---- Waits while a join or a long write holds up other writes.
-function attempts.wait_for_turn()
-    admission.wait()
-    long_writes.wait()
-end
-
 local function repeat_while_pending(attempt_once, write)
     local reply, is_pending
     repeat
         reply, is_pending = attempt_once(write)
         if is_pending then
             fiber.sleep(PENDING_PAUSE)
-            attempts.wait_for_turn()
+            write_gate.pass()
         end
     until not is_pending or clock.monotonic() > write.expires_at or not leadership.may_write()
     return reply

@@ -10,6 +10,7 @@ local msgpack = require('msgpack')
 local outcomes = require('records.storage.outcomes')
 local internal_spaces = require('records.storage.internal_spaces')
 local sweeper = require('records.storage.sweeper')
+local write_gate = require('records.storage.write_gate')
 
 local vinyl_writes = {}
 
@@ -117,6 +118,7 @@ end
 local function sweep(name, held)
     local journal, keys = internal_spaces.find(name), {}
     for _, entry in ipairs(journal and leadership.may_write() and journal:select({}, {limit = sweeper.BATCH}) or {}) do
+        write_gate.pass_or_raise()
         local id, bucket = entry[1], entry[5]
         if not is_running[id] and (bucket == nil or buckets.hold(bucket)) then
             held[#held + 1] = bucket

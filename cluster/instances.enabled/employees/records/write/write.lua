@@ -11,7 +11,6 @@ local fiber = require('fiber')
 local fingerprint_of = require('records.write.fingerprints')
 local given_ids = require('records.write.given_ids')
 local guards = require('records.write.guards')
-local leadership = require('replicaset.leadership')
 local modes = require('records.write.modes')
 local open_runs = require('records.write.open_runs')
 local outcomes = require('records.storage.outcomes')
@@ -28,6 +27,7 @@ local transactions = require('records.write.transactions')
 local translation = require('records.write.translation')
 local turns = require('records.write.turns')
 local validation = require('records.values.validation')
+local write_gate = require('records.storage.write_gate')
 
 local OPTIONS = validation.set({'expires_at'})
 -- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained`, `tasks`,
@@ -126,11 +126,11 @@ local function serve(request, options, hash, author, extras)
     end
     local targets = steps.targets(step, {})
     local chosen_ids = reserved_ids.prepare(targets)
-    attempts.wait_for_turn()
+    local may_write = write_gate.pass()
     if clock.monotonic() > expires_at then
         return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
     end
-    if not leadership.may_write() or ownership.requests() == nil then
+    if not may_write or ownership.requests() == nil then
         return not_applied('READ_ONLY', 'This node may not write now')
     end
     local reads = request.reads
