@@ -1,6 +1,6 @@
 -- A job of storage/sweeper.lua: the leader removes the rows whose time in the field `expires` has passed.
 --
--- Each space has two scans (expiry/scans.lua), which take turns. The live scan follows the clock and never returns, so rows that
+-- Each space has two scans (expiry/scans.lua), which alternate. The live scan follows the clock and never returns, so rows that
 -- cannot be removed do not delay it, however many they are. The full scan begins again and again with the earliest time. It finds all
 -- other due rows: those that were refused before, were written with a past time, have come with a bucket, or predate this leader.
 local binding = require('records.catalog.binding')
@@ -91,7 +91,7 @@ local function restart_full_scan(progress)
     progress.full = scans.new()
 end
 
--- Gives each scan of a space one turn. Returns true if more rows can be due.
+-- Advances each scan of a space by one batch. Returns true if more rows can be due.
 ---@param expiring ExpiringSpace
 local function sweep_space(expiring, is_allowed)
     local progress = get_progress(expiring)

@@ -2,7 +2,7 @@
 -- groups), or, with `each`, for one list for each of many parent rows.
 --
 -- A meter (read/meters.lua) counts the steps of the read, which are rows and index lookups, and interrupts the read by raising a table.
--- A 'short' read never yields, and so can borrow rows: use them without a reference. A 'long' read yields, and takes turns with other
+-- A 'short' read never yields, and so can borrow rows: use them without a reference. A 'long' read yields, and alternates with other
 -- long reads. A 'bounded' read fails at its limits. With sharding, `query.coverage` has the buckets that the read covers.
 local advice = require('records.read.advice')
 local executor = require('records.read.executor')
@@ -202,7 +202,7 @@ local function try_to_fill_with_yields(answer, query, meter, options)
         meter:yield()
     end
     return yield_points.pcall(yield, function()
-        -- A long read waits for its turn before its first work, too.
+        -- A long read waits in the queue before its first work, too.
         yield()
         fill_and_confirm(answer, query, meter, options)
     end)

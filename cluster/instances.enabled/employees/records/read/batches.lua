@@ -2,18 +2,18 @@
 -- parents, so a gateway needs one call for each level of a GraphQL query. docs/protocol.md#batches has the format.
 --
 -- Without `options.timeout`, all reads are short: they never yield, and a read that needs more than a few milliseconds is answered with
--- `is_deferred`. The gateway then repeats it with a timeout, which allows a long read: one that yields, in turns with other long reads.
+-- `is_deferred`. The gateway then repeats it with a timeout, which allows a long read: one that yields to other requests.
 local answers = require('records.read.answers')
 local calls = require('records.read.calls')
 local clock = require('clock')
 local fiber = require('fiber')
+local long_read_queue = require('records.read.long_read_queue')
 local long_reads = require('records.storage.long_reads')
 local meters = require('records.read.meters')
 local packing = require('records.read.packing')
 local queries = require('records.read.queries')
 local rules = require('records.read.rules')
 local slices = require('records.storage.slices')
-local turns = require('records.read.turns')
 local validation = require('records.values.validation')
 
 local batches = {}
@@ -103,15 +103,15 @@ local function answer_reads(requests, options, catalog)
     return reply
 end
 
-local function answer_in_turn(requests, options, catalog)
-    long_reads.pause(turns.wait)
+local function answer_when_admitted(requests, options, catalog)
+    long_reads.pause(long_read_queue.wait)
     return answer_reads(requests, options, catalog)
 end
 
 local function read_batch(requests, options, catalog)
     validation.parse_or_raise(check_batch, requests, options)
     if options.timeout ~= nil then
-        return turns.run(answer_in_turn, requests, options, catalog)
+        return long_read_queue.run(answer_when_admitted, requests, options, catalog)
     end
     return answer_reads(requests, options, catalog)
 end

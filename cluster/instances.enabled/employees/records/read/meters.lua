@@ -2,7 +2,7 @@
 -- are three ways to keep a read from blocking it:
 --
 --   short    never yields. After 2 ms it should stop at a key from which the gateway continues; if it cannot, it is deferred
---   long     yields each millisecond, and takes turns with the other long reads
+--   long     yields each millisecond, and alternates with the other long reads
 --   bounded  must see one snapshot, as in a transaction, and fails at its limits
 --
 -- A meter ends a read by raising a table: {is_deferred}, {is_timed_out}, {exceeded}, {too_expensive}, or a reply with a `status`.
@@ -11,9 +11,9 @@ local clock = require('clock')
 local cursors = require('records.read.cursors')
 local garbage = require('records.storage.garbage')
 local hot_loops = require('records.values.hot_loops')
+local long_read_queue = require('records.read.long_read_queue')
 local long_reads = require('records.storage.long_reads')
 local slices = require('records.storage.slices')
-local turns = require('records.read.turns')
 local yield_points = require('records.values.yield_points')
 
 local meters = {}
@@ -82,7 +82,7 @@ function meters.short(options)
     return meter
 end
 
---- The read must run inside turns.run().
+--- The read must run inside long_read_queue.run().
 ---@param limits {deadline_at: number?, steps: integer?} `deadline_at` is on the monotonic clock.
 ---@return Meter
 function meters.long(limits)
@@ -179,7 +179,7 @@ end
 function Meter:yield()
     garbage.collect_after(self.garbage)
     self.garbage = 0
-    long_reads.pause(turns.wait)
+    long_reads.pause(long_read_queue.wait)
     if clock.monotonic() >= self.deadline_at then
         error({is_timed_out = true}, 0)
     end

@@ -1,7 +1,7 @@
 -- Reads all prefixes of a path (read/paths.lua) as one sequence of rows, sorted by the first `path.depth` parts of the order.
 --
 -- A path is the parts of one index to read: each prefix has values for the first `path.length` columns, and `path.ranges` restrict the
--- next column. If the order matters (`depth` > 0), the rows of several prefixes are merged. Otherwise the prefixes are read in turn.
+-- next column. If the order matters (`depth` > 0), the rows of several prefixes are merged. Otherwise the prefixes are read one by one.
 local cursors = require('records.read.cursors')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')

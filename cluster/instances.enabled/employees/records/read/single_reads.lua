@@ -11,17 +11,17 @@ local digested_rows = require('records.read.digested_rows')
 local digests = require('records.values.digests')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local long_read_queue = require('records.read.long_read_queue')
 local long_reads = require('records.storage.long_reads')
 local merging = require('records.read.merging')
 local meters = require('records.read.meters')
 local queries = require('records.read.queries')
 local slices = require('records.storage.slices')
-local turns = require('records.read.turns')
 local validation = require('records.values.validation')
 
 local single_reads = {}
 
--- The limits of a linearizable read. It first gets SHORT, and then waits for its turn to get LONG: about 10 ms. Gateways accept
+-- The limits of a linearizable read. It first gets SHORT, and then waits for a lock to get LONG: about 10 ms. Gateways accept
 -- replies of 8 MiB, and the last row can exceed `bytes`.
 local SHORT = {rows = 500, seconds = 2e-3, bytes = calls.BYTES}
 local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
@@ -105,7 +105,7 @@ end
 local function answer_in_steps(query, max_bytes)
     local answer = answer_list(query, answers.new_short_meter(query), max_bytes)
     if answer.is_deferred then
-        answer = turns.run(answer_list, query, meters.long({steps = MAX_STEPS}), max_bytes)
+        answer = long_read_queue.run(answer_list, query, meters.long({steps = MAX_STEPS}), max_bytes)
     end
     if answer.exceeded ~= nil then
         answer.too_expensive = {space = query.space.declared_name, fields = {}, can_index = false}

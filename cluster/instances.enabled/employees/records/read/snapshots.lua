@@ -2,15 +2,15 @@
 -- the form and the limits of those that a commit repeats.
 local buckets = require('records.catalog.buckets')
 local calls = require('records.read.calls')
+local long_read_queue = require('records.read.long_read_queue')
 local long_reads = require('records.storage.long_reads')
 local msgpack = require('msgpack')
 local single_reads = require('records.read.single_reads')
-local turns = require('records.read.turns')
 local yield_points = require('records.values.yield_points')
 
 local snapshots = {}
 
--- As for a linearizable read: a snapshot first gets SHORT, and then waits for its turn to get LONG.
+-- As for a linearizable read: a snapshot first gets SHORT, and then waits in a queue to get LONG.
 local SHORT = {rows = 500, seconds = 0.1, bytes = 6 * 2 ^ 20}
 local LONG = {rows = 10000, seconds = 0.1, bytes = SHORT.bytes}
 
@@ -63,8 +63,8 @@ local function read_snapshot(request, _, catalog)
     if reply.reason ~= 'scan' then
         return reply
     end
-    return turns.run(function()
-        long_reads.pause(turns.wait)
+    return long_read_queue.run(function()
+        long_reads.pause(long_read_queue.wait)
         return answer_within(request.snapshot, catalog, LONG)
     end)
 end

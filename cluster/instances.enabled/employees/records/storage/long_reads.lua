@@ -97,7 +97,7 @@ function long_reads.run_on_snapshot(read, limits)
         return answer
     end
 
-    -- The first attempt has blocked the node for its whole time, so other requests get their turn before the second attempt.
+    -- The first attempt has blocked the node for its whole time, so other requests run before the second attempt.
     yield_with_same_buckets()
     return run_in_transaction(read, limits)
 end

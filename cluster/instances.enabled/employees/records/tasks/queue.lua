@@ -94,7 +94,7 @@ local function find_next_sequence(lane, kind)
     return (last and last.sequence or 0) + 1
 end
 
--- Lets the next task of a lane run, if it is its turn.
+-- Lets the next task of a lane run, unless the lane still has a head.
 ---@param task Task A task that has just ended.
 local function advance_lane(task)
     if task.lane == '' or find_head(task.lane, task.kind, task.bucket_id) ~= nil then
