@@ -235,6 +235,7 @@ function printSummary(
   const summary = {
     url: service.url,
     pages: decideWebFeatures(configuration.settings).pages,
+    metricsAddress: configuration.settings.metricsAddress,
     views: listShardViews(service.shards),
     pids: nodes.pids,
     tarantool,

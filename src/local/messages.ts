@@ -1,4 +1,5 @@
 /* The messages that `npm start` prints about the Tarantool nodes that it runs on this machine. */
+import { formatAddress, type Address } from '../base/address.js';
 import { OperatorError } from '../base/errors.js';
 import { pageNames, type PageName } from '../http/pages/page-names.js';
 import { isElection } from '../leadership/elections.js';
@@ -24,6 +25,7 @@ export interface StartupSummary {
   readonly url: string | null;
   /** The pages that the gateway serves. Default: all. */
   readonly pages?: readonly PageName[];
+  readonly metricsAddress?: Address | null;
   readonly views: readonly NamedShardView[];
   /** Process ids by node. */
   readonly pids: ReadonlyMap<string, number>;
@@ -47,8 +49,9 @@ interface SummaryRow {
 
 /** Returns the output of `npm start` when the cluster is ready. `paint` adds terminal colors. */
 export function renderStartupSummary(summary: StartupSummary, paint: Paint): string {
-  const { url, pages = pageNames, views, pids, tarantool, dataDir, seconds } = summary;
-  const gatewayRows = url === null ? [] : describeGateway(url, pages);
+  const { url, pages = pageNames, metricsAddress = null, views, pids, tarantool, dataDir, seconds } = summary;
+  const gatewayRows =
+    url === null ? [] : [...describeGateway(url, pages), ...describeMetrics(metricsAddress)];
   const rows = [
     ...gatewayRows,
     ...describeNodes(views, pids),
@@ -84,6 +87,9 @@ function describeGateway(url: string, servedPages: readonly PageName[]): Summary
     { heading: 'Readiness', text: `${url}/readyz` },
   ];
 }
+
+const describeMetrics = (address: Address | null): SummaryRow[] =>
+  address === null ? [] : [{ heading: 'Metrics', text: `http://${formatAddress(address)}/metrics` }];
 
 /** Returns a row for each web page: its URL, or the settings that turn it on. */
 function describePages(url: string, servedPages: readonly PageName[]): SummaryRow[] {

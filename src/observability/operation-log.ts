@@ -128,7 +128,7 @@ export function describeOperation(operation: ObservedOperation): object {
 
 const describeResult = ({ queuedMs }: ObservedOperation, { durationMs, codes }: OperationResult): object => ({
   durationMs: Math.round(durationMs * 10) / 10,
-  ...(queuedMs >= minLoggedQueueMs && { queuedMs: Math.round(queuedMs) }),
+  ...(queuedMs >= minLoggedQueueMs && { beforeStartMs: Math.round(queuedMs) }),
   codes,
 });
 

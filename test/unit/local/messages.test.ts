@@ -55,6 +55,12 @@ test('the summary of a start has the URLs, the nodes and the leader', () => {
 Ctrl-C stops everything; the data stays in /srv/.data`);
 });
 
+test('the summary has the URL of the metrics, if they are served', () => {
+  const metricsAddress = { host: '::1', port: 9464 };
+  const text = renderStartupSummary({ ...summary, metricsAddress }, paintWithoutColors);
+  expect(text).toContain('  Metrics     http://[::1]:9464/metrics\n');
+});
+
 test('the summary without a gateway has no URLs', () => {
   const tarantool = { path: '/opt/tarantool', version: '3.3.0', engine: 'tarantool3' } as const;
   const text = renderStartupSummary({ ...summary, url: null, tarantool }, paintWithoutColors);

@@ -17,11 +17,15 @@ function observe({ level = 'info', slowMs = 1_000 } = {}) {
   const observer = logOperations({ logger, clock, slowMs });
 
   /** Records an operation with this duration and these errors. */
-  function run(text: string, { durationMs = 1, codes = [] as readonly string[] } = {}): OperationTracker {
+  function run(
+    text: string,
+    { durationMs = 1, queuedMs = 0, codes = [] as readonly string[] } = {},
+  ): OperationTracker {
     const tracker = new OperationTracker({
       requestId: 'request-7',
       subject: 'alice',
       transport: 'http',
+      receivedAt: now - queuedMs,
       clock,
       observers: [observer],
     });
@@ -43,6 +47,12 @@ describe('the log of operations', () => {
     run('{ __typename }');
     run(rise, { codes: ['BAD_USER_INPUT', 'EMPLOYEE_NOT_FOUND'] });
     expect(lines).toEqual([]);
+  });
+
+  test('has a fast operation that has waited long for its start', () => {
+    const { run, lines } = observe();
+    run('{ __typename }', { durationMs: 2, queuedMs: 1_500 });
+    expect(lines).toMatchObject([{ msg: 'Slow operation', durationMs: 1_502, beforeStartMs: 1_500 }]);
   });
 
   test('names the code and the space of a conflict that the client gets', () => {
