@@ -1,12 +1,11 @@
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from 'fastify';
 import type { Clock } from '../base/clock.js';
-import { asObject } from '../base/json.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
-import { isIdempotencyKey } from '../records/query/idempotency-keys.js';
 import type { ReplicaSetLoad } from '../replicaset/replica-set.js';
 import { Throttle } from '../replicaset/throttle.js';
 import { getCommonFailedKeys, type Shards } from '../shards/shards.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
+import { readRetryMarks } from './retry-marks.js';
 
 /** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
 const startsPerIteration = 32;
@@ -83,7 +82,7 @@ export class RequestPacer {
     const deadlineAt = queuedAt + Math.max(requestTimeoutMs, minWaitLimitMs) + Math.random() * maxJitterMs;
     const signal = new ClientAbortSignal();
     response.once('close', () => signal.abort());
-    const result = await this.#throttle.acquire({ key: findIdempotencyKey(request), deadlineAt, signal });
+    const result = await this.#throttle.acquire({ ...readRetryMarks(request), deadlineAt, signal });
     request.queuedMs = clock.now() - queuedAt;
     if (result === 'acquired') done();
     if (result === 'expired') done(this.#overloadedError);
@@ -148,12 +147,6 @@ export class RequestPacer {
       this.#pollTimer = setTimeout(() => this.#scheduleRelease(), backlogPollMs);
     }
   }
-}
-
-function findIdempotencyKey({ headers, body }: FastifyRequest): string | null {
-  const extensions = asObject(asObject(body)['extensions']);
-  const key = extensions['idempotencyKey'] ?? headers['idempotency-key'];
-  return isIdempotencyKey(key) ? key : null;
 }
 
 const createOverloadedError = (): Error =>

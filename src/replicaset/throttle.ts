@@ -22,6 +22,8 @@ interface ThrottleOptions {
 export interface ThrottledRequest {
   /** The idempotency key, by which a retry is recognized. */
   readonly key: string | null;
+  /** True if the client has said that the request is a retry. */
+  readonly isDeclaredRetry?: boolean;
   /** The monotonic time at which the request stops waiting. */
   readonly deadlineAt: number;
   readonly signal: CancelSignal | null;
@@ -67,7 +69,7 @@ export class Throttle {
   }
 
   /** Waits for a slot. Never rejects. */
-  acquire({ key, deadlineAt, signal }: ThrottledRequest): Promise<ThrottleResult> {
+  acquire({ key, isDeclaredRetry = false, deadlineAt, signal }: ThrottledRequest): Promise<ThrottleResult> {
     if (signal?.aborted === true) return Promise.resolve('cancelled');
     if (this.waitingCount === 0) this.#fastLane = new FastLane();
     const now = this.#options.clock.now();
@@ -83,7 +85,7 @@ export class Throttle {
       this.#backlog.add(waiter);
       this.#deadlines.add(waiter);
       signal?.addEventListener('abort', onAbort);
-      if (this.#fastLane.isOpen(now)) void this.#overtakeUnlessRetry(waiter);
+      if (this.#fastLane.isOpen(now) && !isDeclaredRetry) void this.#overtakeUnlessRetry(waiter);
       else this.#grantSlots();
     });
   }

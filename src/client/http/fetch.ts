@@ -8,8 +8,8 @@ import { userChanged } from '../users.js';
 import { type Attempt, discardBody, respondWith, toResult } from './attempt.js';
 import { sendOtherRequest } from './other-requests.js';
 import { PersistedRetries } from './persisted-retries.js';
-import { FetchRequest } from './request.js';
-import { type Call, type OutgoingRequest, respondUserChanged, sendWithRetries } from './retries.js';
+import { FetchRequest, type OutgoingRequest } from './request.js';
+import { type Call, respondUserChanged, sendWithRetries } from './retries.js';
 import { guardBody, hasUserLeft } from './user-check.js';
 
 /** The options of `createFetch`. */

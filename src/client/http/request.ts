@@ -10,6 +10,15 @@ const placeholderBase = 'http://relative.invalid';
 
 type FetchArguments = Parameters<typeof fetch>;
 
+/** What differs between the attempts of a GraphQL request. */
+export interface OutgoingRequest {
+  /** Replaces the original body, unless it is null. */
+  readonly body: JsonObject | null;
+  readonly authorization: string | null;
+  readonly addedHeaders: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal;
+}
+
 /** The arguments of one call of `fetch`. They keep their form, because libraries such as node-fetch know no global `Request`. */
 export class FetchRequest {
   readonly #input: FetchArguments[0];
@@ -69,10 +78,11 @@ export class FetchRequest {
   /** Returns the arguments for one attempt of a GraphQL request. */
   withOperation(
     operation: JsonObject,
-    { authorization, signal }: { readonly authorization: string | null; readonly signal: AbortSignal },
+    { authorization, addedHeaders, signal }: OutgoingRequest,
   ): FetchArguments {
     const headers = buildHeaders(this.headers, authorization);
     headers.delete('content-length');
+    for (const [name, value] of Object.entries(addedHeaders)) headers.set(name, value);
     const body = this.isPost ? JSON.stringify(operation) : null;
     return [this.#input, { ...this.#init, headers, body, signal }];
   }

@@ -1,20 +1,12 @@
 import type { JsonObject } from '../json.js';
 import type { MutationAttempts } from '../mutation-attempts.js';
-import { chooseBackoffMs, raceAbort, sleep } from '../time.js';
+import { raceAbort, sleep } from '../time.js';
 import type { Credentials } from '../tokens.js';
 import { hasUserChanged, userChanged } from '../users.js';
 import { type Attempt, findMinPauseMs, isLost, runAttempt } from './attempt.js';
+import type { OutgoingRequest } from './request.js';
+import { RetrySchedule } from './retry-schedule.js';
 import { hasUserLeft, type UserCheck } from './user-check.js';
-
-/** A user waits for the response, so a gateway that is back must be noticed soon. */
-const maxBackoffMs = 2_000;
-
-export interface OutgoingRequest {
-  /** Replaces the original body, unless it is null. */
-  readonly body: JsonObject | null;
-  readonly authorization: string | null;
-  readonly signal: AbortSignal;
-}
 
 /** One call of `fetch` with a GraphQL operation. */
 export interface Call extends UserCheck {
@@ -52,16 +44,20 @@ export async function sendWithRetries(call: Call): Promise<Attempt> {
   const { mutation, signal, retryForMs } = call;
   let { credentials } = call;
   let attempt: Attempt = { kind: 'failure', error: new Error('It is too late for a retry') };
-  const giveUpAt = performance.now() + retryForMs;
+  const schedule = new RetrySchedule(retryForMs);
 
-  for (let retries = 0; ; retries += 1) {
+  for (;;) {
     signal?.throwIfAborted();
     // The age of the key is checked after all waits, because the device can sleep during any of them.
     const body = mutation?.begin(call.operation, retryForMs) ?? null;
     if (mutation !== null && body === null) return attempt;
 
     const { authorization } = credentials;
-    attempt = await runAttempt((limited) => call.send({ body, authorization, signal: limited }), call);
+    const addedHeaders = mutation === null ? schedule.queryHeaders : {};
+    attempt = await runAttempt(
+      (limited) => call.send({ body, authorization, addedHeaders, signal: limited }),
+      call,
+    );
     if (isLost(attempt)) mutation?.noteLoss();
 
     const isTokenRefused = attempt.kind !== 'failure' && attempt.response.status === 401;
@@ -76,12 +72,11 @@ export async function sendWithRetries(call: Call): Promise<Attempt> {
     // Even a fresh token can expire before the next attempt.
     credentials = { ...credentials, origin: 'cache' };
 
-    const minPauseMs = findMinPauseMs(attempt);
-    if (minPauseMs === null) return attempt;
+    if (findMinPauseMs(attempt) === null) return attempt;
     if (attempt.kind === 'result') mutation?.noteResult(attempt.result);
 
-    const pauseMs = minPauseMs + chooseBackoffMs(retries, maxBackoffMs);
-    if (performance.now() + pauseMs > giveUpAt) return attempt;
+    const pauseMs = schedule.planRetry(attempt);
+    if (pauseMs === null) return attempt;
     await sleep(pauseMs, signal);
     // Without a network, `getToken` can fail. The retry then has the token of the same user as before.
     const hasLeft = await hasUserLeft(call).catch(() => false);

@@ -1,4 +1,6 @@
+import { ApolloClient, gql } from '@apollo/client';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { createApolloOptions } from '../../../src/client/apollo/apollo.js';
 import { createFetch, type FetchOptions, type GetToken } from '../../../src/client/client.js';
 import { findOperationKind } from '../../../src/client/operation.js';
 import { sleep } from '../../../src/client/time.js';
@@ -211,6 +213,51 @@ test('a GET is retried, and ends with the error of the network', async () => {
   const { fetch, sent } = connect([disconnect]);
   await expect(settle(fetch(`${url}?query={a}`))).rejects.toThrow('Failed to fetch');
   expect(sent.length).toBeGreaterThan(10);
+});
+
+describe('the header Retry-Attempt', () => {
+  const query = { query: '{ a }' };
+  const overloaded = refuse(503, { code: 'OVERLOADED', retryable: true });
+  const listMarks = (sent: readonly { headers: Headers }[]) =>
+    sent.map((request) => request.headers.get('retry-attempt'));
+
+  test('numbers the retries of a query after a refusal or a timeout', async () => {
+    const { ask, sent } = connect([overloaded, hang, succeed]);
+    await ask(query);
+    expect(listMarks(sent)).toEqual([null, '1', '2']);
+  });
+
+  test('is all that the retry of a GET adds', async () => {
+    const base = vi.fn<typeof fetch>(async () => succeed()).mockResolvedValueOnce(await overloaded());
+    const target = `${url}?query=%7Ba%7D`;
+    await settle(createFetch({ fetch: base })(target));
+    expect(base.mock.calls.map(([input, init]) => [input, [...new Headers(init?.headers)]])).toEqual([
+      [target, []],
+      [target, [['retry-attempt', '1']]],
+    ]);
+  });
+
+  test('is left out after a network error, so that a proxy whose CORS rules forbid it lets the query pass', async () => {
+    const { ask, sent } = connect([overloaded, disconnect, succeed]);
+    await ask(query);
+    expect(listMarks(sent)).toEqual([null, '1', null]);
+  });
+
+  test('is sent through the Apollo link', async () => {
+    // The inner client only records the attempts.
+    const { fetch: base, sent } = connect([overloaded, succeed], { retryForMs: 0 });
+    const client = new ApolloClient(createApolloOptions({ url, fetch: base }));
+    await settle(client.query({ query: gql('{ add { id } }'), fetchPolicy: 'no-cache' }));
+    expect(listMarks(sent)).toEqual([null, '1']);
+  });
+
+  test('is not sent with a mutation, nor for a renewed token', async () => {
+    const write = connect([overloaded, succeed]);
+    await write.ask();
+    const read = connect([refuseToken, succeed], { getToken: () => 'token' });
+    await read.ask(query);
+    expect(listMarks([...write.sent, ...read.sent])).toEqual([null, null, null, null]);
+  });
 });
 
 test('a route gets a fresh token, but no retry', async () => {

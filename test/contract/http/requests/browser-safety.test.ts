@@ -34,6 +34,7 @@ const clientHeaders = [
   'authorization',
   'content-type',
   'idempotency-key',
+  'retry-attempt',
   'x-request-id',
   'apollo-require-preflight',
   'x-apollo-operation-name',
