@@ -1,11 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Client } from 'undici';
+import { Client, type Dispatcher, errors } from 'undici';
+import type { Attempt } from '../../src/client/http/attempt.js';
+import { RetrySchedule } from '../../src/client/http/retry-schedule.js';
 import { isResult, isRetryable } from '../../src/client/results.js';
-import { chooseBackoffMs, defaultRetryForMs, defaultTimeoutMs } from '../../src/client/time.js';
+import { defaultRetryForMs, defaultTimeoutMs } from '../../src/client/time.js';
 
 /** Each open request needs a socket. Further arrivals are dropped, as by a full load balancer, and count as failed. */
 const maxOpenRequests = 8_000;
-const maxBackoffMs = 2_000;
 const arrivalTickMs = 5;
 
 export interface LoadRequest {
@@ -37,7 +38,10 @@ interface Connections {
   readonly idle: Client[];
 }
 
-/** The clients of one workload. They retry with their keys, as long as our client library does, and pick a random gateway each time. */
+/**
+ * The clients of one workload. They retry by the rules of the client module, and pick a random gateway each time. They do not call its
+ * `fetch`, which would take the CPU time of the gateways.
+ */
 export class Traffic {
   /** By the number of the request. */
   readonly arrivals: Arrival[] = [];
@@ -102,52 +106,66 @@ export class Traffic {
     this.arrivals.push(arrival);
     if (this.#open.size >= maxOpenRequests) return this.#countFailure('not sent');
 
-    const sending = this.#sendWithRetries(arrival, () =>
-      this.#attempt(request, `${this.#keyPrefix}-${number}`),
-    );
+    const sending = this.#sendWithRetries(arrival, request, `${this.#keyPrefix}-${number}`);
     this.#open.set(arrival, sending);
     await sending;
     this.#open.delete(arrival);
   }
 
-  async #sendWithRetries(arrival: Arrival, attempt: () => Promise<string | null>): Promise<void> {
-    const giveUpAt = arrival.dueAt + defaultRetryForMs;
-    for (let retries = 0; !this.#isStopped && performance.now() < giveUpAt; retries++) {
-      const failure = await attempt();
-      if (failure === null) {
+  async #sendWithRetries(arrival: Arrival, request: LoadRequest, key: string): Promise<void> {
+    const schedule = new RetrySchedule(defaultRetryForMs);
+    while (!this.#isStopped) {
+      const addedHeaders = request.isWrite ? { 'idempotency-key': key } : schedule.queryHeaders;
+      const failed = await this.#attempt(request, addedHeaders);
+      if (failed === null) {
         arrival.latencyMs = performance.now() - arrival.dueAt;
         return;
       }
-      this.#countFailure(failure);
-      await delay(chooseBackoffMs(retries, maxBackoffMs));
+      const pauseMs = schedule.planRetry(failed);
+      if (pauseMs === null) return;
+      await delay(pauseMs);
     }
   }
 
-  /** Resolves to null if the request is acknowledged, and otherwise to the code of its failure. */
-  async #attempt({ path, body }: LoadRequest, key: string): Promise<string | null> {
+  /** Resolves to null if the request is acknowledged. Counts any other attempt, and resolves to it. */
+  async #attempt(
+    { path, body }: LoadRequest,
+    addedHeaders: Readonly<Record<string, string>>,
+  ): Promise<Attempt | null> {
     const gateway = this.#gateways[Math.floor(Math.random() * this.#gateways.length)];
     if (gateway === undefined) throw new Error('The traffic has no gateway');
     const client = gateway.idle.pop() ?? new Client(gateway.url, { headersTimeout: defaultTimeoutMs });
-    const headers = { 'content-type': 'application/json', 'idempotency-key': key };
+    const headers = { 'content-type': 'application/json', ...addedHeaders };
     try {
       const response = await client.request({ method: 'POST', path, headers, body });
       const result = await response.body.json();
       gateway.idle.push(client);
-      return this.#judge(result);
-    } catch {
+      if (isResult(result) && result.errors === undefined) return null;
+      this.#countRefusal(result);
+      return toAttempt(response, result);
+    } catch (error) {
       await client.destroy();
-      return 'no response';
+      this.#countFailure('no response');
+      const isTimeout = error instanceof errors.HeadersTimeoutError;
+      return { kind: 'failure', error: isTimeout ? new DOMException(error.message, 'TimeoutError') : error };
     }
   }
 
-  #judge(result: unknown): string | null {
-    if (isResult(result) && result.errors === undefined) return null;
-    if (isResult(result) && isRetryable(result)) return String(result.errors?.[0]?.extensions?.code);
+  #countRefusal(result: unknown): void {
+    if (isResult(result) && isRetryable(result))
+      return this.#countFailure(String(result.errors?.[0]?.extensions?.code));
     this.problems.add(JSON.stringify(result));
-    return 'not retryable';
+    this.#countFailure('not retryable');
   }
 
   #countFailure(code: string): void {
     this.failures.set(code, (this.failures.get(code) ?? 0) + 1);
   }
+}
+
+/** Returns a response of undici in the form that the client module judges. */
+function toAttempt({ statusCode, headers }: Dispatcher.ResponseData, result: unknown): Attempt {
+  const entries = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
+  const response = new Response(null, { status: statusCode, headers: entries });
+  return isResult(result) ? { kind: 'result', response, result } : { kind: 'other', response };
 }

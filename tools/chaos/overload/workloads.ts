@@ -15,7 +15,7 @@ export const overloadSpaces = {
  */
 export const overloadOperations = `
 import { setTimeout as delay } from 'node:timers/promises';
-import { mutation, route, t, task } from 'employee-gateway';
+import { mutation, query, route, t, task } from 'employee-gateway';
 
 async function addSale(db, number, pauseMs = 0) {
   const { tax } = await db.shops.get(1);
@@ -30,14 +30,20 @@ async function countSale(db, number) {
   db.sales.add({ number, tax });
   return true;
 }
+const compute = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
 const args = { number: t.int };
 const writes = ['sales', 'shops'];
 const options = { args, writes, returns: t.boolean };
 
+export const quote = query({ args, returns: t.int }, async ({ number }, db) => {
+  compute();
+  const { tax } = await db.shops.get(1);
+  return number + tax;
+});
 export const sell = mutation(options, ({ number }, db) => addSale(db, number));
 export const sellSlowly = mutation(options, ({ number }, db) => addSale(db, number, 300));
 export const sellAndCompute = mutation(options, ({ number }, db) => {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+  compute();
   return addSale(db, number);
 });
 export const sellAndCount = mutation(options, ({ number }, db) => countSale(db, number));
@@ -63,6 +69,11 @@ function createMutation(field: string, number: number): LoadRequest {
 
 const callMutation = (name: string) => (number: number) => createMutation(`${name}(number: $number)`, number);
 
+function askForQuote(number: number): LoadRequest {
+  const query = 'query ($number: Int!) { quote(number: $number) }';
+  return { path: '/graphql', body: JSON.stringify({ query, variables: { number } }), isWrite: false };
+}
+
 function readOrWrite(number: number): LoadRequest {
   if (number % 2 === 0) return readShop;
   return createMutation('addSale(input: { number: $number, tax: 0 }) { sale { id } }', number);
@@ -70,6 +81,7 @@ function readOrWrite(number: number): LoadRequest {
 
 export const workloadNames = [
   'plain',
+  'queries',
   'mutations',
   'computing',
   'settings',
@@ -82,6 +94,7 @@ export type WorkloadName = (typeof workloadNames)[number];
 
 export const workloads: Readonly<Record<WorkloadName, Workload>> = {
   plain: { saturatingClients: 64, createRequest: readOrWrite },
+  queries: { saturatingClients: 64, createRequest: askForQuote },
   mutations: { saturatingClients: 64, createRequest: callMutation('sell') },
   computing: { saturatingClients: 64, createRequest: callMutation('sellAndCompute') },
   settings: { saturatingClients: 512, createRequest: callMutation('sellSlowly') },
