@@ -215,11 +215,12 @@ test('a GET is retried, and ends with the error of the network', async () => {
   expect(sent.length).toBeGreaterThan(10);
 });
 
+const listMarks = (sent: readonly { headers: Headers }[]) =>
+  sent.map((request) => request.headers.get('retry-attempt'));
+
 describe('the header Retry-Attempt', () => {
   const query = { query: '{ a }' };
   const overloaded = refuse(503, { code: 'OVERLOADED', retryable: true });
-  const listMarks = (sent: readonly { headers: Headers }[]) =>
-    sent.map((request) => request.headers.get('retry-attempt'));
 
   test('numbers the retries of a query after a refusal or a timeout', async () => {
     const { ask, sent } = connect([overloaded, hang, succeed]);
