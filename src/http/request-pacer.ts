@@ -1,15 +1,14 @@
 import { getHeapStatistics } from 'node:v8';
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from 'fastify';
 import type { Clock } from '../base/clock.js';
-import { asObject } from '../base/json.js';
 import { describeOverload, noteRefusal } from '../base/queues.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
-import { isIdempotencyKey } from '../records/query/idempotency-keys.js';
 import type { ReplicaSetLoad } from '../replicaset/replica-set.js';
 import { Throttle } from '../replicaset/throttle.js';
 import { getCommonFailedKeys, type Shards } from '../shards/shards.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
 import { estimateHeapBytes } from './request-size.js';
+import { readRetryMarks } from './retry-marks.js';
 
 /** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
 const startsPerIteration = 32;
@@ -103,7 +102,7 @@ export class RequestPacer {
     const signal = new ClientAbortSignal();
     response.once('close', () => signal.abort());
     this.#waitingBytes += bytes;
-    const result = await this.#throttle.acquire({ key: findIdempotencyKey(request), deadlineAt, signal });
+    const result = await this.#throttle.acquire({ ...readRetryMarks(request), deadlineAt, signal });
     this.#waitingBytes -= bytes;
     if (result === 'acquired') done();
     if (result === 'expired') this.#refuse(done);
@@ -168,12 +167,6 @@ export class RequestPacer {
       this.#pollTimer = setTimeout(() => this.#scheduleRelease(), backlogPollMs);
     }
   }
-}
-
-function findIdempotencyKey({ headers, body }: FastifyRequest): string | null {
-  const extensions = asObject(asObject(body)['extensions']);
-  const key = extensions['idempotencyKey'] ?? headers['idempotency-key'];
-  return isIdempotencyKey(key) ? key : null;
 }
 
 const createOverloadedError = (): Error =>

@@ -22,6 +22,8 @@ interface ThrottleOptions {
 export interface ThrottledRequest extends WaitLimits {
   /** The idempotency key, by which a retry is recognized. */
   readonly key: string | null;
+  /** True if the client has said that the request is a retry. */
+  readonly isDeclaredRetry?: boolean;
 }
 
 type ThrottleResult = 'acquired' | GiveUpReason;
@@ -61,7 +63,7 @@ export class Throttle {
   }
 
   /** Waits for a slot. Never rejects. */
-  acquire({ key, deadlineAt, signal }: ThrottledRequest): Promise<ThrottleResult> {
+  acquire({ key, isDeclaredRetry = false, deadlineAt, signal }: ThrottledRequest): Promise<ThrottleResult> {
     if (signal?.aborted === true) return Promise.resolve('cancelled');
     if (this.waitingCount === 0) this.#fastLane = new FastLane();
     const now = this.#options.clock.now();
@@ -73,7 +75,7 @@ export class Throttle {
     return new Promise((resolve) => {
       const waiter: Waiter = { key, deadlineAt, signal, queuedAt: now, resolve };
       this.#waiters.add(waiter);
-      if (this.#fastLane.isOpen(now)) void this.#overtakeUnlessRetry(waiter);
+      if (this.#fastLane.isOpen(now) && !isDeclaredRetry) void this.#overtakeUnlessRetry(waiter);
       else this.#grantSlots();
     });
   }
