@@ -59,7 +59,7 @@ test.each([
   const send = async () => (await app.inject({ method: 'POST', url: '/', payload })).body;
 
   // 32 requests start at once, and each other one takes about 1 MB. The second burst shows that the first has freed its bytes.
-  for (const _burst of [1, 2]) {
+  for (let burst = 1; burst <= 2; burst += 1) {
     const bodies = await Promise.all(Array.from({ length: requestCount }, send));
     expect(bodies.filter((body) => body !== 'served')).toEqual(Array(5).fill('cpu'));
     expect(events.splice(0)).toEqual([...Array(5).fill('refused by cpu'), ...Array(3).fill('waited in cpu')]);
