@@ -237,7 +237,8 @@ function recorder.configure(declared)
     end
 end
 
--- Creates the log. mark_spaces() must follow. Idempotent.
+-- Creates the log, and marks the spaces in it. Idempotent. A new leader must not put this off: until then, the log claims to be
+-- complete for a space whose writes are no longer recorded.
 function recorder.ensure()
     triggers.resume()
     if log.index() == nil then
@@ -245,6 +246,7 @@ function recorder.ensure()
         log.create()
     end
     moves.ensure()
+    recorder.mark_spaces()
 end
 
 -- The newest position of a space, {number, at}; nil if it is not recorded, or not yet.

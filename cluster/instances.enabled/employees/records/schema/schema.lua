@@ -378,7 +378,6 @@ function schema.ensure(function_names, renamed, ensure_again)
     outcomes.ensure()
     task_storage.ensure()
     give_requests_head_start()
-    recorder.mark_spaces()
     -- Removing rows can have resolved a problem. Otherwise the catalog stays, because the first requests would wait for a new one.
     if schema.is_changing() or #spaces.problems() > 0 or next(spaces.differences()) ~= nil then
         spaces.recheck()
