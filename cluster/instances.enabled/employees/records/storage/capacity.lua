@@ -30,7 +30,7 @@ function capacity.memory()
 end
 
 -- Returns the free space in the file system of a directory, or nil if the system call fails.
---- User quotas and inodes are not considered.
+-- User quotas and inodes are not considered.
 local function measure_free_bytes(directory)
     local stat = ffi.new('struct records_statvfs')
     if ffi.C.records_statvfs(directory, stat) ~= 0 then
