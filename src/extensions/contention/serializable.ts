@@ -20,7 +20,8 @@ import { toOvertakingTicket, type Turn } from './turns.js';
  * Optimistic concurrency for serializable code. A run logs its reads, and sends them with its writes to the leader. If a read now has
  * another result in the fields that were used, the leader refuses the commit, and the code runs again. That alone makes it serializable.
  *
- * A turn is a lock on some reads. Turns only keep the calls of this gateway from wasting runs and from starving each other. A call waits for a turn in three cases:
+ * A turn is a lock on some reads. Turns only keep the calls of this gateway from wasting runs and from starving each other.
+ * A call waits for a turn in three cases:
  *
  * 1. After a refusal, for the read that has changed. Its run has shown which fields it uses and changes there: its "claim".
  * 2. Before a commit that would invalidate the turn of another call.
@@ -29,7 +30,8 @@ import { toOvertakingTicket, type Turn } from './turns.js';
  * A loop can get its refusal before it ends, when the leader has lost its open dry run. It would otherwise replay its steps after each
  * write of another call, and reach its deadline in a run that cannot commit.
  *
- * docs/decisions/0037-overload.md has the states of a call. A call with a turn sends its claims with its commit, so that the leader can let the gateways take turns too: write/turns.lua.
+ * A call with a turn sends its claims with its commit, so that the leader can let the gateways take turns too: write/turns.lua.
+ * docs/decisions/0037-overload.md has the states of a call.
  */
 
 /**
