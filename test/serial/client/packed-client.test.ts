@@ -75,7 +75,8 @@ test('the gateway refuses a retry whose deadline is after idempotency_ttl', asyn
   expect(await retry(40_000)).toMatchObject({
     errors: [{ extensions: { code: 'OUTCOME_UNKNOWN', retryable: false } }],
   });
-  expect(await retry(39_999)).not.toHaveProperty('errors');
+  // The gateway adds the time from the arrival of the request to its start.
+  expect(await retry(39_000)).not.toHaveProperty('errors');
 });
 
 test('a React page of another origin loses and doubles nothing while gateways and leaders are killed', async () => {
