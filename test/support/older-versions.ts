@@ -12,6 +12,7 @@ const commits = {
   '0.6.0': '7221a68',
   '0.7.0': 'a67f6db',
   '0.8.0': '6db896c',
+  '0.9.0': '53f79d4',
 };
 
 export type OlderVersion = keyof typeof commits;
