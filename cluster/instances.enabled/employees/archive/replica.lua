@@ -8,7 +8,7 @@ package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
 local archive_mark = require('records.storage.archive_mark')
 local fibers = require('replicaset.fibers')
 local json = require('json')
-local log_order = require('replicaset.log_order')
+local safe_snapshots = require('replicaset.safe_snapshots')
 local scratch = require('backup.scratch')
 local socket = require('socket')
 
@@ -48,7 +48,7 @@ function requests.start(settings)
         options.replication = settings.nodes
     end
     box.cfg(options)
-    log_order.guard_snapshots()
+    safe_snapshots.guard_calls()
     box.cfg({replication = settings.nodes})
     return box.info.replicaset.uuid
 end

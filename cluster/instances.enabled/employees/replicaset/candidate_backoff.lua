@@ -6,7 +6,7 @@
 -- load, 2 of 50 kills). A split vote costs an election timeout. So a node asks the others to back off before it starts
 -- an election, and again while it is a candidate.
 --
--- An orphan is no candidate either: Tarantool would elect it, and it stays read-only.
+-- An orphan is no candidate either, nor is a node with the option `read_only`: Tarantool would elect it, and it stays read-only.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local log = require('log')
@@ -17,14 +17,14 @@ local peers = require('replicaset.peers')
 local CALL_TIMEOUT = 0.1
 -- Shorter, because clients wait during a leadership transfer.
 local TRANSFER_CALL_TIMEOUT = 0.02
-local ORPHAN_CHECK_INTERVAL = 0.05
+local READ_ONLY_CHECK_INTERVAL = 0.05
 
 local candidate_backoff = {}
 
 -- Starting an election, or waiting for its votes.
 local is_electing = false
 local backs_off_until = 0
-local is_excluded_orphan = false
+local is_excluded = false
 local is_retired = false
 local is_abstaining = false
 
@@ -92,7 +92,7 @@ local function back_off(term)
             local election = box.info.election
             local has_new_leader = election.term > term and election.leader ~= 0
         until has_new_leader or fiber.clock() >= backs_off_until
-        if not is_excluded_orphan then
+        if not is_excluded then
             stand_again()
         end
         return false
@@ -117,28 +117,41 @@ function candidate_backoff.has_voters(absent)
     return count >= members.quorum()
 end
 
+-- Returns why this node could not write even as the leader, or nil.
+local function find_read_only_reason()
+    if candidate_backoff.is_orphan() then
+        return 'an orphan'
+    elseif box.cfg.read_only then
+        return 'configured with read_only'
+    end
+    return nil
+end
+
 -- A leader is an orphan for a moment whenever its list of peers changes: it steps down only if that lasts.
-local function update_candidacy(orphan_since)
-    local is_lasting = fiber.clock() - orphan_since > box.cfg.election_timeout
-    local must_exclude = candidate_backoff.is_orphan() and (is_lasting or box.info.election.state ~= 'leader')
+local function update_candidacy(reason, read_only_since)
+    local is_lasting = fiber.clock() - read_only_since > box.cfg.election_timeout
+    local must_exclude = reason ~= nil and (is_lasting or box.info.election.state ~= 'leader')
     if must_exclude and not candidate_backoff.is_active() then
-        log.warn('This node is an orphan and read-only: it is no candidate')
-        is_excluded_orphan = true
+        log.warn('This node is %s, and cannot write: it is no candidate', reason)
+        is_excluded = true
         box.cfg({election_mode = 'voter'})
-    elseif is_excluded_orphan and not must_exclude then
-        log.info('This node is no longer an orphan: it can be a candidate')
+    elseif is_excluded and not must_exclude then
+        log.info('This node could write again: it can be a candidate')
         stand_again()
-        is_excluded_orphan = false
+        is_excluded = false
     end
 end
 
--- Excludes this node from candidacy while it is an orphan. Returns a function that ends this.
-function candidate_backoff.watch_orphan()
-    local orphan_since = fiber.clock()
+-- Excludes this node from candidacy while it could not write as the leader. Returns a function that ends this.
+function candidate_backoff.watch_read_only()
+    local read_only_since = fiber.clock()
     return fibers.loop('orphan_watcher', function()
-        orphan_since = candidate_backoff.is_orphan() and orphan_since or fiber.clock()
-        update_candidacy(orphan_since)
-        fiber.sleep(ORPHAN_CHECK_INTERVAL)
+        local reason = find_read_only_reason()
+        if reason == nil then
+            read_only_since = fiber.clock()
+        end
+        update_candidacy(reason, read_only_since)
+        fiber.sleep(READ_ONLY_CHECK_INTERVAL)
     end)
 end
 

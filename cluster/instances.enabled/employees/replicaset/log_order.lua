@@ -6,38 +6,28 @@
 --
 -- Either of two measures prevents that:
 --
---   No batch is waiting when the read view is opened. That is true in a fiber that a timer has just woken, so the snapshots of
---   `snapshot.by.interval` are safe. guard_snapshots() does the same for box.snapshot().
+--   No batch is waiting when the read view is opened. That is true in a fiber that a timer has just woken, and safe_snapshots.lua begins
+--   all snapshots so.
 --
---   No transaction commits between the read view and the next timer. Joins and the snapshots of `snapshot.by.wal_size` need this
---   measure, because Tarantool begins them without calling any Lua. On Tarantool 3, catalog/triggers.lua takes it, also for
---   the transactions of other programs that can wait. On Tarantool 2.6, our own writes wait before they begin.
+--   No transaction commits between the read view and the next timer. Joins need this measure, because Tarantool begins them without
+--   calling any Lua. On Tarantool 3, catalog/triggers.lua takes it at the commit, also for other programs. A change of the schema cannot
+--   wait at its commit, so guard_schema() lets it wait before its first statement. On Tarantool 2.6, our own writes wait before they
+--   begin. docs/existing-data.md names the transactions of other programs that cannot wait at all.
 --
--- Neither helps while the waiting writes exceed `wal.queue_max_size` or `replication.synchro_queue_max_size`: Tarantool then asks
--- for the position in a later callback.
+-- Both measures need a synchronous queue in which no transaction waits for room: synchronous_queue.lua. Tarantool would wake all those
+-- transactions and the question in one callback. The queue of the log (`wal.queue_max_size`) wakes one in each callback, which is safe.
 local fiber = require('fiber')
+local system_spaces = require('replicaset.system_spaces')
 
 local log_order = {}
 
 local LISTS_READ_VIEWS = not _TARANTOOL:startswith('2.')
+local TRIGGER_NAME = 'replicaset.log_order'
 
-local is_snapshot_guarded = false
 -- The result of count_readers_of_log() after the last wait.
 local known_reader_count = 0
-
---- Makes box.snapshot() safe for all callers. Idempotent. Must be called after box.cfg().
-function log_order.guard_snapshots()
-    if is_snapshot_guarded then
-        return
-    end
-    is_snapshot_guarded = true
-
-    local take_snapshot = box.snapshot
-    box.snapshot = function()
-        fiber.sleep(0)
-        return take_snapshot()
-    end
-end
+-- The id of the last transaction that may not wait before a statement on a system space.
+local unyielding_id
 
 --- True if a snapshot or a join has begun in this iteration of the event loop. False again after fiber.sleep(0). Needs Tarantool 3.
 ---@return boolean
@@ -46,6 +36,38 @@ function log_order.is_read_view_opening()
     local newest = views[#views]
     -- Both times are those of the event loop, which change only between its iterations.
     return newest ~= nil and newest.timestamp == fiber.clock()
+end
+
+--- Keeps guard_schema() from delaying a transaction. The caller must then roll it back if a read view is opening at its commit.
+---@param transaction_id integer
+function log_order.forbid_wait(transaction_id)
+    unyielding_id = transaction_id
+end
+
+local function wait_before_change_of_schema()
+    local is_own_statement = box.info.status ~= 'loading' and box.session.type() ~= 'applier'
+    if not is_own_statement or box.txn_id() == unyielding_id then
+        return
+    end
+    if box.cfg.memtx_use_mvcc_engine and log_order.is_read_view_opening() then
+        fiber.sleep(0)
+    end
+    -- After this statement, a yield would abort the transaction.
+    unyielding_id = box.txn_id()
+end
+
+--- Keeps changes of the schema and of the members behind the read view of a join. Idempotent, and can be called before box.cfg().
+function log_order.guard_schema()
+    if not LISTS_READ_VIEWS then
+        return
+    end
+    local function guard(space_id)
+        require('trigger').set(('box.space[%d].before_replace'):format(space_id), TRIGGER_NAME, wait_before_change_of_schema)
+    end
+    for space_id in pairs(system_spaces.OF_SCHEMA) do
+        guard(space_id)
+    end
+    guard(system_spaces.CLUSTER)
 end
 
 -- Grows when a snapshot or a join begins, among other occasions.

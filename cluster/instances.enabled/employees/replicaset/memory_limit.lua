@@ -3,6 +3,7 @@
 -- A start that fails leaves its whole quota in that file, so the next start gets more.
 --
 -- Tarantool cannot lower its quota again. The configured limit then holds only because write/attempts.lua asks `is_exceeded`.
+local box_options = require('replicaset.box_options')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local fio = require('fio')
@@ -54,17 +55,10 @@ end
 
 -- Each reload of config.yaml passes memtx.memory to box.cfg(), which would refuse a value below its quota.
 local function accept_configured_limit()
-    local metatable = getmetatable(box.cfg)
-    local configure = metatable.__call
-    metatable.__call = function(cfg, options)
-        local wanted = options and tonumber(options.memtx_memory)
-        if wanted ~= nil then
-            configured_bytes = wanted
-            options = table.copy(options)
-            options.memtx_memory = math.max(wanted, tonumber(box.cfg.memtx_memory))
-        end
-        return configure(cfg, options)
-    end
+    box_options.intercept('memtx_memory', function(wanted)
+        configured_bytes = tonumber(wanted)
+        return math.max(configured_bytes, tonumber(box.cfg.memtx_memory))
+    end)
 end
 
 --- The first box.cfg() of a node that has data.

@@ -14,6 +14,7 @@ local process = require('replicaset.process')
 local readiness = require('replicaset.readiness')
 local replication_recovery = require('replicaset.replication_recovery')
 local resignation = require('replicaset.health.resignation')
+local stuck_leader = require('replicaset.stuck_leader')
 
 -- Seconds. Tarantool ends all shutdown triggers after three.
 local RESIGN_TIMEOUT = 1
@@ -74,9 +75,10 @@ function role.apply()
     running = {
         early_election.start(),
         replication_recovery.watch(replication_recovery.reconnect),
-        candidate_backoff.watch_orphan(),
+        candidate_backoff.watch_read_only(),
         passwords.watch(),
         resignation.start(),
+        stuck_leader.watch(),
         admission.watch(),
         log_rotation.watch(),
     }

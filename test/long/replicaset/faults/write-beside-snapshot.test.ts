@@ -45,7 +45,7 @@ const writers = {
   'a job without any trigger': writeAsJob('skip_all'),
 };
 
-/** Lua: the function of Tarantool behind `box.snapshot`. It begins a snapshot as `snapshot.by.wal_size` does. */
+/** Lua: the function of Tarantool behind `box.snapshot`. It begins a snapshot without a timer, as a join begins its copy. */
 const unguardedSnapshot = `(function()
     for index = 1, debug.getinfo(box.snapshot).nups do
         local name, value = debug.getupvalue(box.snapshot, index)
@@ -84,7 +84,7 @@ async function expectEmployees(nodes: TestCluster, node: string, names: readonly
   };
   await waitFor('the leader has both rows', hasAll);
   // The node has everything before this row.
-  const last = `After ${names.join()}`;
+  const last = `After [${names.join()}]`;
   await nodes.evaluate(leader, `(${writers['a gateway']})(...)`, last);
   await waitFor(`${node} has caught up`, async () => (await listNames(node)).includes(last));
   expect(await listNames(node)).toEqual(expect.arrayContaining([...names]));
@@ -93,16 +93,16 @@ async function expectEmployees(nodes: TestCluster, node: string, names: readonly
 test.for([
   { kind: 'manual', snapshot: 'box.snapshot', writer: 'a gateway' },
   { kind: 'manual', snapshot: 'box.snapshot', writer: 'another program' },
-  { kind: 'automatic', snapshot: unguardedSnapshot, writer: 'a gateway' },
+  { kind: 'unguarded', snapshot: unguardedSnapshot, writer: 'a gateway' },
 ] as const)(
   'a row that $writer writes beside a snapshot ($kind) survives a restart',
   expectRowsAfterSnapshot,
 );
 
 test.for(['another program', 'a job without events', 'a job without any trigger'] as const)(
-  'a row that %s writes beside an automatic snapshot survives a restart',
+  'a row that %s writes beside an unguarded snapshot survives a restart',
   needs('Tarantool 3'),
-  (writer) => expectRowsAfterSnapshot({ kind: 'automatic', snapshot: unguardedSnapshot, writer }),
+  (writer) => expectRowsAfterSnapshot({ kind: 'unguarded', snapshot: unguardedSnapshot, writer }),
 );
 
 interface SnapshotCase {
@@ -138,3 +138,58 @@ test.for(['a gateway', 'another program'] as const)(
     await expectEmployees(cluster(), follower, names);
   },
 );
+
+test(
+  'a joining node gets the functions that are created as its copy begins',
+  needs('Tarantool 3'),
+  async () => {
+    const leader = await cluster().waitForLeader();
+    const follower = cluster().names.find((name) => name !== leader) ?? '';
+    await cluster().kill(follower);
+    await cluster().wipe(follower);
+    const createFunction = 'function(name) box.schema.func.create(name) end';
+    await cluster().evaluate(leader, writeAroundNextJoin(createFunction), 'before_join', 'after_join');
+
+    await cluster().restart(follower);
+    await waitForLinks(cluster());
+    await expectEmployees(cluster(), follower, []);
+    const hasFunctions =
+      "return {box.schema.func.exists('before_join'), box.schema.func.exists('after_join')}";
+    expect(await cluster().evaluate(follower, hasFunctions)).toEqual([true, true]);
+  },
+);
+
+test('a snapshot that snapshot.by.wal_size asks for has the rows of a program that cannot wait', async () => {
+  const leader = await cluster().waitForLeader();
+  // Each transaction takes a number from a sequence, after which it cannot yield. Many of them end in each callback.
+  const writeThroughSnapshots = `
+    local fiber = require('fiber')
+    local space = box.schema.space.create('numbers')
+    space:create_index('id')
+    local sequence = box.schema.sequence.create('numbers')
+    local function find_snapshot()
+        local checkpoints = box.info.gc().checkpoints
+        return checkpoints[#checkpoints].signature
+    end
+    box.snapshot()
+    local former_snapshot = find_snapshot()
+    local function write()
+        while find_snapshot() == former_snapshot do
+            box.atomic(function() space:insert({sequence:next(), require('digest').urandom(100):hex()}) end)
+        end
+    end
+    box.cfg({checkpoint_wal_threshold = 100000})
+    local writers = {}
+    for i = 1, 16 do
+        writers[i] = fiber.new(write)
+        writers[i]:set_joinable(true)
+    end
+    for _, writer in ipairs(writers) do assert(writer:join()) end
+    return space:len()`;
+  const count = await cluster().evaluate(leader, writeThroughSnapshots);
+
+  await cluster().kill(leader, 'SIGTERM');
+  await cluster().restart(leader);
+  await waitForLinks(cluster());
+  expect(await cluster().evaluate(leader, 'return box.space.numbers:len()')).toBe(count);
+});

@@ -21,6 +21,14 @@ local function list_nodes(options)
     return nodes
 end
 
+-- Tarantool would configure vshard after it has created the users, and so while the other nodes join. vshard creates its schema in many
+-- transactions, and ends the process if one of them fails, as when a node that has just joined is slow to confirm it.
+local function configure_vshard_before_joins()
+    if not box.info.ro then
+        require('internal.config.applier.sharding').apply(require('config'))
+    end
+end
+
 local function join_or_found(options, nodes, has_leader)
     local bootstrap = require('replicaset.bootstrap')
     if has_leader then
@@ -39,6 +47,7 @@ local function join_or_found(options, nodes, has_leader)
     box.cfg(options)
     stop_watching()
     box.cfg({replication_connect_timeout = timeout})
+    configure_vshard_before_joins()
 end
 
 ---@param node_start NodeStart
@@ -87,6 +96,7 @@ function extras.initialize(config)
     require('records.releases.withheld_spaces').install()
     -- Tarantool stores the users, and vshard its schema, before the roles are loaded.
     require('replicaset.health.synchronous_schema').start()
+    require('replicaset.log_order').guard_schema()
     require('replicaset.joins.unfinished_join').accept_snapshot(config._instance_name)
     -- A node can be elected, and take writes of other programs, before the roles are loaded.
     require('records.rebuild.mirror').start()

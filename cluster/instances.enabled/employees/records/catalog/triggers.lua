@@ -111,7 +111,7 @@ local function can_wait(statements)
     return is_logged and box.cfg.memtx_use_mvcc_engine
 end
 
--- Keeps a transaction from committing while a snapshot or a join begins, which could lose its rows: replicaset/log_order.lua.
+-- Keeps a transaction from committing while a join begins, which could lose its rows: replicaset/log_order.lua.
 local function keep_behind_read_view(id, statements)
     if id == own or id == skipped then
         -- This transaction must commit before any other. It is repeated after a conflict.
@@ -153,6 +153,7 @@ end
 -- a row again before the first change is observed.
 local function observe_at_once()
     own = transaction_id()
+    log_order.forbid_wait(own)
     if has_events and not foreign_triggers.exist(TRIGGER_NAME) then
         observed_at_once = own
     end
@@ -214,5 +215,8 @@ return {
     -- Hides the open transaction from the observers. Must precede its statements.
     skip_transaction = function() hidden = transaction_id() end,
     -- From the indexers and mirrors, too.
-    skip_all = function() skipped = transaction_id() end,
+    skip_all = function()
+        skipped = transaction_id()
+        log_order.forbid_wait(skipped)
+    end,
 }

@@ -151,7 +151,7 @@ local function repeat_while_pending(attempt_once, write)
         reply, is_pending = attempt_once(write)
         if is_pending then
             fiber.sleep(PENDING_PAUSE)
-            write_gate.pass()
+            write_gate.pass({deadline = write.expires_at})
         end
     until not is_pending or clock.monotonic() > write.expires_at or not leadership.may_write()
     return reply

@@ -126,7 +126,7 @@ local function serve(request, options, hash, author, extras)
     end
     local targets = steps.targets(step, {})
     local chosen_ids = reserved_ids.prepare(targets)
-    local may_write = write_gate.pass()
+    local may_write = write_gate.pass({deadline = expires_at})
     if clock.monotonic() > expires_at then
         return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
     end

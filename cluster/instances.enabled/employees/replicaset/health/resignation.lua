@@ -6,7 +6,7 @@
 -- 2. The leader names the follower with the longest log as its successor; the other followers do not run for election.
 -- 3. The leader abstains: it becomes a node that only votes. That needs no write, and the successor starts an ordinary election.
 --
--- A new leader cannot resign if its disk hangs before its first write. Mutations then fail at their deadline.
+-- A new leader cannot resign if its disk hangs before its first write. Its followers then replace it: stuck_leader.lua.
 local asynchronous_writes = require('replicaset.health.asynchronous_writes')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local clock = require('clock')

@@ -10,6 +10,7 @@ local ffi = require('ffi')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local readiness = require('replicaset.readiness')
+local system_spaces = require('replicaset.system_spaces')
 
 local synchronous_schema = {}
 
@@ -19,29 +20,6 @@ local TRIGGER_NAME = 'replicaset.synchronous_schema'
 -- The replica id of the node that has created the replica set.
 local FOUNDER_ID = 1
 
--- The ids of the system spaces, from Tarantool's src/box/schema_def.h.
-local SPACE_ID = 280
-local INDEX_ID = 288
-local CLUSTER_ID = 320
-local TRUNCATE_ID = 330
--- The system spaces whose changes become synchronous. `_sequence_data` is left out, because other programs take ids from
--- sequences for their asynchronous spaces.
-local SCHEMA_SPACES = {
-    [272] = '_schema',
-    [276] = '_collation',
-    [SPACE_ID] = '_space',
-    [284] = '_sequence',
-    [INDEX_ID] = '_index',
-    [296] = '_func',
-    [304] = '_user',
-    [312] = '_priv',
-    [328] = '_trigger',
-    [TRUNCATE_ID] = '_truncate',
-    [340] = '_space_sequence',
-    [356] = '_fk_constraint',
-    [364] = '_ck_constraint',
-    [372] = '_func_index',
-}
 -- The position of the options in a row of `_space`.
 local SPACE_OPTIONS = 6
 
@@ -67,15 +45,15 @@ end
 ---@param space_id integer
 ---@param row table a tuple that a statement has written or deleted there
 local function is_replicated(space_id, row)
-    if space_id == SPACE_ID then
+    if space_id == system_spaces.SPACE then
         return row[SPACE_OPTIONS].type ~= 'temporary'
-    elseif space_id == INDEX_ID or space_id == TRUNCATE_ID then
+    elseif space_id == system_spaces.INDEX or space_id == system_spaces.TRUNCATE then
         -- The rows of these system spaces begin with the id of the space that they describe.
         local affected_space = box.space[row[1]]
         if affected_space == nil then
             -- The space was dropped. That has also written to `_space`, and that statement decides.
             return false
-        elseif space_id == TRUNCATE_ID then
+        elseif space_id == system_spaces.TRUNCATE then
             return has_replicated_rows(affected_space)
         end
         return affected_space.type ~= 'temporary'
@@ -103,7 +81,7 @@ end
 ---@param space_id integer
 ---@param row table? the tuple that the statement has written or deleted
 function synchronous_schema.covers(space_id, row)
-    local changes_schema = SCHEMA_SPACES[space_id] ~= nil and row ~= nil
+    local changes_schema = system_spaces.OF_SCHEMA[space_id] ~= nil and row ~= nil
     return changes_schema and is_active() and is_replicated(space_id, row)
 end
 
@@ -111,12 +89,13 @@ local function set_trigger(space_id, handler)
     require('trigger').set(('box.space[%d].on_replace'):format(space_id), TRIGGER_NAME, handler)
 end
 
--- Sets the triggers on the system spaces. Idempotent, and can be called before the first box.cfg().
+-- Sets the triggers on the system spaces. Idempotent, and can be called before the first box.cfg(). `_sequence_data` gets none,
+-- because other programs take ids from sequences for their asynchronous spaces.
 function synchronous_schema.start()
     if not IS_SUPPORTED then
         return
     end
-    for space_id in pairs(SCHEMA_SPACES) do
+    for space_id in pairs(system_spaces.OF_SCHEMA) do
         set_trigger(space_id, function(old, new) make_synchronous_if_replicated(space_id, new or old) end)
     end
 end
@@ -132,7 +111,7 @@ end
 ---@param member_count integer
 function synchronous_schema.begin_founding(member_count)
     expected_members = member_count
-    set_trigger(CLUSTER_ID, function()
+    set_trigger(system_spaces.CLUSTER, function()
         if expected_members ~= nil and box.space._cluster:len() >= expected_members then
             box.on_commit(synchronous_schema.end_founding)
         end

@@ -7,7 +7,7 @@ local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local fio = require('fio')
 local log = require('log')
-local log_order = require('replicaset.log_order')
+local safe_snapshots = require('replicaset.safe_snapshots')
 
 local log_rotation = {}
 
@@ -53,7 +53,7 @@ end
 -- Returns a function that stops watching.
 ---@return fun()
 function log_rotation.watch()
-    log_order.guard_snapshots()
+    safe_snapshots.start()
     return fibers.loop('log_rotation', function()
         rotate_for_new_replica()
         fiber.sleep(CHECK_INTERVAL_SECONDS)

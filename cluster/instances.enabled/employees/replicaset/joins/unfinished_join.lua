@@ -6,7 +6,7 @@ local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local fio = require('fio')
 local log = require('log')
-local log_order = require('replicaset.log_order')
+local safe_snapshots = require('replicaset.safe_snapshots')
 local xlog = require('xlog')
 
 local has_reader, snapshot_reader = pcall(require, 'internal.config.utils.snapshot')
@@ -76,7 +76,7 @@ end
 ---@param directory string
 ---@param name string
 function unfinished_join.finish(directory, name)
-    log_order.guard_snapshots()
+    safe_snapshots.guard_calls()
     fibers.start('unfinished_join', function()
         local is_saved, err = pcall(box.snapshot)
         if is_saved then
