@@ -27,6 +27,7 @@ import { type Instance, findDuplicateNames, findReplicaSets } from './instances.
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';
 import { type DoubtfulOption, findDoubtfulOptions, warnOfOption } from './options/doubtful-options.js';
+import { findUnsafeOptions, type UnsafeOption } from './options/unsafe-options.js';
 import { type ConfigMap, asText, fillTemplate, hasTemplate, valueAt } from './scopes.js';
 import { checkShardingLogin, findSharding, warnOfShardingKeys } from './sharding.js';
 
@@ -70,6 +71,8 @@ export interface ClusterContent {
   readonly isSelectOnly: boolean;
   /** Options that at least one release or edition of Tarantool 3 refuses. */
   readonly doubtfulOptions: readonly DoubtfulOption[];
+  /** Options with which the nodes can lose rows or differ. */
+  readonly unsafeOptions: readonly UnsafeOption[];
   /** Warnings about the declaration, and about unknown options. */
   readonly warnings: readonly string[];
 }
@@ -100,7 +103,8 @@ export function* defineCluster(document: unknown): SlicedWork<DefinitionResult> 
   const doubtfulOptions = findDoubtfulOptions(document);
   const optionWarnings = doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []);
   const warnings = [...definition.cluster.warnings, ...optionWarnings];
-  return { kind: 'valid', cluster: { ...definition.cluster, doubtfulOptions, warnings } };
+  const unsafeOptions = findUnsafeOptions(document);
+  return { kind: 'valid', cluster: { ...definition.cluster, doubtfulOptions, unsafeOptions, warnings } };
 }
 
 /** A section of `conditional` may change `memtx.memory`, which serves only the advice of `plan`. */
@@ -113,7 +117,7 @@ type ReportProblem = (problem: string) => void;
 
 function* interpretDocument(
   document: ConfigMap,
-): SlicedWork<DefinitionResult<Omit<ClusterContent, 'doubtfulOptions'>>> {
+): SlicedWork<DefinitionResult<Omit<ClusterContent, 'doubtfulOptions' | 'unsafeOptions'>>> {
   const allReplicaSets = findReplicaSets(document);
   if (allReplicaSets.length === 0)
     return failWith('no instances: list them under groups.<group>.replicasets.<name>.instances');

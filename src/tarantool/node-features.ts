@@ -23,6 +23,8 @@ export const nodeFeatures = {
   laterRows: '0.9.0',
   /** Plans a release from the changed spaces alone. */
   planOfChanges: '0.9.0',
+  /** Lets `check` compare its system spaces too. */
+  schemaComparison: '0.10.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;

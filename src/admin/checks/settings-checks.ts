@@ -175,6 +175,10 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
       return ok(files.map(({ setting }) => setting).join(', '));
     },
   },
+  'unsafe-options': {
+    rule: 'No option of `config.yaml` lets the nodes lose rows or differ.',
+    run: ({ cluster }) => cluster.unsafeOptions.map(({ risk, fix }) => warning(risk, fix)),
+  },
   warnings: {
     rule: 'The gateway starts without a warning.',
     run: ({ warnings, cluster }) => {

@@ -128,6 +128,10 @@ describe('Three nodes', () => {
 
   test('agree while clients write, although local and temporary spaces differ', async () => {
     await writeAndReplicate(cluster(), 'box.space.scratch:insert({1}) box.space.cache:insert({1})');
+    const [follower = ''] = await listFollowers(cluster());
+    const createOwnSpace =
+      "if box.info.election then box.schema.space.create('own', {type = 'temporary'}):create_index('id') end";
+    await cluster().evaluate(follower, createOwnSpace);
     await startWrites(cluster(), 'notes');
     for (let round = 0; round < 2; round += 1) {
       expect((await check(cluster())).findings).toEqual([sameCounts]);
@@ -231,6 +235,24 @@ describe('Three nodes', () => {
       status: 'ok',
       problem: 'it is not declared',
     });
+  });
+
+  test('a node that lacks a function or a privilege is found', async () => {
+    const [node = ''] = await listFollowers(cluster());
+    const write = "box.schema.func.create('lost')";
+    await writeWithDamage(cluster(), { node, space: '_func', damage: 'return old or box.NULL', write });
+    const grant = "box.schema.user.grant('guest', 'read', 'space', 'pages')";
+    await writeWithDamage(cluster(), {
+      node,
+      space: '_priv',
+      damage: 'return old or box.NULL',
+      write: grant,
+    });
+
+    const { code, findings } = await check(cluster(), ['--rows']);
+    expect(findings).toContainEqual(expect.stringMatching(`^error: .* _func: missing on ${node}.*: \\d+$`));
+    expect(findings).toContainEqual(expect.stringMatching(`^error: .* _priv: missing on ${node}.*"space"`));
+    expect(code).toBe(1);
   });
 
   test('differences are found in the first and the last row of each range', async () => {

@@ -60,7 +60,14 @@ export interface NodeComparison {
   readonly nodes: readonly string[];
   readonly skippedNodes: readonly SkippedNode[];
   readonly spaces: readonly ComparedSpace[];
+  /** Empty at the depth `counts`, and if a node is too old to compare them. */
+  readonly systemSpaces: readonly ComparedSpace[];
 }
+
+/** The system spaces with the schema, functions, users, privileges and members. */
+const systemSpaceNames = '_schema _space _index _sequence _space_sequence _func _user _priv _cluster'.split(
+  ' ',
+);
 
 /** Enough keys to find out which node is right. A node is repaired as a whole. */
 export const maxNamedRows = 5;
@@ -89,7 +96,13 @@ export async function compareNodes(facts: ClusterFacts, options: ComparisonOptio
     const writableCount = listReachableNodes(facts).filter(({ status }) => status.writable).length;
     const nodes = new ComparedNodes(connections, { writableCount });
     const spaces = nodes.names.length > 1 ? await compareSpaces(nodes, options) : [];
-    return { depth: options.depth, nodes: nodes.names, skippedNodes: [...unfit, ...nodes.skipped], spaces };
+    const canCompareSchema = listReachableNodes(facts)
+      .filter(({ name }) => nodes.names.includes(name))
+      .every(({ status }) => hasFeature(status, 'schemaComparison'));
+    const comparesSchema = options.depth === 'contents' && canCompareSchema;
+    const systemSpaces = comparesSchema ? await compareSystemSpaces(nodes, options) : [];
+    const skippedNodes = [...unfit, ...nodes.skipped];
+    return { depth: options.depth, nodes: nodes.names, skippedNodes, spaces, systemSpaces };
   } finally {
     for (const connection of connections) connection.stop();
   }
@@ -123,12 +136,28 @@ async function compareSpaces(nodes: ComparedNodes, options: ComparisonOptions): 
     // Equal contents have equal counts, even if these could not be compared.
     space.problem = null;
     space.depth = 'contents';
-    try {
-      await compareContents(nodes, { name: counted.name, space }, options);
-    } catch (error) {
-      if (!(error instanceof ComparisonRefusedError)) throw error;
-      space.problem = error.message;
-    }
+    await compareContents(nodes, { name: counted.name, space }, options);
+  }
+  return spaces;
+}
+
+/** Their numbers of rows are not compared: each node also has the definitions of its own temporary spaces. */
+async function compareSystemSpaces(
+  nodes: ComparedNodes,
+  options: ComparisonOptions,
+): Promise<ComparedSpace[]> {
+  const spaces: ComparedSpace[] = [];
+  for (const name of systemSpaceNames) {
+    const space: ComparedSpace = {
+      title: name,
+      depth: 'contents',
+      rowCount: 0,
+      counts: [],
+      rows: [],
+      problem: null,
+    };
+    spaces.push(space);
+    await compareContents(nodes, { name, space }, options);
   }
   return spaces;
 }
@@ -179,10 +208,29 @@ function compareCounts(counted: CountedSpace, counts: Counts, problem: string | 
   return problem === null ? { ...space, depth: 'counts', counts: groups } : { ...space, problem };
 }
 
-/** Adds its results to `space`. Rejects with ComparisonRefusedError if the rest of the space cannot be compared. */
+interface StoredSpace {
+  readonly name: string;
+  /** Gets the results. */
+  readonly space: ComparedSpace;
+}
+
 async function compareContents(
   nodes: ComparedNodes,
-  { name, space }: { readonly name: string; readonly space: ComparedSpace },
+  stored: StoredSpace,
+  options: ComparisonOptions,
+): Promise<void> {
+  try {
+    await compareRanges(nodes, stored, options);
+  } catch (error) {
+    if (!(error instanceof ComparisonRefusedError)) throw error;
+    stored.space.problem = error.message;
+  }
+}
+
+/** Rejects with ComparisonRefusedError if the rest of the space cannot be compared. */
+async function compareRanges(
+  nodes: ComparedNodes,
+  { name, space }: StoredSpace,
   { onProgress }: ComparisonOptions,
 ): Promise<void> {
   space.rowCount = 0;

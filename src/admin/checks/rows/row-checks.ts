@@ -1,5 +1,6 @@
 import { groupBy } from '../../../base/group-by.js';
 import { formatQuantity } from '../../../base/quantities.js';
+import { nodeFeatures } from '../../../tarantool/node-features.js';
 import {
   type CheckFinding,
   type CheckVerdict,
@@ -18,7 +19,7 @@ const maxKeyLength = 80;
 /** Judges the comparison of the nodes of one replica set. */
 export const rowChecks = {
   rows: {
-    rule: 'All nodes have the same number of rows in each space. With `--rows`, they have the same rows.',
+    rule: 'All nodes have the same number of rows in each space. With `--rows`, they have the same rows, schema, functions, users and privileges.',
     severity: 'Only a proven difference is an error. What could not be compared is a warning.',
     run: checkRows,
   },
@@ -34,7 +35,8 @@ export const selectOnlyFinding: CheckFinding = {
 };
 
 function checkRows(comparison: NodeComparison): readonly CheckVerdict[] {
-  const { depth, spaces, nodes, skippedNodes } = comparison;
+  const { depth, nodes, skippedNodes } = comparison;
+  const spaces = [...comparison.spaces, ...comparison.systemSpaces];
   const isAlone = nodes.length + skippedNodes.length === 1;
   if (isAlone) return depth === 'contents' ? [ok('the only node has no other to be compared with')] : [];
 
@@ -82,7 +84,7 @@ function warnOfSkippedSpaces(spaces: readonly ComparedSpace[]): readonly CheckVe
   );
 }
 
-function reportAgreement({ depth, nodes, spaces }: NodeComparison): readonly CheckVerdict[] {
+function reportAgreement({ depth, nodes, spaces, systemSpaces }: NodeComparison): readonly CheckVerdict[] {
   const finished = spaces.filter(({ problem }) => problem === null);
   const compared = finished.filter((space) => space.depth === depth);
   if (nodes.length < 2 || compared.length === 0) return [];
@@ -91,6 +93,7 @@ function reportAgreement({ depth, nodes, spaces }: NodeComparison): readonly Che
   const amount = `${formatQuantity(rowCount, 'row')} in ${formatQuantity(compared.length, 'space')}`;
   const subject = depth === 'counts' ? 'the same numbers of rows' : 'the same rows';
   const notes = [`${nodes.length} nodes have ${subject}: ${amount}, including internal spaces`];
+  if (depth === 'contents') notes.push(...describeSystemSpaces(systemSpaces));
 
   const onlyCounted = finished.filter((space) => space.depth === 'counts' && depth === 'contents');
   if (onlyCounted.length > 0) notes.push(`undeclared, so only counted: ${joinTitles(onlyCounted)}`);
@@ -99,6 +102,15 @@ function reportAgreement({ depth, nodes, spaces }: NodeComparison): readonly Che
     depth === 'counts' ? 'vinyl, which only --rows compares' : 'undeclared vinyl, so not compared';
   if (uncounted.length > 0) notes.push(`${vinylNote}: ${joinTitles(uncounted)}`);
   return [ok(notes.join('; '))];
+}
+
+function describeSystemSpaces(systemSpaces: readonly ComparedSpace[]): readonly string[] {
+  if (systemSpaces.length === 0)
+    return [
+      `functions and privileges are compared only on nodes of version ${nodeFeatures.schemaComparison} or later`,
+    ];
+  const areEqual = systemSpaces.every(({ problem }) => problem === null);
+  return areEqual ? ['also the same schema, functions, users and privileges'] : [];
 }
 
 const joinTitles = (spaces: readonly ComparedSpace[]): string => spaces.map(({ title }) => title).join(', ');

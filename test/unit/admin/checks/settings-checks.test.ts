@@ -55,6 +55,46 @@ async function fileOf(name: string, content: string, mode: number): Promise<stri
 const findWarning = async (more: Environment) =>
   (await problemsOf({ ...production(), ...more }))['write-only'];
 
+describe('options with which the nodes can differ', () => {
+  async function findRisk(from: string, to: string): Promise<string | undefined> {
+    await writeFile(own, (await readFile(own, 'utf8')).replace(from, to));
+    return (await problemsOf(production()))['unsafe-options'];
+  }
+  const withOption = (option: string) =>
+    findRisk('  failover: election', `  failover: election\n  ${option}`);
+
+  test.for(['', 'replication_synchro_timeout: old'])(
+    'a rollback after a timeout gets a warning: %j',
+    async (line) => {
+      expect(await findRisk('replication_synchro_timeout: new', line)).toMatch(
+        /^warning: .* the nodes can then differ: set compat.replication_synchro_timeout: new$/,
+      );
+    },
+  );
+
+  test('a section of conditional can turn that rollback off', async () => {
+    const section = 'conditional:\n- if: tarantool_version >= 3.3.0\n  compat:\n  ';
+    expect(await findRisk('compat:\n  # Writes', `${section}# Writes`)).toMatch(/^warning/);
+    expect(
+      await findRisk('  replication_synchro_timeout', '    replication_synchro_timeout'),
+    ).toBeUndefined();
+  });
+
+  test.for(['16777216', '63MiB', '1 kib'])('a synchronous queue of %s gets a warning', async (size) => {
+    expect(await withOption(`synchro_queue_max_size: ${size}`)).toMatch(
+      /^warning: .* can then lose rows: remove the option/,
+    );
+  });
+
+  test.for(['0', '67108864', '1GiB'])('a synchronous queue of %s is safe', async (size) => {
+    expect(await withOption(`synchro_queue_max_size: ${size}`)).toBeUndefined();
+  });
+
+  test('skipped conflicts get a warning', async () => {
+    expect(await withOption('skip_conflict: true')).toMatch(/^warning: replication.skip_conflict/);
+  });
+});
+
 describe('the checks of the settings', () => {
   test('pass for a production configuration', async () => {
     expect(await problemsOf(production())).toEqual({});

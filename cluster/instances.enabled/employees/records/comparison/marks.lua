@@ -46,11 +46,13 @@ local function on_replace(_, row)
     local mark = row[2]
     local space = box.space[mark.question.space]
     local is_vinyl = space ~= nil and space.engine == 'vinyl'
-    if box.cfg.memtx_use_mvcc_engine or is_vinyl then
+    local is_system = space ~= nil and space.id <= box.schema.SYSTEM_ID_MAX
+    local hides_unconfirmed_rows = box.cfg.memtx_use_mvcc_engine and not is_system
+    if hides_unconfirmed_rows or is_vinyl then
         -- Transactions commit in the order of the log, and are invisible until then. A new fiber reads outside of the transaction.
         box.on_commit(function() fibers.start_now('comparison', answer, mark) end)
     else
-        -- Without MVCC, the later transactions would be visible before this transaction commits.
+        -- In a system space, and without MVCC, the later transactions would be visible before this transaction commits.
         answer(mark)
     end
 end

@@ -7,6 +7,7 @@ local key_cursors = require('records.storage.key_cursors')
 local key_def = require('key_def')
 local msgpack = require('msgpack')
 local row_counts = require('records.comparison.row_counts')
+local system_rows = require('records.comparison.system_rows')
 local time_hints = require('records.catalog.time_hints')
 
 local row_ranges = {}
@@ -62,7 +63,9 @@ local function read(range, options)
     local primary = space and space.index[0]
     if primary == nil then
         return found
-    elseif not row_counts.is_readable(space.name) then
+    end
+    local is_system = system_rows.is_compared(space)
+    if not is_system and not row_counts.is_readable(space.name) then
         error('it is not declared', 0)
     end
     if space.engine == 'vinyl' then
@@ -73,7 +76,7 @@ local function read(range, options)
     found.key_fields = key_cursors.list_fields(primary)
     local start_key = range.after and key_cursors.decode(found.key_fields, range.after)
     local is_after_end = compile_end_test(primary, found.key_fields, range.last)
-    found.is_borrowed = options.can_borrow and indexes.CAN_BORROW and space.engine == 'memtx'
+    found.is_borrowed = options.can_borrow and indexes.CAN_BORROW and space.engine == 'memtx' and not is_system
     local index = {handle = primary, is_borrowing = found.is_borrowed}
     local bytes = 0
     for row in indexes.open(index, start_key or {}, {iterator = start_key and 'GT' or 'ALL'}) do
@@ -83,8 +86,13 @@ local function read(range, options)
             found.is_cut = true
             break
         end
-        table.insert(found.rows, row)
-        bytes = bytes + box.tuple.bsize(row)
+        if is_system then
+            row = system_rows.to_compared(space, row)
+        end
+        if row ~= nil then
+            table.insert(found.rows, row)
+            bytes = bytes + box.tuple.bsize(row)
+        end
     end
     if found.is_cut and primary.type ~= 'TREE' then
         error('its primary index has no order', 0)
