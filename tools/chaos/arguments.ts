@@ -5,7 +5,7 @@ import type { OverloadPlan } from './overload/overload-trial.js';
 import { workloadNames } from './overload/workloads.js';
 import type { RunPlan } from './run.js';
 import type { ScanPlan } from './scans/scan-trial.js';
-import { type FaultKind, faultDescriptions, faultKinds, isFaultKind } from './faults/schedule.js';
+import { burstKinds, type FaultKind, faultDescriptions, faultKinds, isFaultKind } from './faults/schedule.js';
 
 export interface ChaosArguments<Plan = RunPlan | ScanPlan | OverloadPlan> {
   readonly kind: 'run';
@@ -29,7 +29,7 @@ fails, 2 for invalid arguments. Ctrl-C ends the faults early; recovery and check
 
 export const usage = {
   chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--archive]
-                        [--tasks] [--clocks] [--rebuild] [--json FILE] [--keep DIR]
+                        [--tasks] [--clocks] [--rebuild] [--small] [--json FILE] [--keep DIR]
        npm run chaos -- --scans [--minutes M] [--seed N] [--rows N] [--json FILE] [--keep DIR]
        npm run chaos -- --overload [--workloads LIST] [--disturbances LIST] [--json FILE]
                         [--keep DIR]
@@ -53,6 +53,8 @@ ${Object.entries(faultDescriptions)
                  --archive and --tasks, and needs libfaketime
   --rebuild      after the faults, rebuilds a space under the same load, and kills the leader in
                  each phase of that. Needs Tarantool 3
+  --small        leaves out the largest writes that the limits allow, and the faults with a burst
+                 of them
   --scans        injects no faults, but checks long reads on two shards under writes, removals,
                  releases and moving buckets
   --rows N       the rows of each scanned space, from 1,000 to 1,000,000 (default 100,000)
@@ -81,7 +83,7 @@ ${commonUsage}`,
 const optionsByMode = {
   chaos: {
     withValue: ['minutes', 'seed', 'faults', 'starve'],
-    flags: ['archive', 'tasks', 'clocks', 'rebuild'],
+    flags: ['archive', 'tasks', 'clocks', 'rebuild', 'small'],
   },
   scans: { withValue: ['minutes', 'seed', 'rows'], flags: ['scans'] },
   overload: { withValue: ['workloads', 'disturbances'], flags: ['overload'] },
@@ -130,13 +132,16 @@ function readPlan(
     const rows = readInteger(given, 'rows', { usual: 100_000, from: 1_000, to: 1_000_000 }, problems);
     return { mode, durationMs, seed, rows };
   }
+  const hasLargeWrites = !given.has('small');
+  const usableKinds = faultKinds.filter((kind) => hasLargeWrites || !burstKinds.includes(kind));
   return {
     mode,
     durationMs,
     seed,
-    kinds: readKinds(given.get('faults'), problems),
+    kinds: readKinds(given.get('faults'), usableKinds, problems),
     busyProcesses: readInteger(given, 'starve', { usual: 0, from: 0, to: 64 }, problems),
     hasArchive: given.has('archive') || given.has('clocks'),
+    hasLargeWrites,
     hasRebuild: given.has('rebuild'),
     hasTasks: given.has('tasks') || given.has('clocks'),
     stepsClocks: given.has('clocks'),
@@ -145,12 +150,12 @@ function readPlan(
 
 // An option without a value has been reported by readOptions.
 
-function readKinds(text = '', problems: string[]): readonly FaultKind[] {
-  if (text === '' || text === 'all') return faultKinds;
+function readKinds(text = '', usableKinds: readonly FaultKind[], problems: string[]): readonly FaultKind[] {
+  if (text === '' || text === 'all') return usableKinds;
   const names = text.split(',').map((name) => name.trim());
-  for (const name of names.filter((each) => !isFaultKind(each)))
-    problems.push(`--faults has ${JSON.stringify(name)}: use ${faultKinds.join(', ')}, or all`);
-  return faultKinds.filter((kind) => names.includes(kind));
+  for (const name of names.filter((each) => !isFaultKind(each) || !usableKinds.includes(each)))
+    problems.push(`--faults has ${JSON.stringify(name)}: use ${usableKinds.join(', ')}, or all`);
+  return usableKinds.filter((kind) => names.includes(kind));
 }
 
 function readSignal(text = '', problems: string[]): 'kill' | 'stop' | 'freeze' {

@@ -56,6 +56,7 @@ export function evaluate(run: Run): readonly Check[] {
     run.comparison,
     ...run.rebuildChecks,
     ...run.taskChecks,
+    ...run.largeChecks,
     ...(run.archive?.checks ?? []),
   ];
 }

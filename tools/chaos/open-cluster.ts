@@ -12,6 +12,7 @@ import { ledgerSpaces } from './clients/ledger.js';
 import { shopOperations, shopSpaces } from './clients/shop.js';
 import { holdSpaces } from './clocks/holds.js';
 import { RunningCluster, type TargetCluster } from './faults/running-cluster.js';
+import { largeSpaces } from './large/large-writes.js';
 import { paymentSpaces } from './tasks/payments.js';
 
 /** A cluster, and the configuration of the gateway in front of it. */
@@ -19,6 +20,9 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
   readonly cluster: Cluster;
   readonly configuration: Configuration;
 }
+
+/** By default, one burst of large writes would displace the changes that a reconnecting subscriber needs. */
+const changeLogBytes = 96 * 2 ** 20;
 
 /** An indexed field of `employees` that no client uses. */
 export const spareField = 'badge';
@@ -32,6 +36,7 @@ export async function startPrivateCluster(
 ): Promise<Target<PrivateCluster>> {
   const adjust: Adjust = (config) => {
     declareSpaces(config);
+    sectionOf(config, 'roles_cfg', 'roles.records')['changes'] = { max_bytes: changeLogBytes };
     if (options.hasRebuild === true) withHeldRebuilds(options.directory)(config);
   };
   const cluster = await PrivateCluster.start({ ...options, adjust });
@@ -46,7 +51,7 @@ export async function startPrivateCluster(
 
 function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
-  Object.assign(spaces, shopSpaces, ledgerSpaces, paymentSpaces, holdSpaces);
+  Object.assign(spaces, shopSpaces, ledgerSpaces, paymentSpaces, holdSpaces, largeSpaces);
   spaces['departments'] = {
     fields: [
       { name: 'id', type: 'unsigned' },

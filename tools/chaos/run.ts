@@ -25,7 +25,9 @@ import { startLiveQueries } from './clients/live-queries.js';
 import { ClockTrial, gatewayHost } from './clocks/clock-trial.js';
 import { type DrillPlan, type RunContext, type TimelineEvent, runDrill } from './drill.js';
 import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
+import { BurstFaults } from './faults/burst-faults.js';
 import { type InjectedFault, Injector } from './faults/injector.js';
+import { LargeWriteTrial } from './large/large-trial.js';
 import type { Target } from './open-cluster.js';
 import { type SchedulePlan, planFaults, tarantool3Kinds } from './faults/schedule.js';
 import { killInRebuild } from './rebuild.js';
@@ -38,6 +40,7 @@ export type RunPlan =
       readonly mode: 'chaos';
       readonly busyProcesses: number;
       readonly hasArchive: boolean;
+      readonly hasLargeWrites: boolean;
       readonly hasRebuild: boolean;
       readonly hasTasks: boolean;
       readonly stepsClocks: boolean;
@@ -87,9 +90,13 @@ export async function runFaults(options: RunOptions) {
     releases.push(async () => queries?.stop());
     const trial = other && (await startArchiveTrial(options, other, releases));
     const taskTrials = await startTaskTrials(options, releases);
-    let injecting = injectFaults(options, load);
+    const large = await startLargeWrites(options, releases);
+    let injecting = injectFaults(options, load, large?.bursts ?? null);
+    injecting = large?.writes.writeDuring(injecting) ?? injecting;
     for (const taskTrial of taskTrials) injecting = taskTrial.disturbDuring(injecting);
     const injected = await (trial?.disturbDuring(injecting) ?? injecting);
+    await cluster.restart(...cluster.names);
+    const largeChecks = large === null ? [] : [await large.writes.finish(), large.bursts.checkBackups()];
     const recovered = await recover(target, load);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
     const liveQueries = (await queries?.finish(served.client)) ?? [];
@@ -99,7 +106,17 @@ export async function runFaults(options: RunOptions) {
     const archive = (await trial?.finish((phase) => showPhase(options, phase))) ?? null;
     await releases.releaseAll();
     const { history, clients, api } = load;
-    const atEnd = { ...recovered, feed, liveQueries, counts, taskChecks, comparison, archive, remainingRows };
+    const atEnd = {
+      ...recovered,
+      feed,
+      liveQueries,
+      counts,
+      taskChecks,
+      largeChecks,
+      comparison,
+      archive,
+      remainingRows,
+    };
     return { mode: plan.mode, history, clients, api, ...injected, ...atEnd };
   } finally {
     await releases.releaseAll();
@@ -171,11 +188,22 @@ async function startTaskTrials({ plan, target: { cluster } }: RunOptions, releas
   return trials;
 }
 
+/** Resolves to null for a run with `--small`, and for the drill. */
+async function startLargeWrites({ plan, target: { cluster } }: RunOptions, releases: DisposeStack) {
+  if (plan.mode !== 'chaos' || !plan.hasLargeWrites || !(cluster instanceof PrivateCluster)) return null;
+  const writes = await LargeWriteTrial.start({ cluster, seed: plan.seed, releases });
+  return { writes, bursts: new BurstFaults(cluster, () => writes.startBurst()) };
+}
+
 function showPhase({ progress }: RunOptions, phase: string): void {
   if (progress !== undefined) progress.describe = () => phase;
 }
 
-async function injectFaults({ plan, target, signal, progress }: RunOptions, load: Load) {
+async function injectFaults(
+  { plan, target, signal, progress }: RunOptions,
+  load: Load,
+  bursts: BurstFaults | null,
+) {
   const { cluster, configuration } = target;
   const { shard, api, clients, history } = load;
   // Each step of a drill adds one until its time limit.
@@ -187,7 +215,7 @@ async function injectFaults({ plan, target, signal, progress }: RunOptions, load
     observer: shard.replicaSet,
     api,
     clients,
-    injector: new Injector(cluster),
+    injector: new Injector(cluster, bursts),
     signal,
     problems: [],
     degradedView: null,
@@ -220,11 +248,10 @@ async function injectFaults({ plan, target, signal, progress }: RunOptions, load
   return { faults: injector.injected, events, problems, degradedView, rebuildChecks };
 }
 
-/** Restarts the nodes, stops the clients, and reads the final state. */
+/** Stops the clients, and reads the final state. */
 async function recover({ cluster, configuration }: Target, load: Load) {
   const { shard, clients } = load;
   const { requestTimeoutMs } = configuration.settings;
-  await cluster.restart(...cluster.names);
   const recoveredAt = performance.now();
   const hasWrites = await clients.waitForWrites(100);
   await load.stopClients();

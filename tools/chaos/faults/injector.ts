@@ -10,6 +10,7 @@ import {
 } from '../../testkit/sickness.js';
 import { waitFor } from '../../testkit/wait-for.js';
 import { checkReplication } from '../checks/check-view.js';
+import type { BurstFaults } from './burst-faults.js';
 import type { TargetCluster } from './running-cluster.js';
 import type { End, PlannedFault, Role } from './schedule.js';
 
@@ -44,12 +45,15 @@ const stallChunk = `
 /** Injects faults into a cluster, one after another. */
 export class Injector {
   readonly #cluster: TargetCluster;
+  readonly #bursts: BurstFaults | null;
   readonly #injected: InjectedFault[] = [];
   #lastLeader = '';
   #isHealthy = false;
 
-  constructor(cluster: TargetCluster) {
+  /** `bursts` is null if the run has no large writes. */
+  constructor(cluster: TargetCluster, bursts: BurstFaults | null) {
     this.#cluster = cluster;
+    this.#bursts = bursts;
   }
 
   get injected(): readonly InjectedFault[] {
@@ -124,6 +128,7 @@ export class Injector {
       await Promise.all(pairs.map(async ([from, to]) => act(from, to)));
     };
     const heal = each((from, to) => cluster.links.heal(from, to));
+    const burst = { leader, victim: node, frozenMs: fault.amount };
     switch (fault.kind) {
       case 'kill':
         return { target, apply: () => cluster.kill(node), recover: () => cluster.restart(node) };
@@ -178,9 +183,34 @@ export class Injector {
       }
       case 'join':
         return { target, apply: () => cluster.kill(node), recover: () => this.#join(node) };
+      case 'down-frozen':
+        return {
+          target,
+          apply: () => this.#getBursts().killOneAndFreezeOther(burst),
+          recover: () => cluster.restart(node),
+        };
+      case 'burst-snapshot':
+        return {
+          target,
+          apply: () => this.#getBursts().takeSnapshotAndKill(burst),
+          recover: () => cluster.restart(node),
+        };
+      case 'burst-backup':
+        return { target, apply: () => this.#getBursts().takeBackup(burst), recover: async () => {} };
+      case 'burst-join':
+        return {
+          target,
+          apply: () => cluster.kill(node),
+          recover: () => this.#getBursts().disturbJoin(burst, this.#join(node)),
+        };
       default:
         return fault.kind satisfies never;
     }
+  }
+
+  #getBursts(): BurstFaults {
+    if (this.#bursts === null) throw new Error('This fault needs the large writes');
+    return this.#bursts;
   }
 
   /** SIGTERM, and SIGKILL for a node that does not exit in time. */

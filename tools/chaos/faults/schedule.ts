@@ -17,11 +17,24 @@ export const faultDescriptions = {
   'throttle-all': 'all nodes run half of the time (Tarantool 3)',
   hide: 'the gateways cannot reach the leader, but the nodes can (Tarantool 3)',
   join: 'a follower loses its data, and joins again (Tarantool 3)',
+  'down-frozen': 'a follower is down, and the other frozen, during a burst (Tarantool 3)',
+  'burst-snapshot':
+    'the leader takes a snapshot while a burst waits for frozen followers, and is restarted (Tarantool 3)',
+  'burst-backup': 'a backup begins while a burst waits for frozen followers (Tarantool 3)',
+  'burst-join': 'a follower joins while a burst waits for the other, which is frozen (Tarantool 3)',
 } as const;
 export type FaultKind = keyof typeof faultDescriptions;
 
 export const isFaultKind = (name: string): name is FaultKind => Object.hasOwn(faultDescriptions, name);
 export const faultKinds = Object.keys(faultDescriptions).filter(isFaultKind);
+
+/** Faults that send a burst of large writes, and leave it without a quorum. */
+export const burstKinds: readonly FaultKind[] = [
+  'down-frozen',
+  'burst-snapshot',
+  'burst-backup',
+  'burst-join',
+];
 
 /** Faults that only Tarantool 3 is meant to handle. Each begins when all nodes are healthy, so that its pause is its own. */
 export const tarantool3Kinds: readonly FaultKind[] = [
@@ -31,6 +44,7 @@ export const tarantool3Kinds: readonly FaultKind[] = [
   'throttle-all',
   'hide',
   'join',
+  ...burstKinds,
 ];
 
 /** The node is determined when the fault is injected. Followers are numbered by name. */
@@ -50,7 +64,7 @@ export interface PlannedFault {
   readonly victim: Role | null;
   /** For `partition-oneway`, from the first to the second. */
   readonly link: readonly [End, End] | null;
-  /** `delay` and `slow-disk`: by how much. `reset`: the number of bytes of the reply that still pass. `snapshot`: when in the stall it is requested. Otherwise 0. */
+  /** `delay` and `slow-disk`: by how much. `reset`: the number of bytes of the reply that still pass. `snapshot`: when in the stall it is requested. With a burst: for how long followers are frozen. Otherwise 0. */
   readonly amount: number;
 }
 
@@ -121,7 +135,25 @@ function draw(kind: FaultKind, random: SeededRandom): Drawn {
     case 'hide':
       return { ...nothing, link: ['gateway', 'leader'], durationMs: drawSicknessMs(random) };
     case 'join':
-      return { ...nothing, victim: random.pick(['follower 1', 'follower 2']), durationMs: 100 };
+      return { ...nothing, victim: drawFollower(random), durationMs: 100 };
+    case 'down-frozen': {
+      // The leader resigns after two heartbeats.
+      const amount = random.between(4 * replicationTimeoutMs, 10 * replicationTimeoutMs);
+      return {
+        ...nothing,
+        victim: drawFollower(random),
+        amount,
+        durationMs: amount + random.between(0, 3_000),
+      };
+    }
+    case 'burst-snapshot':
+    case 'burst-backup':
+    case 'burst-join': {
+      // Sometimes long enough for the leader to resign.
+      const amount = random.between(replicationTimeoutMs, 3 * replicationTimeoutMs);
+      const victim = kind === 'burst-join' ? drawFollower(random) : 'leader';
+      return { ...nothing, victim, amount, durationMs: 1_000 };
+    }
     default:
       return kind satisfies never;
   }
@@ -132,8 +164,10 @@ const drawSicknessMs = (random: SeededRandom): number => random.between(4_500, 6
 
 /** Mostly the leader: its failure has the greatest effect. */
 function drawRole(random: SeededRandom): Role {
-  return random.next() < 0.7 ? 'leader' : random.pick(['follower 1', 'follower 2']);
+  return random.next() < 0.7 ? 'leader' : drawFollower(random);
 }
+
+const drawFollower = (random: SeededRandom): Role => random.pick(['follower 1', 'follower 2']);
 
 function drawLink(random: SeededRandom): readonly [End, End] {
   return random.pick<readonly [End, End]>([

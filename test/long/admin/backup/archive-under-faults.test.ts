@@ -26,6 +26,7 @@ test(
         busyProcesses: 0,
         hasArchive: true,
         hasRebuild: false,
+        hasLargeWrites: false,
         hasTasks: false,
         stepsClocks: false,
       },

@@ -25,6 +25,7 @@ describe('The arguments of npm run chaos', () => {
       busyProcesses: 0,
       hasArchive: false,
       hasRebuild: false,
+      hasLargeWrites: true,
       hasTasks: false,
       stepsClocks: false,
     };
@@ -60,6 +61,7 @@ describe('The arguments of npm run chaos', () => {
       busyProcesses: 8,
       hasArchive: true,
       hasRebuild: false,
+      hasLargeWrites: true,
       hasTasks: false,
       stepsClocks: false,
     };

@@ -131,6 +131,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
     feed: null,
     rebuildChecks: [],
     taskChecks: [],
+    largeChecks: [],
     comparison: { name: 'same rows', basis: '3 nodes have the same rows', problems: [] },
     archive: null,
     liveQueries: [],
