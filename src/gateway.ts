@@ -25,6 +25,7 @@ import { readProjectName } from './config/project-name.js';
 import { resolveTracesUrl } from './config/settings.js';
 import { DisposeStack } from './base/dispose-stack.js';
 import { getErrorMessage, OperatorError } from './base/errors.js';
+import { repairJsonParse } from './base/json-parse-repair.js';
 import { mergeRepeatedWarnings } from './base/repeated-warnings.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
@@ -94,6 +95,9 @@ export async function createGateway(
   logger: Logger,
   { localNodes = null, startsTasks = true, logOutput = { dropped: 0 }, showWarning }: GatewayOptions = {},
 ): Promise<Gateway> {
+  // For a gateway that no command has started, as in a project's tests.
+  repairJsonParse();
+
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
   const tracesUrl = resolveTracesUrl(settings);

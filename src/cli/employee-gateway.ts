@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import { repairJsonParse } from '../base/json-parse-repair.js';
 import { type CommandInvocation, parseCommandLine } from './command-line.js';
 import { exitCodes } from './exit-codes.js';
 import { runCommand } from './run-command.js';
@@ -6,6 +7,7 @@ import { commandsByName } from './commands.js';
 
 // Stack traces have the lines of the TypeScript sources.
 process.setSourceMapsEnabled(true);
+repairJsonParse();
 
 const commandLine = parseCommandLine(process.argv.slice(2));
 switch (commandLine.kind) {

@@ -1,3 +1,5 @@
+import { parseJsonExactly } from './escaped-keys.js';
+
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 export function isObject(value: unknown): value is JsonObject {
@@ -7,7 +9,7 @@ export function isObject(value: unknown): value is JsonObject {
 /** Returns undefined if the text is not JSON. */
 export function tryParseJson(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseJsonExactly(text);
   } catch {
     return undefined;
   }

@@ -3,6 +3,7 @@
  * Tarantool nodes. The type declarations of this file are published alone, so its exports must not use imported types.
  */
 import { createTimeoutSignal } from '../base/clock.js';
+import { parseJsonExactly } from '../client/escaped-keys.js';
 import { GatewayProcess } from './gateway-process.js';
 
 declare global {
@@ -220,7 +221,7 @@ function createClient(child: GatewayProcess, user: ClientIdentity): TestClient {
       for (const [name, value] of Object.entries(options?.headers ?? {})) headers.set(name, value);
 
       const response = await postToGateway(child, headers, JSON.stringify({ query, variables }));
-      const { data, errors } = JSON.parse(await response.text());
+      const { data, errors } = parseJsonExactly(await response.text());
       if (errors === undefined) return data;
 
       const message = await describeErrors(errors, child);

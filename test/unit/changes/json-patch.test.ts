@@ -1,10 +1,14 @@
 import * as fc from 'fast-check';
 import jsonPatch from 'fast-json-patch';
 import { expect, test, vi } from 'vitest';
+import { repairJsonParse } from '../../../src/base/json-parse-repair.js';
 import { PatchedResults } from '../../../src/client/socket/patched-results.js';
 import { createJsonPatch } from '../../../src/graphql/live/json-patch.js';
 import { PatchEncoder } from '../../../src/graphql/live/patch-encoder.js';
 import { Dice } from '../../support/dice.js';
+
+// As in a gateway.
+repairJsonParse();
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
 
@@ -16,8 +20,23 @@ function listOperations(before: unknown, after: unknown): unknown {
   return JSON.parse(createJsonPatch(toResult(before), toResult(after)) ?? 'null');
 }
 
-/** Has no lone backslash: after that key, `JSON.parse` of Node.js 24 and 26 reads other escaped keys as a backslash too. */
-const awkwardKeys = ['', 'a/b', '~0', '~1', '~', '"', 'x\\', '-', '0', '7', 'length', 'ж', '\ud800', '"}],{'];
+const awkwardKeys = [
+  '',
+  'a/b',
+  '~0',
+  '~1',
+  '~',
+  '"',
+  '\\',
+  'x\\',
+  '-',
+  '0',
+  '7',
+  'length',
+  'ж',
+  '\ud800',
+  '"}],{',
+];
 const awkwardValues = [
   '"',
   '\\',
