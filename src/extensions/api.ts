@@ -2,7 +2,7 @@
  * The public module `employee-gateway`, with which a project declares custom queries, mutations and computed fields
  * (docs/own-operations.md), tasks (docs/tasks.md) and routes (docs/routes.md).
  * The functions only build descriptions, which the gateway checks when it loads the project. The files in api/ import only each other,
- * so that their types need no other package.
+ * so that their types need no other package. They export all their interfaces, which a project with `declaration: true` must be able to name.
  */
 export type {
   CustomPermissions,

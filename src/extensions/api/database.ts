@@ -15,11 +15,12 @@ export type SpaceName = keyof Spaces;
 export type SpaceType<Name extends SpaceName, Key extends string> =
   Spaces[Name] extends Record<Key, infer T> ? T : never;
 
-declare const filteredSpace: unique symbol;
-
-/** A filter of a space. The further property is never set: it lets the compiler refuse a `t.filter` of another space. */
+/**
+ * A filter of a space. The further property is never set: it lets the compiler refuse a `t.filter` of another space. Its key is a
+ * well-known symbol, because the declaration files of a project could not name a symbol of this module.
+ */
 export type SpaceFilter<Name extends SpaceName> = SpaceType<Name, 'filter'> & {
-  readonly [filteredSpace]?: Name;
+  readonly [Symbol.toStringTag]?: Name;
 };
 
 type DerivedValues<Name extends SpaceName> = Spaces[Name] extends Record<'derived', infer T> ? T : unknown;
@@ -94,12 +95,12 @@ type FindOptions<Name extends SpaceName> = Optional<{
   derived: readonly DerivedName<Name>[];
 }>;
 
-interface DerivedOption<Derived> {
+export interface DerivedOption<Derived> {
   /** The derived fields to compute for each row. */
   readonly derived: readonly Derived[];
 }
 
-interface GetWithDerived<Name extends SpaceName> {
+export interface GetWithDerived<Name extends SpaceName> {
   /** Resolves to the row with this id and the requested derived fields, or to null if no such row exists. */
   get<Derived extends DerivedName<Name> = never>(
     id: Id<Name>,
@@ -112,7 +113,7 @@ interface GetWithDerived<Name extends SpaceName> {
 }
 
 /** No overload is generic here, so the compiler infers `id` in a fake such as `{ get: async (id) => … }`. */
-interface GetWithoutDerived<Name extends SpaceName> {
+export interface GetWithoutDerived<Name extends SpaceName> {
   /** Resolves to the row with this id, or to null if no such row exists. This space has no derived fields. */
   get(id: Id<Name>, options: DerivedOption<never>): Promise<Row<Name> | null>;
   /** Resolves to the row with this id, or to null if no such row exists. */
@@ -120,7 +121,7 @@ interface GetWithoutDerived<Name extends SpaceName> {
 }
 
 /** The methods of `db` that read one space. */
-interface Reads<Name extends SpaceName> {
+export interface Reads<Name extends SpaceName> {
   /** Resolves to the row with this id, or to null if no such row exists. */
   get: ([DerivedName<Name>] extends [never] ? GetWithoutDerived<Name> : GetWithDerived<Name>)['get'];
   // The type parameter must be the same for all spaces, or `db[name].find()` would not compile for several names.
@@ -221,7 +222,7 @@ type NewChildren<Name extends SpaceName> = {
   readonly [List in keyof Children<Name>]?: readonly NewChild<Children<Name>[List]>[] | undefined;
 };
 
-interface ChildId<Name extends SpaceName> {
+export interface ChildId<Name extends SpaceName> {
   /** The id of the child row. */
   readonly id: Id<Name>;
 }
@@ -244,7 +245,7 @@ type ChildChanges<Name extends SpaceName> = {
 };
 
 /** The methods of `db` that write one space. `add` and `upsert` return `WithId`, and the others return `Done`. */
-interface Writes<Name extends SpaceName, WithId, Done> {
+export interface Writes<Name extends SpaceName, WithId, Done> {
   /** Adds a row, with any nested child rows. In code that sees its own writes, resolves to the id of the row. */
   add(row: NewRow<Name> & NewChildren<Name>): WithId;
   /** Adds the row, or updates the stored row with the same unique key. `by` names the fields of that key; the default is the id. */

@@ -36,7 +36,7 @@ export interface PluginContext {
   readonly cacheKey: string;
 }
 
-interface Declaration<Args extends Types, Result> {
+export interface Declaration<Args extends Types, Result> {
   /** The documentation in the GraphQL schema. */
   readonly description?: string;
   /** The types of the arguments by name, such as `{ id: t.id }`. */
@@ -68,7 +68,7 @@ export function createOperation(root: Operation['root'], properties: object): Op
   return Object.assign({ root }, properties, { origin: new Error() });
 }
 
-interface QueryOptions {
+export interface QueryOptions {
   /** With `serializable`, all reads of `run` see one moment, and `run` can be repeated. Default: `none`, whatever config.yaml says. */
   readonly isolation?: 'serializable' | 'none';
 }
@@ -95,7 +95,7 @@ export function field<Name extends SpaceName, Result, const Returned extends Res
   return createOperation('Field', { space, declaration, run });
 }
 
-interface MutationOptions<Written extends SpaceName> {
+export interface MutationOptions<Written extends SpaceName> {
   /** The spaces that the mutation can change. */
   readonly writes: readonly Written[];
   /** With `serializable`, `run` is repeated if what it has read has changed. The default is in config.yaml. */
@@ -111,7 +111,7 @@ type WrittenRows<Written extends SpaceName> = { readonly [Name in Written]: Row<
 type IfAny<Written, Then> = string extends Written ? Then : unknown;
 
 /** Lets the compiler infer the name of the result's type, which only `t.id` declares. */
-interface NamedResult<TypeName> {
+export interface NamedResult<TypeName> {
   readonly returns: { readonly kind: string; readonly name?: TypeName };
 }
 

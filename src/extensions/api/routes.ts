@@ -16,7 +16,7 @@ type ParameterName<Path extends string> = Path extends `${string}/:${infer Rest}
     : Rest
   : never;
 
-interface RouteDeclaration<Path extends string, Written extends SpaceName> {
+export interface RouteDeclaration<Path extends string, Written extends SpaceName> {
   /** A route for `GET` also serves `HEAD`. Neither can write. */
   readonly method: Method | readonly Method[];
   /** The path below `/routes`. A segment such as `:id` matches any value, which the handler gets in `params`. */

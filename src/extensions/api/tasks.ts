@@ -17,7 +17,7 @@ declare global {
 }
 
 /** The options that all tasks and schedules have. */
-interface TaskOptions<
+export interface TaskOptions<
   Written extends SpaceName,
   ReadsOwnWrites extends boolean,
 > extends OwnWritesOption<ReadsOwnWrites> {
@@ -51,7 +51,7 @@ interface TaskOptions<
 }
 
 /** The options of the tasks that code enqueues. */
-interface CallerOption<Tracked extends boolean> {
+export interface CallerOption<Tracked extends boolean> {
   /** With `caller`, the task runs under the rules of whoever has enqueued it, for a day at most. With `task`, the default, no rules apply. */
   readonly as?: 'caller' | 'task';
   /** With `as: 'caller'`: `enqueue` returns an id, by which the caller can follow and cancel the task. */

@@ -18,11 +18,14 @@ export type Values<Fields extends Types> = {
 /** The id of a tracked task: a UUID. */
 export type TaskId = `${string}-${string}-${string}-${string}-${string}`;
 
-/** `t.id`. A mutation that returns this type can also return the id of a task. */
-interface IdType extends Type<number> {
+/**
+ * `t.id`. A mutation that returns this type can also return the id of a task. The name is optional, so that a variable that begins
+ * as `t.id` accepts every `Type<number>`.
+ */
+type IdType = Type<number> & {
   /** The name of the GraphQL type. */
-  readonly name: 'ID';
-}
+  readonly name?: 'ID';
+};
 
 const idType: IdType = { kind: 'scalar', name: 'ID' };
 

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest';
@@ -33,7 +33,7 @@ test('the generated types give the compiler the fields of the spaces', async () 
   expectTypeOf<keyof Database['employees']>().toEqualTypeOf<'get' | 'find' | 'count' | 'groups'>();
 });
 
-const checkedFile = `import { mutation, route, t, task, type Database, type Row } from 'employee-gateway';
+const checkedFile = `import { mutation, query, route, schedule, t, task, type Database, type Row } from 'employee-gateway';
 declare const both: Database<'users' | 'teams'>;
 declare const name: string | undefined;
 export const one: Database<'users'> = both;
@@ -123,6 +123,20 @@ task({ on: { space: 'members' } }, ({ after }) => after?.twice);
 task({ on: { space: 'users' } }, (_change, _db, { subject, operation }): string | null => subject ?? operation);
 task({ writes: ['users'] }, (_args, db): AddedByDefault => db.users.add({ name: '' }));
 route({ method: 'POST', path: '/', writes: ['users'] }, (_request, db) => Response.json(db.users.add({ name: '' }) satisfies AddedByDefault));
+
+export const args = { id: t.id };
+export let numeric = t.id;
+numeric = t.int;
+export const types = { ...t, person: t.object('Person', args), filter: t.filter('users') };
+export const tracked = task({ args, as: 'caller', tracked: true }, () => {});
+mutation({ returns: t.id, writes: [] }, (_args, db) => tracked.enqueue(db, { id: 1 }));
+// @ts-expect-error
+mutation({ returns: t.int, writes: [] }, (_args, db) => tracked.enqueue(db, { id: 1 }));
+export const parts = { ...both, get: both.members.get, update: both.users.update, enqueue: tracked.enqueue };
+export const narrow = (filter: NonNullable<typeof types.filter.values>[number]) => ({ ...filter, name: { eq: '' } });
+// @ts-expect-error
+query({ args: { filter: t.filter('users') }, returns: t.int }, ({ filter }, db) => db.teams.count(filter));
+export const passOn = (...given: Parameters<typeof query | typeof mutation | typeof task | typeof route | typeof schedule>) => given;
 `;
 
 test.each([false, true])(
@@ -130,9 +144,11 @@ test.each([false, true])(
   async (readOwnWrites) => {
     const folder = mkdtempSync(join(tmpdir(), 'types-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
-    for (const name of ['operations', 'node_modules']) mkdirSync(join(folder, name));
-    writeFileSync(join(folder, 'node_modules/employee-gateway.ts'), read('src/extensions/api.ts'));
-    cpSync(`${packageRoot}src/extensions/api`, join(folder, 'node_modules/api'), { recursive: true });
+    mkdirSync(join(folder, 'operations'));
+    const installed = join(folder, 'node_modules/employee-gateway');
+    cpSync(`${packageRoot}src/extensions/api`, join(installed, 'dist/api/api'), { recursive: true });
+    writeFileSync(join(installed, 'dist/api/api.ts'), read('src/extensions/api.ts'));
+    writeFileSync(join(installed, 'package.json'), read('package.json'));
     writeFileSync(
       join(folder, 'operations/a.ts'),
       `${checkedFile} type AddedByDefault = ${readOwnWrites ? 'Promise<number>' : 'void'};`,
@@ -152,7 +168,15 @@ test.each([false, true])(
     };
     const declared = declare({ users: { fields }, teams: { fields }, members });
     await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared, readOwnWrites });
-    const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, ['-p', 'operations'], { cwd: folder });
+    // With `declaration`, each exported value needs a type that the project can name.
+    const args = ['-p', 'operations', '--declaration'];
+    const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, args, { cwd: folder });
     expect([String(tsc.stdout), tsc.status]).toEqual(['', 0]);
   },
 );
+
+test('the files of the public types export all their interfaces, so that a project can name them', () => {
+  const files = readdirSync(`${packageRoot}src/extensions/api`);
+  const sources = files.map((name) => read(`src/extensions/api/${name}`));
+  expect(sources.flatMap((source) => source.match(/^(interface|declare const) \w+/gm) ?? [])).toEqual([]);
+});
