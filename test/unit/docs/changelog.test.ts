@@ -22,3 +22,14 @@ test.each([
 ])('users of 0.7.0 are told to act because %s', (_change, words) => {
   expect(readRequiredActions('0.8.0')).toMatch(words);
 });
+
+test.each([
+  ['a frozen row refuses an assignment', /assignment to a frozen row/g],
+  ['a late `at` is no TypeError', /`at` beyond[^.]* `TypeError`/g],
+  ['a cursor of an ordered enum is not base64url', /ordered enum[^.]* base64url/g],
+  ['an ignored header adds extensions', /ignores the header `Authorization`[^.]* `extensions/g],
+  ['`getToken` is called again', /calls `getToken` again/g],
+  ['an ordered label decides an order', /label is an enum with `ordered: true`/g],
+])('users of 0.8.0 are told once to act because %s', (_change, words) => {
+  expect(readRequiredActions('0.9.0').match(words)).toHaveLength(1);
+});

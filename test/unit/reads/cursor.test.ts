@@ -149,6 +149,10 @@ describe.each<[string, OrderBy, RowSortKey]>([
     expect(decodeCursor(cursor, scopeWith(values), 'after')).toEqual(key);
   });
 
+  test('has a stamp of the enum behind its base64url', () => {
+    expect(cursor).toMatch(/^[\w-]+=4\.[\w-]+\.[\w-]+$/);
+  });
+
   test('is valid for version 0.8.0, whose cursors stay valid too', () => {
     const list = decodeList(cursor);
     expect(list).toEqual([expect.stringContaining('rank of '), filterFingerprint, ...key]);
