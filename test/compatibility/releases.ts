@@ -1,13 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { compareVersions } from '../../src/config/options/versions.js';
 import type { Change, List } from '../../tools/testkit/check-changes.js';
 import type { Adjust } from '../../tools/testkit/private-config.js';
 
 const directory = join(import.meta.dirname, 'releases');
 
 /** The versions that are described here, oldest first. */
-export const releases = readdirSync(directory).toSorted();
+export const releases = readdirSync(directory).toSorted(compareVersions);
 
 /** The path of a file that describes a released version. */
 export const releasedFile = (version: string, ...names: readonly string[]): string =>

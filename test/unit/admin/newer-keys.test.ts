@@ -124,6 +124,14 @@ test('named rules and the update rule of a field are refused beside version 0.8.
   expect(checkBeside('0.9.0')).not.toThrow();
 });
 
+test('beside a node of version 0.10.0, the refusal names a node of 0.6.0 as the oldest', () => {
+  const project = { ...declaring({}), readOwnWrites: true };
+  const nodes = ['0.10.0', '0.6.0'].map((name) => ({ name, status: { packageVersion: name } }));
+  const check = () => checkVersionsKnowKeys(project, nodes);
+  expect(check).toThrow('version 0.6.0 does not know this');
+  expect(check).not.toThrow('0.10.0');
+});
+
 test('a refusal names only what the oldest version does not know', () => {
   const project = { ...declaring({ checks: {} }), readOwnWrites: true };
   const checkBeside = (packageVersion: string) => () =>
