@@ -93,8 +93,10 @@ function getLagBehindLeader({ replication }: NodeStatus, leader: string): number
   return upstream.lagSeconds ?? 0;
 }
 
-/** Returns 0, as there is no leader to lag behind; or null if replication has stopped, which means that the node has diverged. */
-function getLagWithoutLeader({ replication }: NodeStatus): number | null {
+/** Returns a rank, as there is no leader to lag behind; or null if replication has stopped, which means that the node has diverged. */
+function getLagWithoutLeader({ replication, readOnlyReason }: NodeStatus): number | null {
   const hasDiverged = replication.some((link) => link.upstream?.status === 'stopped');
-  return hasDiverged ? null : 0;
+  if (hasDiverged) return null;
+  // An orphan has started and not caught up yet, so it can lack the writes of its whole downtime.
+  return readOnlyReason === 'orphan' ? maxLagSeconds : 0;
 }

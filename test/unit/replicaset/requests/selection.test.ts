@@ -95,6 +95,12 @@ describe('a request for a replica', () => {
     expect(chooseNode(viewOf(null, diverged), replica, plain)).toEqual(wait);
   });
 
+  it('goes to a node that is still catching up only if there is no leader and no other follower', () => {
+    const orphan = reachable(statusOf('c', { readOnlyReason: 'orphan' }));
+    expect(avoiding(viewOf(null, follower('b'), orphan), 'a')).toEqual(['b', 'b', 'b'].map(use));
+    expect(chooseNode(viewOf(null, orphan), replica, plain)).toEqual(use('c'));
+  });
+
   it('goes to a candidate if there is no leader', () => {
     expect(chooseNode(viewOf(null, reachable(statusOf('b', { role: 'candidate' }))), replica, plain)).toEqual(
       use('b'),
