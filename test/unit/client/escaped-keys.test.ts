@@ -20,8 +20,9 @@ test('a mutation is sent with its own escaped keys, and not with similar keys of
   expect(bodies[1]).toContain('{"sentColor":1,"größe":1}');
 });
 
+const toToken = (claims: string): string => `e30.${Buffer.from(claims).toString('base64url')}.`;
+
 test('a claim with an escaped name identifies the user', () => {
-  const toToken = (claims: string): string => `e30.${Buffer.from(claims).toString('base64url')}.`;
   const users = [String.raw`a\\/`, String.raw`a\/b`].map((name) =>
     identifyUser(toToken(`{"claimBefore":1,"${name}":"Moon"}`), ['a/b']),
   );
