@@ -1,5 +1,7 @@
 import type { SpaceField } from '../../records/model/space.js';
 import { toEqualityKey } from '../../records/model/values.js';
+import { everyRow } from '../../records/query/filter.js';
+import { listFieldRulePaths } from '../../records/query/write.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow, RowSequence } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
@@ -17,33 +19,65 @@ interface ImportContext {
 }
 
 /**
- * Adjusts the rows of a file before they are checked and written:
- * - A value that the caller may not write is left out if it changes nothing, so that callers can import their own exports.
+ * Adjusts the rows of a file before they are checked and written. The first two adjustments let callers import their own exports.
+ * - A value that the caller may not write is left out if it changes nothing.
+ * - A value that a rule of its field could refuse is left out of the update if it changes nothing. It stays in the row, as one of its
+ *   `keptFields`.
  * - With `--reformatted keep`, a string that a spreadsheet has changed, such as `1581` for `01581`, is replaced by the stored string.
  *
- * These adjustments depend only on stored values that the import does not change. So a resumed import gets the same rows.
+ * A resumed import must send the same rows in the same parts. So `values`, which decide the order, the passes and the kinds of steps,
+ * depend only on stored values that the import does not change. `keptFields` can differ, and decide none of that.
  */
 export function preserveStoredValues(file: RowSequence, context: ImportContext): RowSequence {
   const { plan, job, options, forbidden } = context;
+  const guardedFields = listFieldsWithRules(context);
   const hasForbiddenFields = forbidden.forValues.length > 0 || forbidden.forNulls.length > 0;
-  if (options.reformatted !== 'keep' && !hasForbiddenFields) return file;
+  if (options.reformatted !== 'keep' && !hasForbiddenFields && guardedFields.length === 0) return file;
+
+  const needsTarget = (row: FileRow) =>
+    options.reformatted === 'keep' ||
+    findForbiddenFields(row, forbidden).length > 0 ||
+    guardedFields.some(({ index }) => row.values[index] !== undefined);
 
   return {
     async *rows() {
       for await (const rows of file.rows()) {
-        const hasForbiddenValues = rows.some((row) => findForbiddenFields(row, forbidden).length > 0);
-        const needsTargets =
-          plan.upsertKey !== null && (options.reformatted === 'keep' || hasForbiddenValues);
+        const needsTargets = plan.upsertKey !== null && rows.some(needsTarget);
         const store = needsTargets ? await job.beginBatch(batchTimeoutMs) : null;
         const targets = store === null ? [] : await findUpdateTargets(plan, rows, { job, store });
         yield rows.map((row, index) => {
           const target = targets[index] ?? null;
           const restoredRow = restoreReformattedStrings(row, target, context);
-          return omitRedundantForbiddenValues(restoredRow, target, context);
+          const permittedRow = omitRedundantForbiddenValues(restoredRow, target, context);
+          if (target === null) return permittedRow;
+          return withKeptFields(permittedRow, target, { plan, guardedFields });
         });
       }
     },
   };
+}
+
+/** Lists the fields whose own rules can refuse an update by this caller. */
+function listFieldsWithRules({ plan: { space, upsertKey }, job }: ImportContext): readonly SpaceField[] {
+  if (upsertKey === null) return [];
+  const canRefuse = (path: string) =>
+    job.context.store.toRuleFilter(space, space.rules.get(path) ?? true) !== everyRow;
+  return space.fields.filter((field) => listFieldRulePaths(field, 'update').some(canRefuse));
+}
+
+/** A hidden value always counts as changed, so the outcome never tells whether a guess is right. */
+function withKeptFields(
+  row: FileRow,
+  target: UpdateTarget,
+  { plan, guardedFields }: { readonly plan: ImportPlan; readonly guardedFields: readonly SpaceField[] },
+): FileRow {
+  const isKept = (field: SpaceField) => {
+    if (row.values[field.index] === undefined) return false;
+    // An upsert never updates its key, even if a collation has matched another spelling.
+    return plan.lookupKey.includes(field) || !changesStoredValue(row, target, field);
+  };
+  const keptFields = guardedFields.filter(isKept);
+  return keptFields.length === 0 ? row : { ...row, keptFields };
 }
 
 function restoreReformattedStrings(

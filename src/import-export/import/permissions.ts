@@ -17,10 +17,10 @@ export interface ForbiddenFields {
 
 /** Returns the fields whose value in this row the caller may not write. */
 export const findForbiddenFields = (
-  { values }: FileRow,
+  { values, keptFields = [] }: FileRow,
   { forValues, forNulls }: ForbiddenFields,
 ): readonly SpaceField[] => [
-  ...forValues.filter(({ index }) => values[index] != null),
+  ...forValues.filter((field) => values[field.index] != null && !keptFields.includes(field)),
   ...forNulls.filter(({ index }) => values[index] === null),
 ];
 

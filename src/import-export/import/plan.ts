@@ -212,14 +212,16 @@ export class ImportPlan {
       path,
       ...newRow,
       by: upsertKey,
-      changes: this.collectChanges(row),
+      changes: omitKeptFields(row, this.collectChanges(row)),
+      addOnly: row.keptFields ?? [],
     } as const;
     const updateOnly = deferredFields.filter((field) => this.#isImmutable(field)).map(({ name }) => name);
     return updateOnly.length > 0 ? { ...step, updateOnly } : step;
   }
 
-  buildUpdate({ line }: FileRow, id: Id, changes: FieldValues): WriteStep<'update'> {
-    return { kind: 'update', space: this.space, path: String(line), id, changes, expected: {} };
+  buildUpdate(row: FileRow, id: Id, givenChanges: FieldValues): WriteStep<'update'> {
+    const changes = omitKeptFields(row, givenChanges);
+    return { kind: 'update', space: this.space, path: String(row.line), id, changes, expected: {} };
   }
 
   /** Builds an update if the row is too incomplete for an upsert, and otherwise an add or upsert. `stored` is null for a new row. */
@@ -303,6 +305,12 @@ export class ImportPlan {
     const advice = names.length > 0 ? `, and a new row needs ${names.join(', ')}` : '';
     return this.createProblem(row, this.lookupKey, `matches no stored row${advice}`);
   }
+}
+
+function omitKeptFields({ keptFields }: FileRow, changes: FieldValues): FieldValues {
+  if (keptFields === undefined) return changes;
+  const isKept = (name: string) => keptFields.some((field) => field.name === name);
+  return Object.fromEntries(Object.entries(changes).filter(([name]) => !isKept(name)));
 }
 
 /** `presets` has the value from the caller's token for each field, or null. */

@@ -120,7 +120,7 @@ function explainForbiddenRow(plan: ImportPlan, { row, step }: RowRefusal): FileP
   const guardedFields = listGuardedFields(step, step.kind === 'upsert' ? 'update' : step.kind);
   const columns = guardedFields.map(({ field }) => plan.getColumnName(field));
   if (columns.length === 0) return plan.createProblem(row, [], reason);
-  const note = `These columns have rules of their own, even for an unchanged value: ${columns.join(', ')}`;
+  const note = `These columns have rules of their own, and can be the cause: ${columns.join(', ')}`;
   return plan.createProblem(row, [], `${reason}. ${note}`);
 }
 

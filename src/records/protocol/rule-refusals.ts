@@ -2,7 +2,13 @@ import { nameFieldInPath } from '../model/field-paths.js';
 import { decideRule, listRuleTerms, type Permissions, type Rule } from '../model/rule.js';
 import { findRulePath, type Space, type SpaceField } from '../model/space.js';
 import { listGuardedFields, type GuardedField } from '../query/guarded-fields.js';
-import { listGivenFields, listRuleKinds, listWriteRulePaths, type WriteStep } from '../query/write.js';
+import {
+  listGivenFields,
+  listRuleKinds,
+  listWriteRulePaths,
+  type StepKind,
+  type WriteStep,
+} from '../query/write.js';
 
 /*
  * Explains why row-level rules have refused a step. The explanation depends only on the declaration, the input and the caller's permissions.
@@ -42,7 +48,7 @@ export function explainRuleRefusal(step: WriteStep, { isNewRow, permissions }: R
 
   const guardedFields = suspects.map(({ field }) => field);
   if (suspects.length > 0)
-    return { explanation: describeFieldRules(suspects, rowPaths, space), guardedFields };
+    return { explanation: describeFieldRules(suspects, { rowPaths, space, kind }), guardedFields };
   // The permissions of a retry can differ from those of the refused attempt.
   if (rowPaths.length === 0) return { explanation: '', guardedFields };
   return {
@@ -53,8 +59,11 @@ export function explainRuleRefusal(step: WriteStep, { isNewRow, permissions }: R
 
 function describeFieldRules(
   suspects: readonly GuardedField[],
-  rowPaths: readonly string[],
-  space: Space,
+  {
+    rowPaths,
+    space,
+    kind,
+  }: { readonly rowPaths: readonly string[]; readonly space: Space; readonly kind: StepKind },
 ): string {
   const requirements = suspects.map(
     ({ field, rulePaths }) => `to give ${field.graphqlName}, it must match ${nameRules(rulePaths, space)}`,
@@ -67,6 +76,16 @@ function describeFieldRules(
   if (optionalNames.length > 0)
     sentences.push(
       `The rule of a field applies even to an unchanged or default value, so leave ${optionalNames.join(' and ')} out of the input unless you may set ${optionalNames.length > 1 ? 'them' : 'it'}`,
+    );
+
+  // Only an upsert needs a field for an update.
+  const neededNames = suspects
+    .filter(({ canBeOmitted }) => !canBeOmitted)
+    .map(({ field }) => field.graphqlName)
+    .join(' and ');
+  if (kind === 'update' && neededNames !== '')
+    sentences.push(
+      `An upsert needs ${neededNames} even for a stored row, so send an update instead, without ${neededNames}`,
     );
   if (rowPaths.length > 0) sentences.push(`The row must also match ${nameRules(rowPaths, space)}`);
   return sentences.join('. ');

@@ -1,6 +1,6 @@
 import { isTakenFromParent } from '../model/constraints.js';
 import { isRequired, type SpaceField } from '../model/space.js';
-import { listFieldRulePaths, listGivenFields, type StepKind, type WriteStep } from './write.js';
+import { listGivenFieldRulePaths, listGivenFields, type StepKind, type WriteStep } from './write.js';
 
 /** A field in the input of a step that has a `write` or `update` rule of its own. */
 export interface GuardedField {
@@ -23,7 +23,9 @@ export function listGuardedFields(step: WriteStep, kind: StepKind): readonly Gua
   const { space } = step;
   const inputFields = listGivenFields(step).filter((field) => !comesFromParent(step, field));
   return inputFields.flatMap((field) => {
-    const rulePaths = listFieldRulePaths(field, kind).filter((path) => space.rules.get(path) !== true);
+    const rulePaths = listGivenFieldRulePaths(step, field, kind).filter(
+      (path) => space.rules.get(path) !== true,
+    );
     if (rulePaths.length === 0) return [];
 
     const isUpsertKey = step.kind === 'upsert' && step.by.includes(field);

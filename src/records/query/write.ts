@@ -51,6 +51,8 @@ interface ArgumentsByKind {
     readonly by: NonEmptyFields;
     readonly changes: FieldValues;
     readonly updateOnly?: readonly string[];
+    /** The fields whose `values` are only for a new row. `changes` lacks them, so their rules do not apply to a stored row. */
+    readonly addOnly?: readonly SpaceField[];
   };
 }
 
@@ -392,6 +394,18 @@ export function listFieldRulePaths({ writeRule, updateRule }: SpaceField, kind: 
   return paths.filter((path) => path !== null);
 }
 
+/** Like `listFieldRulePaths`, for a field that a step gives. For an upsert, `kind` tells whether it updates or adds its row. */
+export function listGivenFieldRulePaths(
+  step: WriteStep,
+  field: SpaceField,
+  kind: StepKind,
+): readonly string[] {
+  if (step.kind !== 'upsert' || kind !== 'update') return listFieldRulePaths(field, kind);
+  if (step.addOnly?.includes(field) === true) return [];
+  // The key only finds the stored row, and is never updated.
+  return listFieldRulePaths(field, step.by.includes(field) ? 'upsert' : 'update');
+}
+
 /**
  * Returns the config.yaml paths of the rules that a step's row must match, besides `read`: one list for each kind in
  * `listRuleKinds`.
@@ -399,7 +413,7 @@ export function listFieldRulePaths({ writeRule, updateRule }: SpaceField, kind: 
 export function listWriteRulePaths(step: WriteStep): readonly (readonly string[])[] {
   const givenFields = listGivenFields(step);
   return listRuleKinds(step.kind).map((kind) => {
-    const fieldRules = givenFields.flatMap((field) => listFieldRulePaths(field, kind));
+    const fieldRules = givenFields.flatMap((field) => listGivenFieldRulePaths(step, field, kind));
     const paths = [findRulePath(step.space, 'write'), findRulePath(step.space, kind), ...fieldRules];
     return paths.filter((path) => path !== null);
   });

@@ -149,10 +149,13 @@ cases:
     claims: *cid
     request: 'mutation { updateShout(input: { id: 3, loungeId: 1 }) { bookmark } }'
     errors: [{ code: SHOUT_NOT_FOUND }]
-  the key of an upsert is in its input too:
-    claims: *bob
-    request: 'mutation { upsertLounge(input: { by: CODE, code: "first", topic: "x" }) { bookmark } }'
-    errors: [{ code: LOUNGE_FORBIDDEN, message: spaces.lounges.fields.code.update }]
+  the key by which an upsert finds its row is no update of that field:
+    - claims: *bob
+      request: 'mutation { upsertLounge(input: { by: CODE, code: "first", topic: "x" }) { lounge { id topic } } }'
+      data: { upsertLounge: { lounge: { id: '1', topic: x } } }
+    - claims: *bob
+      request: 'mutation { upsertLounge(input: { id: 1, code: "first", topic: "y" }) { bookmark } }'
+      errors: [{ code: LOUNGE_FORBIDDEN, message: 'send an update instead, without code' }]
   a field that no update may give is refused before the execution:
     claims: *ann
     request: 'mutation { updateShout(input: { id: 1, origin: null }) { bookmark } }'

@@ -54,6 +54,24 @@ const spaces = {
       parent_id: { references: 'topics', update: { permission: 'topics:move' } },
     }),
   },
+  wares: {
+    fields: fieldsOf('id:unsigned sku:string price:unsigned keeper:string shelf:string cost:unsigned?', {
+      sku: { unique: true, collation: 'unicode_ci', update: false },
+      shelf: { update: { keeper: { claim: 'sub' } } },
+      cost: { read: { keeper: { claim: 'sub' } }, update: { permission: 'costs:write' } },
+    }),
+    rows: [
+      [1, 'A', 10, 'ann', 'top', 7],
+      [2, 'B', 20, 'bob', 'low', null],
+    ],
+  },
+  badges: {
+    fields: fieldsOf('id:unsigned code:string? owner:string note:string? level:unsigned', {
+      code: { unique: true, write: { permission: 'codes:write' } },
+      note: { write: { owner: { claim: 'sub' } } },
+    }),
+    rows: [[1, 'A', 'ann', 'Hers', 1]],
+  },
   rooms: {
     fields: fieldsOf('id:unsigned hotel:string next_id:unsigned? code:string?', {
       hotel: { immutable: true },
@@ -337,6 +355,54 @@ test('the update rule of a field refuses the stored rows of an import, and not t
     ]);
   expect(await upload(bob, 'topics.csv?upsert', 'id,title\n1,c')).toMatchObject({ updated: 1 });
   expect(await rowsOf('topics')).toEqual(['1,c,2', '2,b,']);
+});
+
+test('an own export is imported, although rules forbid an update of its unchanged values', async () => {
+  const edited = (await download(bob, 'wares.csv')).replace('A,10', 'A,11');
+  for (const option of ['upsert', 'by=sku', 'upsert&skip-invalid'])
+    expect(await upload(bob, `wares.csv?${option}`, edited)).toMatchObject({ updated: 2, problems: [] });
+  for (const file of ['sku,price\nb,21', 'sku,shelf\nA,top'])
+    expect(await upload(bob, 'wares.csv?by=sku', file)).toMatchObject({ updated: 1, problems: [] });
+  expect(await rowsOf('wares')).toEqual(['1,A,11,ann,top,#HIDDEN', '2,B,21,bob,low,']);
+
+  const topics = await download(bob, 'topics.csv');
+  expect(await upload(bob, 'topics.csv?upsert', topics)).toMatchObject({ updated: 2, problems: [] });
+  expect(await download(bob, 'topics.csv')).toBe(topics);
+});
+
+test.each([
+  ['another value', 'shelf\n1,low'],
+  ['another spelling of a collated value', 'sku\n1,a'],
+  ['the right guess of a hidden value', 'cost\n1,7'],
+  ['a wrong guess of a hidden value', 'cost\n1,8'],
+  ['null for a hidden value', 'cost\n1,'],
+])('the update rule of a field refuses %s', async (_name, file) => {
+  const [column] = file.split('\n');
+  for (const option of ['dry-run', 'skip-invalid']) {
+    const result = await upload(bob, `wares.csv?upsert&${option}`, `id,${file}`);
+    expect(result).toMatchObject({ updated: 0, skipped: 1 });
+    if (option === 'dry-run') expect(placesOf(result)).toEqual([expect.stringMatching(`: ${column}$`)]);
+  }
+});
+
+test('a repeated request gets its first result, although its values are the stored ones by then', async () => {
+  const file = 'id,sku,price,keeper,shelf\n2,B,21,bob,mid\n1,A,11,ann,mid\n3,C,30,bob,top';
+  for (const [key, rows] of Object.entries({ whole: file, part: 'id,shelf\n2,low\n1,low\n3,top' })) {
+    const send = () => upload(bob, 'wares.csv?upsert&skip-invalid', rows, { 'idempotency-key': key });
+    const first = await send();
+    expect(first).toMatchObject({ skipped: 1, problems: [{ line: 3 }] });
+    expect(await send()).toEqual(first);
+  }
+  expect(await rowsOf('wares')).toEqual(['1,A,11,ann,top,#HIDDEN', '2,B,21,bob,low,', '3,C,30,bob,top,']);
+});
+
+test('the write rule of a field spares an unchanged value and the key of a stored row, but no new row', async () => {
+  const edited = (await download(bob, 'badges.csv')).replace('Hers,1', 'Hers,2');
+  for (const option of ['upsert', 'by=code'])
+    expect(await upload(bob, `badges.csv?${option}`, edited)).toMatchObject({ updated: 1, problems: [] });
+  for (const file of ['code,note\nA,His', 'code,owner,level\nB,bob,1'])
+    expect(await upload(bob, 'badges.csv?by=code', file)).toMatchObject({ outcome: 'refused' });
+  expect(await rowsOf('badges')).toEqual(['1,A,ann,Hers,2']);
 });
 
 test('a new row is not stored without a reference that the update rule would keep from being set', async () => {

@@ -284,7 +284,8 @@ class WriteModel {
     this.#checkRules(row, 'new');
     const before = (rule: Value) => this.#sight.allows(space, rule, stored);
     const after = (rule: Value) => this.#sight.allows(space, rule, row);
-    for (const { update: rule = true } of this.#listGivenFields()) {
+    for (const { name, update: rule = true } of this.#listGivenFields()) {
+      if (name === by) continue;
       if (!before(rule) || !after(rule))
         this.#refuse('rule', 'FORBIDDEN', `rule update of a field (allows: ${before(rule)},${after(rule)})`);
     }

@@ -79,4 +79,7 @@ test('an upsert blames the update rule of a field only if it has found its row',
   const upsert: WriteStep = { ...place, kind: 'upsert', values, by: [findField('code', space)], changes: {} };
   expect(explain(upsert).names).toEqual(['channel_id', 'code']);
   expect(explain(upsert, { isNewRow: true }).names).toEqual(['code']);
+  expect(explain(upsert).explanation).toContain(
+    'An upsert needs channelId and code even for a stored row, so send an update instead, without channelId and code',
+  );
 });
