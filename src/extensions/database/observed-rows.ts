@@ -9,11 +9,10 @@ import { copyPlainValues, readPlainValue } from '../values.js';
 /*
  * A plain row that reads each stored field only when the code does, so that its `FieldUse` knows which fields matter. The properties are
  * enumerable accessors of the row itself. Unlike a Proxy, such a row works with `structuredClone`, as it does with spread and JSON.
+ * Each getter belongs to one row, and not to `this`, because code can copy its descriptor to any other object.
  */
 
-const sourceKey = Symbol('the source of the values');
-
-/** The state is private, so that a deep freeze of the row cannot reach it. */
+/** Only the getters of a row refer to its source, so a deep freeze of the row cannot reach the source. */
 class ValueSource {
   readonly #row: Row;
   readonly #use: FieldUse;
@@ -25,20 +24,23 @@ class ValueSource {
     this.#use = use;
   }
 
-  use(position: number, read: (row: Row) => unknown): unknown {
+  use({ position, read }: Property): unknown {
     this.#use.isLock = false;
     if (!(position in this.#values)) this.#values[position] = read(this.#row);
     return this.#values[position];
   }
-
-  assign(position: number, value: unknown): void {
-    this.#values[position] = value;
-  }
 }
 
-interface ObservedRow {
-  readonly [sourceKey]: ValueSource;
+/** What all rows of a space share for one property. */
+interface Property {
+  readonly name: string;
+  readonly position: number;
+  readonly read: (row: Row) => unknown;
+  readonly set: (value: unknown) => void;
 }
+
+/** The values that code has assigned to sealed rows, whose accessors cannot be replaced. */
+const valuesOfSealedRows = new WeakMap<object, Map<string, unknown>>();
 
 /** Returns a setter that replaces its accessor by the assigned value. */
 export function createOverwritingSetter(name: string): (value: unknown) => void {
@@ -47,27 +49,37 @@ export function createOverwritingSetter(name: string): (value: unknown) => void 
   };
 }
 
-function createAccessor(name: string, position: number, read: (row: Row) => unknown): PropertyDescriptor {
+function createProperty(name: string, position: number, read: Property['read']): Property {
   const overwrite = createOverwritingSetter(name);
   return {
-    configurable: true,
-    enumerable: true,
-    get(this: ObservedRow) {
-      return this[sourceKey].use(position, read);
-    },
-    set(this: ObservedRow, value: unknown) {
+    name,
+    position,
+    read,
+    set(this: object, value: unknown) {
       if (Object.isFrozen(this)) throw new TypeError(`Cannot assign to ${name} of a frozen row`);
-      // The accessors of a sealed row cannot be replaced.
-      if (Object.isSealed(this)) this[sourceKey].assign(position, value);
-      else overwrite.call(this, value);
+      const isSealed = Object.getOwnPropertyDescriptor(this, name)?.configurable === false;
+      if (!isSealed) return overwrite.call(this, value);
+
+      const values = valuesOfSealedRows.get(this) ?? new Map<string, unknown>();
+      valuesOfSealedRows.set(this, values.set(name, value));
     },
   };
 }
 
+const createAccessor = (property: Property, source: ValueSource): PropertyDescriptor => ({
+  configurable: true,
+  enumerable: true,
+  get(this: object) {
+    const assigned = valuesOfSealedRows.get(this);
+    return assigned?.has(property.name) ? assigned.get(property.name) : source.use(property);
+  },
+  set: property.set,
+});
+
 /** A method has no prototype. That of a `function` refers back to it, and a deep freeze would follow that cycle without end. */
 const printing = {
   /** Lets `console.log` show values in place of accessors. */
-  [inspect.custom](this: ObservedRow): object {
+  [inspect.custom](this: object): object {
     const entries = Object.keys(this).map((name) => {
       try {
         return [name, Reflect.get(this, name)];
@@ -79,30 +91,20 @@ const printing = {
   },
 };
 
-/** Returns a function that creates an object with the accessors of a space. */
-const getRowFactory = memoize(({ fields }: Space): (() => Record<string, unknown>) => {
-  const properties = new Map<string | symbol, PropertyDescriptor>([
-    ['id', createAccessor('id', fields.length, (row) => row.id)],
-    [inspect.custom, { value: printing[inspect.custom], configurable: true }],
-  ]);
+/** Without a writable property, a sealed row would also count as frozen. */
+const printer: PropertyDescriptor = { value: printing[inspect.custom], configurable: true, writable: true };
+
+const listProperties = memoize(({ fields }: Space): readonly Property[] => {
+  // A field with the name `id` replaces the id.
+  const properties = new Map([['id', createProperty('id', fields.length, (row) => row.id)]]);
   for (const field of fields) {
     const name = field.graphqlName;
     properties.set(
       name,
-      createAccessor(name, field.index, (row) => readPlainValue(row, field)),
+      createProperty(name, field.index, (row) => readPlainValue(row, field)),
     );
   }
-
-  // Creates plain objects with a hidden class of their own. With `{}`, the different accessors for `id` in two spaces make V8 turn
-  // each row into a dictionary, which takes twice as long.
-  // oxlint-disable-next-line unicorn/consistent-function-scoping -- Each space needs its own constructor.
-  function PlainObject(): void {}
-  PlainObject.prototype = Object.prototype;
-  return () => {
-    const plain: Record<string, unknown> = Reflect.construct(PlainObject, []);
-    properties.forEach((descriptor, name) => Object.defineProperty(plain, name, descriptor));
-    return plain;
-  };
+  return [...properties.values()];
 });
 
 /** Like `toPlainRow`. The `derived` fields count as used, because the code has asked for them. */
@@ -113,13 +115,10 @@ export function toObservedPlainRow(
 ): Input {
   use.isLock = derived.length === 0;
 
-  const createRow = getRowFactory(space);
-  const plain = createRow();
-  // Without a writable property, a sealed row would also count as frozen.
-  Object.defineProperty(plain, sourceKey, {
-    value: new ValueSource(row, use),
-    configurable: true,
-    writable: true,
-  });
+  const source = new ValueSource(row, use);
+  const plain: Record<string, unknown> = {};
+  for (const property of listProperties(space))
+    Object.defineProperty(plain, property.name, createAccessor(property, source));
+  Object.defineProperty(plain, inspect.custom, printer);
   return copyPlainValues(plain, row, derived);
 }

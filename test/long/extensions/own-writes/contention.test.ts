@@ -40,6 +40,14 @@ function freezeDeeply<T>(value: T): T {
   return Object.freeze(value);
 }
 
+/** Copies like the libraries that keep getters. */
+function copyByDescriptors(source: unknown, names = Object.keys(Object(source))): Values {
+  const copy = {};
+  for (const name of names)
+    Object.defineProperty(copy, name, { ...Object.getOwnPropertyDescriptor(source, name) });
+  return copy;
+}
+
 const longText = 'é'.repeat(100);
 const newShop = {
   tax: '1.5',
@@ -119,6 +127,7 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
     ['a former name', getField('title'), { name: 'B' }],
     ['the rule of a field', getField('code'), { level: 0 }],
     ['a derived field', getField('score', { derived: ['score'] }), { level: 2 }],
+    ['a field of a copy', async (shops, id) => copyByDescriptors(await shops.get(id))['tax'], { tax: '2' }],
     ['a field in a list', findTaxes, { tax: '2' }],
     ['a filter', findTaxes, { name: 'B' }],
     ['a field after its own write', getAfterWrite, { tax: '2' }],
@@ -159,6 +168,26 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
     const observed = await run(script);
     await update(id, newShop);
     expect(observed).toHaveLength(5);
+    expect(observed).toEqual(await run(script, { mutation: 'unisolated' }));
+  });
+
+  test('an observed row can be copied by its descriptors', async () => {
+    const [id, otherId] = [await addShop(), await addShop()];
+    await update(otherId, { tax: '3' });
+    const script: Script<'shops'> = async ({ shops }) => {
+      const [row, other] = [Object(await shops.get(id)), Object(await shops.get(otherId))];
+      const copy = Object(copyByDescriptors(row));
+      copy.views = 5;
+      const sealedCopy = Object.seal(
+        Object.defineProperties(Object({}), Object.getOwnPropertyDescriptors(row)),
+      );
+      sealedCopy.views = 6;
+      const { id: _id, tax: _tax, ...otherDescriptors } = Object.getOwnPropertyDescriptors(other);
+      const merged = Object.defineProperties(copyByDescriptors(row, ['id', 'tax']), otherDescriptors);
+      return [row.views, copy, sealedCopy.views, merged];
+    };
+    const observed = await run(script);
+    expect(observed).toMatchObject([0, { id, views: 5, tax: '1.5' }, 6, { id, tax: '1.5' }]);
     expect(observed).toEqual(await run(script, { mutation: 'unisolated' }));
   });
 
