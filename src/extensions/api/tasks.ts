@@ -54,7 +54,7 @@ interface TaskOptions<
 interface CallerOption<Tracked extends boolean> {
   /** With `caller`, the task runs under the rules of whoever has enqueued it, for a day at most. With `task`, the default, no rules apply. */
   readonly as?: 'caller' | 'task';
-  /** With `as: 'caller'`: `enqueue` returns an id, by which the caller can follow and cancel the task. */
+  /** With `as: 'caller'`: `enqueue` returns an id, by which the caller can follow and cancel the task, but not the tasks that it enqueues. */
   readonly tracked?: Tracked;
   /** With `as: 'caller'`: bypasses the rules of some spaces. The code that enqueues the task must declare a `permission`. */
   readonly rows?: {

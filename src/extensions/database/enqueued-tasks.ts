@@ -86,6 +86,7 @@ export class EnqueuedTasks {
     const storedJson = caller === null ? argsJson : joinWithCaller(caller, argsJson);
     const tracking = caller !== null && kind.tracked === true ? this.#createTracking(caller) : undefined;
     warnOfLostRules(this.#user, kind);
+    warnOfUntrackedWork(this.#user, kind);
     // A user means the rows that exist now. With `at`, the user means those of that time.
     const isSelection = kind.as === 'caller' && dueAtMs === undefined;
     const start = isSelection && kind.each !== undefined ? { space: kind.each.space } : undefined;
@@ -152,6 +153,14 @@ function warnOfLostRules(user: DatabaseUser, kind: TaskKind): void {
   if (!hasRules || !claimFirstOccurrence(user.run, `lost rules ${kind.name}`)) return;
   process.emitWarning(
     `${user.place}: ${user.name} enqueues ${kind.name}, which bypasses the caller's row-level rules. Give the task as: 'caller' to keep them, or as: 'task' to keep that`,
+  );
+}
+
+/** Warns once if a tracked task leaves work to another task. Its caller is told that the work has ended while that task can still run. */
+function warnOfUntrackedWork({ tracked, run, place, name }: DatabaseUser, kind: TaskKind): void {
+  if (tracked !== true || !claimFirstOccurrence(run, `untracked work ${kind.name}`)) return;
+  process.emitWarning(
+    `${place}: ${name} is tracked, but its status and its cancellation do not cover ${kind.name}, which it enqueues. If the caller waits for that work, do it in ${name} itself`,
   );
 }
 

@@ -48,7 +48,7 @@ enum ${stateType} {
 type ${type} {
   id: ID!
   state: ${stateType}!
-  "The selected rows that the caller could see when the task began. Null until they are counted, and for a task without \`each\`."
+  "The selected rows that the caller could see when the task began, or \`done\` plus \`failed\` if that is more. Null until they are counted, and for a task without \`each\`."
   total: Int
   "The rows whose writes are committed. A row that is gone, hidden or no longer selected when the task reaches it is neither done nor failed."
   done: Int!
@@ -80,9 +80,14 @@ extend type Mutation {
     [`Query.${query}`]: { requires: [], isPersonal: true, cost: { work: callCost }, resolve: readTask },
     [`Mutation.${mutation}`]: { requires: [], cost: { work: 3 * callCost }, resolve: cancelTask },
     [`${type}.state`]: { resolve: ({ state }: TrackedTask) => state.toUpperCase() },
+    [`${type}.total`]: { resolve: readTotal },
   };
   draft.add([{ typeDefs, members }]);
 }
+
+/** A row can be edited into the selection, or become visible, after the rows were counted. */
+const readTotal = ({ total, done, failed }: TrackedTask): number | null =>
+  total === undefined ? null : Math.max(total, done + failed);
 
 function readTask(_source: unknown, { id }: ById, context: TrackedTaskContext): Promise<TrackedTask | null> {
   const { trackedTasks, identity, deadlineAt, store } = context;

@@ -17,11 +17,14 @@ local function describe(task_id, record)
     local facts = record.payload
     local state, stored_counts = tracking.get_status(task_id, facts)
     local counts = stored_counts or NO_COUNTS
-    local rows = facts.rows
-    local set_aside = counts.failed + counts.retried
+    -- A row that the task could not write was refused by a rule, or became a task of its own. `row_tasks` counts those tasks that can
+    -- still run, have written their row, or had nothing to do. Every other unwritten row has failed.
+    local unwritten_rows = counts.failed + counts.retried
+    local row_tasks = facts.rows
+    local failed_rows = unwritten_rows - row_tasks.pending - row_tasks.done - row_tasks.skipped
     return {
         id = task_id, bucket = record.bucket_id, owner = facts.owner, state = state, total = counts.total,
-        done = counts.done + rows.done, failed = set_aside - rows.pending - rows.done - rows.skipped,
+        done = counts.done + row_tasks.done, failed = failed_rows,
     }
 end
 
@@ -43,6 +46,14 @@ function tracked_calls.find(request)
     return reply
 end
 
+-- Also stops the tasks of rows. No index finds them, so each is dropped at its next attempt.
+local function mark_canceled(task_id)
+    local record = assert(tracking.find_record(task_id))
+    local facts = record.payload
+    facts.ending = 'canceled'
+    tracking.store(record, facts)
+end
+
 -- Cancels a task, unless it has ended. Runs in the open transaction.
 ---@param request {id: string}
 ---@return ChangeReply
@@ -52,18 +63,16 @@ function tracked_calls.cancel(request)
         return {forwarded = {}}
     end
 
-    local facts = record.payload
-    local state = tracking.get_status(request.id, facts)
+    local state = tracking.get_status(request.id, record.payload)
     local task = storage.tasks():get(request.id)
     if state ~= 'waiting' and state ~= 'running' then
         -- The change makes the reply to a repeated request wait until a majority has the first.
         storage.tasks():replace(record)
-    elseif task ~= nil then
-        queue.remove(task)
     else
-        -- Only the tasks of rows are left. No index finds them, so each is dropped at its next attempt.
-        facts.ending = 'canceled'
-        tracking.store(record, facts)
+        if task ~= nil then
+            queue.remove(task)
+        end
+        mark_canceled(request.id)
     end
 
     local forwarded = tracking.find_record(request.id).payload.forwarded

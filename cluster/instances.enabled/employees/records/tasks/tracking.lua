@@ -152,14 +152,21 @@ end
 ---@param facts Tracking
 ---@return TrackedState, RowCounts?
 function tracking.get_status(task_id, facts)
+    -- A leader of an older version notes no ending, so nothing can be promised.
+    local state, counts = facts.ending or 'failed', facts.counts
     local task = storage.tasks():get(task_id)
     if task ~= nil then
-        return get_task_state(task, facts), get_counts(task)
-    elseif facts.ending == 'finished' and facts.rows.pending > 0 then
-        return task_clock.now() >= facts.expires_at and 'expired' or 'running', facts.counts
+        state, counts = get_task_state(task, facts), get_counts(task)
     end
-    -- A leader of an older version notes no ending, so nothing can be promised.
-    return facts.ending or 'failed', facts.counts
+
+    -- The tasks of rows go on after the task itself has finished or failed.
+    local are_rows_retried = facts.rows.pending > 0 and (state == 'finished' or state == 'failed')
+    if are_rows_retried and task_clock.now() < facts.expires_at then
+        return 'running', counts
+    elseif are_rows_retried and state == 'finished' then
+        return 'expired', counts
+    end
+    return state, counts
 end
 
 -- Returns why the function of a task must not be called any more, or nil.
