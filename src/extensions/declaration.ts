@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { memoize } from '../base/memoize.js';
 import { isPermission } from '../records/declaration/declared-entries.js';
+import type { CodeKind } from '../records/model/errors.js';
 import { isNameOfSpace, listSpaceNames } from '../records/model/former-names.js';
 import { listDeclaredFieldPermissions } from '../records/model/permissions.js';
 import { findSpace, type Space } from '../records/model/space.js';
@@ -77,7 +78,24 @@ export interface DatabaseUser
       'args' | 'hasDefaultPermissions' | 'rows' | 'cost' | 'writes' | 'isolation' | 'readOwnWrites' | 'run'
     > {
   readonly root: CustomOperation['root'] | 'Task' | 'Route' | 'GetRoute';
+  /** Set for a task that runs for each row of a space. */
+  readonly each?: object | undefined;
+  /** True for a task that its caller can follow and cancel. */
+  readonly tracked?: boolean | undefined;
 }
+
+const codeKindsByRoot: Readonly<Record<DatabaseUser['root'], CodeKind>> = {
+  Query: 'query',
+  Field: 'query',
+  GetRoute: 'query',
+  Mutation: 'mutation',
+  Route: 'route',
+  Task: 'task',
+};
+
+/** A computed field and a route for GET count as queries, because they can only read. */
+export const getCodeKind = ({ root, each }: Pick<DatabaseUser, 'root' | 'each'>): CodeKind =>
+  each === undefined ? codeKindsByRoot[root] : 'each';
 
 /** Returns the GraphQL schema coordinate of an operation, such as `Mutation.pay` or `Article.isLiked`. */
 export const getOperationCoordinate = ({ root, space, name }: CustomOperation): string =>

@@ -22,7 +22,7 @@ import type { StoreTransaction, TransactionOptions } from '../../records/store/t
 import { ClusterUnavailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
 import type { Claim } from '../contention/claims.js';
-import type { DatabaseUser } from '../declaration.js';
+import { getCodeKind, type DatabaseUser } from '../declaration.js';
 import { CallSite, CallSiteSampler } from './call-site.js';
 import { type CallerSource, EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments, type Method } from './extra-arguments.js';
@@ -89,6 +89,7 @@ export class UnitOfWork {
       spaces: operation.writes,
       isSerializable,
       readsOwnWrites: this.#readsOwnWrites,
+      codeKind: getCodeKind(operation),
       inputAt: this.#findInputPath,
       onRefusal: (stepIndex, error) => this.#locateRefusal(error, this.#writeCalls[stepIndex]),
       onStaleRead: (space) => warnOfStaleRead(operation, space),

@@ -1,7 +1,7 @@
 import { GraphQLError } from 'graphql';
 import { maxRepeatedRows, readCosts } from '../../records/query/read.js';
 import type { ReadMeter, RowTotals } from '../../records/store/operation.js';
-import type { DatabaseUser } from '../declaration.js';
+import { getCodeKind, type DatabaseUser } from '../declaration.js';
 
 /** The limits for code that declares no `cost`. */
 interface DefaultBudget {
@@ -16,7 +16,7 @@ export const requestBudget: DefaultBudget = { freeCost: 200, examinedRows: 1_000
 /** No client waits for a task, but its rows must fit into the memory of the gateway. */
 const taskBudget: DefaultBudget = { freeCost: 2_000, examinedRows: 10_000_000, returnedRows: 200_000 };
 
-type BudgetOwner = Pick<DatabaseUser, 'name' | 'root' | 'cost'>;
+type BudgetOwner = Pick<DatabaseUser, 'name' | 'root' | 'cost' | 'each'>;
 
 interface BudgetOptions {
   /** Runs with the same totals share the limits of rows. */
@@ -93,7 +93,9 @@ export class ReadBudget implements ReadMeter {
       const message = `The reads of ${name} examine more than ${examinedRows} rows: index the fields of their filters, read less, or declare a cost`;
       this.#error = createReadLimitError(message, 'examinedRows', examinedRows);
     } else if (this.#totals.returned > returnedRows) {
-      const message = `The reads of ${name} return more than ${returnedRows} rows: aggregate with groups, use a task with each, or declare a cost`;
+      const codeKind = getCodeKind(this.#owner);
+      const taskAdvice = codeKind === 'query' || codeKind === 'each' ? '' : 'use a task with each, ';
+      const message = `The reads of ${name} return more than ${returnedRows} rows: aggregate with groups, ${taskAdvice}or declare a cost`;
       this.#error = createReadLimitError(message, 'returnedRows', returnedRows);
     } else if (this.#readCount > this.#maxReads) {
       const message = `${name} is serializable, so its reads may examine ${this.#maxReads} rows at most: read less, or declare isolation: 'none'`;

@@ -48,8 +48,6 @@ export interface TaskKind extends DatabaseUser, QueueLimits {
   readonly retryForMs: number;
   /** Whose rules apply. Undefined acts like `task`, but with a warning where a caller's rules are lost. */
   readonly as?: 'caller' | 'task' | undefined;
-  /** True if the caller can follow and cancel the task. */
-  readonly tracked?: boolean | undefined;
   /** False if updates leave the fields with `on_update` unchanged. */
   readonly touch: boolean;
   /** Runs when `each` has passed its last row. */

@@ -181,13 +181,26 @@ export class UnconfirmedWriteError extends StoreError {
   }
 }
 
+/** The kind of custom code, on which the advice of an error depends. `each` is a task with that option. */
+export type CodeKind = 'query' | 'mutation' | 'route' | 'task' | 'each';
+
+const enqueueAdvice = '. To count and change many rows, enqueue a task with each and tracked: true';
+const bulkAdvice: Readonly<Record<CodeKind, string>> = {
+  query: '',
+  mutation: enqueueAdvice,
+  route: enqueueAdvice,
+  task: '. To change many rows, give the task the option each',
+  each: '',
+};
+
 interface UnrepeatableRead {
   readonly reason: 'shard' | 'engine' | 'scan';
   readonly space: string;
   readonly max: number;
   /** True if the code has read its own writes, which is verified with any isolation. */
   readonly followsWrites: boolean;
-  readonly isQuery?: boolean;
+  /** The default is `mutation`. */
+  readonly codeKind?: CodeKind | undefined;
 }
 
 /**
@@ -197,30 +210,31 @@ interface UnrepeatableRead {
 export class ReadNotRepeatableError extends StoreError {
   readonly reason: UnrepeatableRead['reason'];
 
-  constructor({ reason, space, max, followsWrites, isQuery = false }: UnrepeatableRead) {
+  constructor({ reason, space, max, followsWrites, codeKind = 'mutation' }: UnrepeatableRead) {
     const explanations = {
       shard: {
         cause: 'needs a different shard than its other reads and writes',
         fix: 'read by the sharding key of its rows',
       },
-      engine: isQuery
-        ? { cause: 'needs vinyl', fix: 'read only memtx' }
-        : {
-            cause: 'needs a different storage engine than its other reads and writes',
-            fix: 'use only memtx or only vinyl',
-          },
+      engine:
+        codeKind === 'query'
+          ? { cause: 'needs vinyl', fix: 'read only memtx' }
+          : {
+              cause: 'needs a different storage engine than its other reads and writes',
+              fix: 'use only memtx or only vinyl',
+            },
       scan: {
         cause: `exceeds the limit of ${max} examined rows for all of its reads`,
         fix: 'narrow the filter, index its fields',
       },
     };
     const { cause, fix } = explanations[reason];
+    const noun = codeKind === 'each' ? 'task' : codeKind;
     const message = followsWrites
       ? `This code reads after it has written, but its read of ${space} ${cause}: ${fix}, or read before you write, with isolation: 'none'`
-      : `This ${isQuery ? 'query' : 'mutation'} is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
-    const canBeBulkAction = reason === 'scan' && !isQuery && !followsWrites;
-    const bulkAdvice = '. To count and change many rows, enqueue a task with each and tracked: true';
-    super('NOT_AVAILABLE', canBeBulkAction ? message + bulkAdvice : message, {});
+      : `This ${noun} is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
+    const canBeBulkAction = reason === 'scan' && !followsWrites;
+    super('NOT_AVAILABLE', canBeBulkAction ? message + bulkAdvice[codeKind] : message, {});
     this.reason = reason;
   }
 }
@@ -244,7 +258,7 @@ export class SeveralShardsError extends GraphQLError {
     const fix = isList
       ? 'send one mutation for each list in extensions.groups, with a new idempotency key'
       : 'split this operation, or write only rows with the same sharding key';
-    super(`One mutation cannot write rows of several shards: ${fix}`, {
+    super(`One transaction cannot write rows of several shards: ${fix}`, {
       extensions: { code: 'SEVERAL_SHARDS', groups },
     });
     this.groups = groups;
@@ -376,7 +390,7 @@ const formatByteLimit = (max: number): string =>
 const byteLimitMessages = {
   rowBytes: (max: string) => `A row may have ${max} at most`,
   mutationBytes: (max: string) =>
-    `The rows of a mutation may have ${max} at most; this attempt was not applied. Write or remove fewer rows at once`,
+    `The rows of one transaction may have ${max} at most; this attempt was not applied. Write or remove fewer rows at once`,
   replyBytes: (max: string) => `The rows of a list that is read with LINEARIZABLE may have ${max} at most`,
   responseBytes: (max: string) =>
     `The rows that an operation reads may have ${max} at most: select fewer rows`,

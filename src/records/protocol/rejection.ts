@@ -28,6 +28,7 @@ import {
   TrialPassedError,
   type Write,
   getStepRowId,
+  getWriteCodeKind,
   hasReadsAfterSteps,
 } from '../query/write.js';
 import { LeaseLostError, TaskForwardedError, TaskQueueFullError } from '../query/tasks.js';
@@ -104,7 +105,11 @@ export function toWriteError(reply: Reply, write: RejectedWrite): Error {
       return new ReadsChangedError(createRowRead(step.space, getStepRowId(step), leaderMode));
   }
   if (rejection.code === 'READ_NOT_REPEATABLE')
-    return new ReadNotRepeatableError({ ...rejection, followsWrites: hasReadsAfterSteps(write) });
+    return new ReadNotRepeatableError({
+      ...rejection,
+      followsWrites: hasReadsAfterSteps(write),
+      codeKind: getWriteCodeKind(write),
+    });
 
   const mutationKeys = listMutationKeys(write);
   const findMutationKey = ({ place }: WriteProblem) => (place == null ? undefined : mutationKeys[place]);

@@ -35,6 +35,6 @@ export function parseSnapshotReply(reply: Reply): readonly DryRunAnswer[] {
   if (isRejected(reply, replyTooLargeCode))
     throw new BytesExceededError('replyBytes', parseRejection(reply).max);
   if (isRejected(reply, 'READ_NOT_REPEATABLE'))
-    throw new ReadNotRepeatableError({ ...parseRejection(reply), followsWrites: false, isQuery: true });
+    throw new ReadNotRepeatableError({ ...parseRejection(reply), followsWrites: false, codeKind: 'query' });
   return parseReplyFields(replySchema, reply, 'records.get').answers;
 }

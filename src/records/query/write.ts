@@ -1,4 +1,5 @@
 import { isTakenFromParent } from '../model/constraints.js';
+import type { CodeKind } from '../model/errors.js';
 import type { Id } from '../model/ids.js';
 import { isNow } from '../model/initial-values.js';
 import type { Row } from '../model/row.js';
@@ -150,8 +151,10 @@ export interface WriteSteps {
   readonly steps: readonly WriteStep[];
 }
 
-/** Tells the author of custom code which step was refused. */
+/** Tells the author of custom code which step was refused, and what to do. */
 export interface StepLocator {
+  /** Decides what an error advises. */
+  readonly codeKind?: CodeKind;
   /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputPathResolver;
   /** Gets the error for a step that the leader has refused, before that error is thrown. */
@@ -289,6 +292,9 @@ export const isComputed = (origin: WriteOrigin): origin is ComputedOrigin =>
   origin.kind === 'resolver' || origin.kind === 'operation';
 
 export const getReads = (write: Write): readonly PlacedRead[] => ('reads' in write ? write.reads : []);
+
+export const getWriteCodeKind = (write: Write): CodeKind | undefined =>
+  'codeKind' in write ? write.codeKind : undefined;
 
 export const getReplay = (write: Write): Replay | undefined => ('replay' in write ? write.replay : undefined);
 

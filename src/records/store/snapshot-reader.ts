@@ -109,7 +109,7 @@ const createLongScanError = ({ space }: Read): Error =>
     space: space.name,
     max: maxRepeatedRows,
     followsWrites: false,
-    isQuery: true,
+    codeKind: 'query',
   });
 
 function toComparable({ space, fields = space.fields }: Read, result: Result): unknown {

@@ -25,3 +25,14 @@ test('reads that find nothing are limited too', async () => {
   await Promise.all(Array.from({ length: 50_000 }, findNothing));
   await expect(findNothing()).rejects.toMatchObject({ extensions: { limit: 'returnedRows' } });
 });
+
+test.each([
+  [{ root: 'Query' }, 'aggregate with groups, or declare a cost'],
+  [{ root: 'GetRoute' }, 'aggregate with groups, or declare a cost'],
+  [{ root: 'Mutation' }, 'aggregate with groups, use a task with each, or declare a cost'],
+  [{ root: 'Task' }, 'aggregate with groups, use a task with each, or declare a cost'],
+  [{ root: 'Task', each: {} }, 'aggregate with groups, or declare a cost'],
+] as const)('%j is advised to %s', async (owner, advice) => {
+  const budget = new ReadBudget({ name: 'report', ...owner });
+  await expect(budget.run(2_001, async () => Array.from({ length: 200_001 }))).rejects.toThrow(advice);
+});

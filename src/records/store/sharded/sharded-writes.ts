@@ -25,6 +25,7 @@ import {
   lastProbeMs,
   type Write,
   type WriteAccess,
+  getWriteCodeKind,
   hasReadsAfterSteps,
 } from '../../query/write.js';
 import { Join, type JoinScope } from '../joins/join.js';
@@ -254,6 +255,7 @@ export class ShardedWrites {
           space: foreignRead.space.name,
           max: 0,
           followsWrites: hasReadsAfterSteps(write),
+          codeKind: getWriteCodeKind(write),
         });
     }
     return new SeveralShardsError(stepGroups, { isList: origin.kind === 'list' });

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/clock.js';
 import { NotAvailableError } from '../../../replicaset/errors.js';
-import { ReadNotRepeatableError } from '../../model/errors.js';
+import { ReadNotRepeatableError, type CodeKind } from '../../model/errors.js';
 import type { Space, SpaceField } from '../../model/space.js';
 import type { DryRunAnswer, DryRunReply } from '../../protocol/dry-runs.js';
 import type { PlacedRead } from '../../query/read.js';
@@ -13,6 +13,7 @@ import { type OpenRunState, Replays } from './replays.js';
 
 export interface DryRunScope {
   readonly clock: Pick<Clock, 'now'>;
+  readonly codeKind: CodeKind;
   /** Resolves to the reply, or to the error for a rejection. Rejects if no leader answers. */
   readonly sendDryRun: (dryRun: DryRun) => Promise<DryRunReply | Error>;
   readonly presetOf: (field: SpaceField) => StoredValue;
@@ -37,10 +38,13 @@ interface Batch {
 /** Rows below 16 kB are not counted in the size of a reply, which this limit keeps small. */
 const maxReadsPerCall = 200;
 
-const createExistingSpaceError = (name: string): Error =>
-  new NotAvailableError({
-    message: `This read depends on an uncommitted write to ${name}. Code cannot see its writes to an existing space, whose triggers would run twice: read before you write, or give the mutation a second function`,
+function createExistingSpaceError(name: string, codeKind: CodeKind): Error {
+  const alternative =
+    codeKind === 'mutation' ? 'give the mutation a second function' : 'declare readOwnWrites: false';
+  return new NotAvailableError({
+    message: `This read depends on an uncommitted write to ${name}. Code cannot see its writes to an existing space, whose triggers would run twice: read before you write, or ${alternative}`,
   });
+}
 
 const listIndexes = (from: number, to: number): readonly number[] =>
   Array.from({ length: to - from }, (_, offset) => from + offset);
@@ -198,7 +202,7 @@ export class DryRuns {
   async #runAllSteps(reads: readonly PlacedRead[], stepCount: number): Promise<DryRunReply> {
     const omitted = this.#findOmittedSteps(stepCount);
     const neededSpace = this.#findNeededExistingSpace(reads, omitted);
-    if (neededSpace !== undefined) throw createExistingSpaceError(neededSpace.name);
+    if (neededSpace !== undefined) throw createExistingSpaceError(neededSpace.name, this.#scope.codeKind);
 
     const indexes = listIndexes(0, stepCount).filter((index) => !omitted.has(index));
     const reply = await this.#send(indexes, { reads, hasAllSteps: omitted.size === 0 });
@@ -207,7 +211,10 @@ export class DryRuns {
 
     // The refused step can have needed an omitted step. If it is invalid anyway, the commit reports that.
     const [existingSpace] = omitted.values();
-    const error = existingSpace === undefined ? reply : createExistingSpaceError(existingSpace.name);
+    const error =
+      existingSpace === undefined
+        ? reply
+        : createExistingSpaceError(existingSpace.name, this.#scope.codeKind);
     this.#scope.onFailure(error);
     throw error;
   }

@@ -98,6 +98,7 @@ export class StoreTransaction {
     this.drawRandomId = shardedWrites?.createIdDrawer(this.#placement) ?? ((_space, draw) => draw());
     this.#dryRuns = new DryRuns(this.#pending, {
       clock: scope.services.clock,
+      codeKind: options.codeKind,
       sendDryRun: (dryRun) => this.#sendDryRun(dryRun),
       presetOf: (field) => scope.access?.getPreset(field, field.graphqlName) ?? null,
       drawRandomId: this.drawRandomId,
@@ -199,11 +200,11 @@ export class StoreTransaction {
   }
 
   /** Returns the parts of the write that commits this transaction. */
-  toWrite(): Pick<CodeWrite, 'spaces' | 'steps' | 'reads' | 'inputAt' | 'onRefusal' | 'transaction'> {
-    const { spaces, log, inputAt, onRefusal, readsOwnWrites } = this.#options;
+  toWrite(): Pick<CodeWrite, 'spaces' | 'steps' | 'reads' | 'transaction' | keyof StepLocator> {
+    const { spaces, log, codeKind, inputAt, onRefusal, readsOwnWrites } = this.#options;
     // The lists are copies, because a failed function can still run.
     const reads = log.reads.toSorted((a, b) => a.stepCount - b.stepCount);
-    const write = { spaces, inputAt, onRefusal, reads, steps: [...this.steps] };
+    const write = { spaces, codeKind, inputAt, onRefusal, reads, steps: [...this.steps] };
     if (!readsOwnWrites) return write;
     const { nowMs, idIssuers, openRunId } = this.#dryRuns.fixedValues;
     const transaction = { nowMs, openRunId, idIssuers: new Map(idIssuers), readRows: this.#readRows.list() };
@@ -292,6 +293,7 @@ export class StoreTransaction {
           space: space.name,
           max: maxRepeatedRows,
           followsWrites: needsDryRun,
+          codeKind: this.#options.codeKind,
         });
       return skipRows(read, (fromStart) => this.#readPage(fromStart, stepCount), {});
     }
@@ -392,12 +394,13 @@ export class StoreTransaction {
 
   #sendDryRun({ hasAllSteps, ...parts }: DryRun) {
     const { services, access, permissions, operation } = this.#scope;
-    const { spaces, inputAt, onRefusal, keepsTimes = false } = this.#options;
+    const { spaces, codeKind, inputAt, onRefusal, keepsTimes = false } = this.#options;
     const write: DryRunWrite = {
       mode: 'dryRun',
       ...parts,
       origin: { kind: 'operation', name: '', args: {}, hasFailed: false },
       spaces,
+      codeKind,
       inputAt,
       keepsTimes,
       ...(hasAllSteps && { onRefusal }),

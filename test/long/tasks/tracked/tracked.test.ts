@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
@@ -130,6 +130,74 @@ describe('the counts', () => {
     await operate('change_batch', { action: 'retry', states: ['failed'] });
     expect(await waitForStatus(ann, id, { done: 3 })).toMatchObject({ state: 'FINISHED', failed: 0 });
   });
+});
+
+describe('the status', () => {
+  test('has a total that grows with the rows that are edited into the selection', async () => {
+    await addMessages(1, 400, 'id > 395');
+    const release = holdAt(1);
+    const id = await start(ann, 'removeSelection(filter: { isPinned: { eq: false } })');
+    await probe.waitForCalls('remove', 1);
+    expect(await readStatus(ann, id)).toMatchObject({ total: 395 });
+
+    await commit(`for id = 396, 400 do box.space.messages:replace({id, 1, false}) end`);
+    release();
+    expect(await waitForStatus(ann, id, { state: 'FINISHED' })).toMatchObject({ total: 400, done: 400 });
+  });
+
+  test.each([
+    ['its rows end', 'FAILED', 0],
+    ['it is canceled', 'CANCELED', 2],
+  ])('of a failed task whose rows are retried is RUNNING until %s', async (_name, state, leftCount) => {
+    await addMessages(1, 2);
+    probe.behave = () => Promise.reject(new Error('Not yet'));
+    const id = await start(ann, 'removeAndFail(filter: {})');
+    await waitFor('onDone has failed', () =>
+      lua(`return box.space['records.tasks']:get(...).state == 'failed'`, id),
+    );
+    expect(await readStatus(ann, id)).toMatchObject({ state: 'RUNNING' });
+
+    if (state === 'CANCELED') await cancel(ann, id);
+    probe.behave = () => {};
+    await setClock(hourMs / 2);
+    await waitFor('no row is retried', () =>
+      lua(
+        `return box.space['records.tasks']:pairs():all(function(row) return row.kind == '' or row.id == '${id}' end)`,
+      ),
+    );
+    expect(await readStatus(ann, id)).toMatchObject({ state });
+    expect(await countMessages()).toBe(leftCount);
+  });
+
+  test('does not cover the tasks that a task enqueues, of which the author is warned once', async () => {
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    await addMessages(1, 3);
+    await start(ann, 'delegateSelection(filter: {})');
+    await waitForEmptyQueue();
+    expect(warn.mock.calls).toEqual([
+      [
+        expect.stringContaining(
+          'delegateEach is tracked, but its status and its cancellation do not cover announce',
+        ),
+      ],
+    ]);
+  });
+});
+
+test.each([
+  ['startCountForEach', /This task is serializable.*declare isolation: 'none'$/],
+  ['startCountOnce', /This task is serializable.*give the task the option each$/],
+])('the task of %s gets advice that applies if it reads too many rows', async (mutation, advice) => {
+  await addMessages(1, 2_000);
+  await start(ann, `${mutation}(filter: { id: { eq: 1 } })`);
+  const message = await waitFor('a task has failed', () =>
+    lua(`
+      for _, task in box.space['records.tasks']:pairs() do
+        if task.state == 'failed' then return task.failure.message end
+      end
+      return false`),
+  );
+  expect(message).toMatch(advice);
 });
 
 describe('rows that a rule refuses', () => {
