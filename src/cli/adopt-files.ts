@@ -162,8 +162,13 @@ function renderImportAdvice({ spaces }: FilesProposal, folder: string, args: Com
   for (const { survey, nullMarkers } of spaces)
     options.push(...nullMarkers.map((marker) => toNullOption(`${survey.file.name}:${marker}`)));
   const allMarkers = [...new Set(spaces.flatMap(({ nullMarkers }) => nullMarkers))];
-  if (allMarkers.length > 0)
-    notes.push(`--null: a cell with ${allMarkers.join(' or ')} is taken for no value`);
+  const visibleMarkers = allMarkers.filter((marker) => marker !== '');
+  if (visibleMarkers.length > 0)
+    notes.push(`--null: a cell with ${visibleMarkers.join(' or ')} is taken for no value`);
+  if (allMarkers.includes(''))
+    notes.push(
+      '--null with only a file: an empty cell is no value. Among strings, a word such as NULL is kept unless --null names it',
+    );
 
   const fields = spaces.flatMap((space) => space.fields);
   if (fields.some(hasLocalTimes)) {

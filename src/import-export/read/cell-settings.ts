@@ -16,6 +16,8 @@ export interface CellSettings extends FileReadOptions {
   readonly isMapped?: boolean | undefined;
   /** The labels by which the caller can give references. */
   readonly labels?: readonly LabelTarget[] | undefined;
+  /** Gets each number that loses digits as a float. */
+  readonly onRounded?: (number: string) => void;
 }
 
 /** Returns the mistake for a cell that only an option makes valid. A question would keep `--skip-invalid` from skipping its row. */

@@ -14,6 +14,7 @@ import { cleanControlCharacters } from './control-characters.js';
 import { createDateParser, createDateTimeParser } from './date-cells.js';
 import { isTooDeep, tooDeepReason } from './json-text.js';
 import { createDecimalParser, createFloatParser, createIntegerParser } from './number-cells.js';
+import { findRoundedNumberInJson } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
 /*
@@ -159,7 +160,7 @@ function parseBase64(text: string): string | CellMistake {
   return fieldTypes.varbinary.accepts(text) ? text : new CellMistake('must be Base64, such as aGk=');
 }
 
-function createJsonParser(_settings: CellSettings, field: SpaceField): CellParser {
+function createJsonParser({ onRounded }: CellSettings, field: SpaceField): CellParser {
   return (text) => {
     // A key or a reference has the GraphQL type ID even if it stores JSON. The API takes such a value as a string, so it is not parsed.
     const holdsIds = getFieldType(field).scalar !== jsonScalar;
@@ -167,7 +168,12 @@ function createJsonParser(_settings: CellSettings, field: SpaceField): CellParse
 
     if (isTooDeep(text)) return new CellMistake(tooDeepReason);
     const value = parseJson(text);
-    if (value !== undefined) return toJsonInput(value);
+    if (value !== undefined) {
+      const input = toJsonInput(value);
+      const roundedNumber = input instanceof CellMistake ? null : findRoundedNumberInJson(text);
+      if (roundedNumber !== null) onRounded?.(roundedNumber);
+      return input;
+    }
 
     // The cell is not JSON, but can be meant as a string without quotes. Any JSON string, such as `""`, tests whether the type has strings.
     const allowsStrings = fieldTypes[field.type].accepts('""');

@@ -1,7 +1,8 @@
 import { BadInputError } from '../../base/errors.js';
 import { splitId } from '../../records/model/ids.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
-import { fieldTypes } from '../../records/values/field-types.js';
+import { fieldTypes, getFieldType } from '../../records/values/field-types.js';
+import { jsonScalar } from '../../records/values/json.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellSettings } from './cell-settings.js';
 import { createCellReader, createInputValidator, toJsonInput } from './cells.js';
@@ -9,6 +10,7 @@ import type { ColumnMapping } from './column-mapping.js';
 import { ColumnUnits } from './column-units.js';
 import { findDerivedField, isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
 import { spreadsheetErrors, describeKeptMarker } from './null-markers.js';
+import { describeRounding, findRoundedNumber } from './rounded-numbers.js';
 import {
   CellMistake,
   quoteExcerpt,
@@ -37,7 +39,13 @@ export interface RowDraft extends FileRow {
  * Reads one cell, and adds its value or its problem to the row. A null `text` sets the field to null. JSON Lines passes the parsed
  * value of a JSON field as `json`; `text` is then only for messages.
  */
-export type ColumnReader = (row: RowDraft, text: string | null, json?: unknown) => void;
+export type ColumnReader = (row: RowDraft, text: string | null, json?: ParsedJson) => void;
+
+interface ParsedJson {
+  readonly value: unknown;
+  /** The same value with its long numbers as strings. */
+  readonly unrounded: unknown;
+}
 
 export const ignoreCell: ColumnReader = () => {};
 
@@ -50,6 +58,8 @@ export class ColumnRegistry {
   readonly #settings: Omit<CellSettings, 'prefersDecimalPoint'>;
   /** By header, because a column can have several readers. */
   readonly #unitsByHeader = new Map<string, ColumnUnits>();
+  /** The columns that have a warning about a rounded number. */
+  readonly #roundedHeaders = new Set<string>();
   /** Set before the first column is added. */
   prefersDecimalPoint = true;
 
@@ -87,9 +97,11 @@ export class ColumnRegistry {
         return;
       }
 
-      const value = json === undefined ? readCell(text) : validate(toJsonInput(json));
+      const value = json === undefined ? readCell(text) : validate(toJsonInput(json.value));
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
+      if (json !== undefined && !(value instanceof CellMistake))
+        this.#warnOfRounding(header, field, findRoundedNumber(json.value, json.unrounded));
       if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);
 
       const mismatch = units?.findMismatch(text) ?? null;
@@ -109,9 +121,24 @@ export class ColumnRegistry {
     this.#warnings.add(describeKeptMarker(text, header));
   }
 
+  /** Warns once for each column. `number` is null if nothing is rounded. */
+  #warnOfRounding(header: string, field: SpaceField, number: string | null): void {
+    if (number === null || this.#roundedHeaders.has(header)) return;
+    this.#roundedHeaders.add(header);
+    this.#warnings.add(
+      describeRounding(header, number, { isJson: getFieldType(field).scalar === jsonScalar }),
+    );
+  }
+
   #createCellReader(header: string, field: SpaceField, overrides: Partial<CellSettings>) {
     const { prefersDecimalPoint } = this;
-    return createCellReader(field, header, { ...this.#settings, prefersDecimalPoint, ...overrides });
+    const onRounded = (number: string) => this.#warnOfRounding(header, field, number);
+    return createCellReader(field, header, {
+      ...this.#settings,
+      prefersDecimalPoint,
+      onRounded,
+      ...overrides,
+    });
   }
 
   /** Adds a column whose cells identify referenced rows by a unique field. The import resolves the labels that its reader collects. */

@@ -37,8 +37,6 @@ class RowReader {
   readonly #columns: BoundColumns;
   readonly #context: FileReadContext;
   readonly #isSingleNullableColumn: boolean;
-  /** If the user has named null markers, only these mean null, and an empty cell is the empty string. */
-  readonly #emptyCell: '' | null;
   /** True unless the user has said what `NULL` means. A marker such as `-` does not say that. */
   readonly #judgesMarkers: boolean;
   /** The markers that show a dump: `\N`, and each marker that was found in place of a number, a date or the like. */
@@ -55,7 +53,6 @@ class RowReader {
     this.#isSingleNullableColumn = columns.length === 1 && fields.every(({ isNullable }) => isNullable);
 
     const markers = listNamedMarkers(context.options);
-    this.#emptyCell = markers.length === 0 || markers.includes('') || body.isSheet ? null : '';
     this.#judgesMarkers = markers.every((marker) => doubtfulMarkers.includes(marker));
   }
 
@@ -92,7 +89,7 @@ class RowReader {
       const cell = record.cells[index] ?? null;
       if (row.problems.length >= maxProblemsPerLine) return;
 
-      const text = cell === null ? this.#emptyCell : this.#cells.read(record, index);
+      const text = this.#cells.read(record, index);
       // The field of a hidden value is left unset, so an update keeps the stored value.
       if (text === undefined) continue;
 

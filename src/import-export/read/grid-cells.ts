@@ -13,6 +13,8 @@ import { createIncompleteExportError, quoteExcerpt, type FileReading } from './r
 export class GridCells {
   readonly #body: GridBody;
   readonly #markers: readonly string[];
+  /** If the user has named null markers, only these mean null, and an empty cell is the empty string. */
+  readonly #emptyCell: '' | null;
   readonly #warnings: Set<string>;
   /** The last record that was searched for quotes, and for each of its cells whether quotes mark it as a string. */
   #quoting: { readonly record: CsvRecord; readonly isString: readonly boolean[] } | undefined;
@@ -21,7 +23,9 @@ export class GridCells {
     this.#body = body;
     this.#warnings = warnings;
     const dumpMarkers = body.isDump ? ['\\N'] : [];
-    this.#markers = [...listNamedMarkers(options), ...dumpMarkers].filter((marker) => marker !== '');
+    const namedMarkers = listNamedMarkers(options);
+    this.#markers = [...namedMarkers, ...dumpMarkers].filter((marker) => marker !== '');
+    this.#emptyCell = namedMarkers.length === 0 || namedMarkers.includes('') || body.isSheet ? null : '';
   }
 
   /** False for the header, and for the titles above it. @throws UnreadableFileError at the last line of a failed export */
@@ -41,10 +45,10 @@ export class GridCells {
     );
   }
 
-  /** Returns the text without escapes. Null for an empty cell and a named marker. Undefined for a value that an export has hidden. */
+  /** Returns the text without escapes. Null for a cell that stands for null. Undefined for a value that an export has hidden. */
   read(record: CsvRecord, index: number): string | null | undefined {
     const cell = record.cells[index] ?? null;
-    if (cell === null) return null;
+    if (cell === null) return this.#emptyCell;
     if (this.#isNullMarker(cell, record.kinds?.[index]) && !this.isQuotedString(record, index)) return null;
     if (this.#body.isDump) return unescapeDumpCell(cell);
     if (cell === hiddenMarker) return undefined;

@@ -75,7 +75,7 @@ export class JsonRowReader {
       if (isJsonNull(value, this.#nullMarkers)) {
         binding.read(row, null);
       } else if (storesJson(binding)) {
-        binding.read(row, toCellText(value), value);
+        binding.read(row, toCellText(value), { value, unrounded: unroundedObject[key] });
       } else if (typeof value === 'number') {
         binding.readNumber(row, String(unroundedObject[key]));
       } else if (typeof value === 'object') {

@@ -27,20 +27,23 @@ export function isTooDeep(json: string): boolean {
   return false;
 }
 
-/** Matches what follows a key if its value is a number with 16 digits or more. The same characters can be within a string. */
-const longNumberAfterKey = /("\s*:\s*)(-?[\d.]{16}[\d.e+-]*)/gi;
+/**
+ * Matches a value that is a number with 16 digits or more, or close to 0, and captures what precedes it. A float holds all other finite
+ * numbers. The same characters can be within a string.
+ */
+const longNumberPattern = /((?:^|[:,[])\s*)(-?(?:[\d.]{16}[\d.e+-]*|[\d.]+e-\d{3,}))/gi;
 
-/** Puts quotes around each long number of an object that parsing would change. `json` must be valid. */
+/** Puts quotes around each long number that parsing would change. `json` must be valid. */
 export function quoteLongNumbers(json: string): string {
   let position = 0;
   let isInString = false;
-  return json.replace(longNumberAfterKey, (match: string, keyEnd: string, number: string, offset: number) => {
+  return json.replace(longNumberPattern, (match: string, prefix: string, number: string, offset: number) => {
     if (String(Number(number)) === number) return match;
 
-    for (; position <= offset; position++) {
+    for (; position < offset; position++) {
       if (json[position] === '\\') position += 1;
       else if (json[position] === '"') isInString = !isInString;
     }
-    return isInString ? match : `${keyEnd}"${number}"`;
+    return isInString ? match : `${prefix}"${number}"`;
   });
 }

@@ -5,6 +5,7 @@ import { toCanonicalNumber } from '../../records/values/exact-number.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import { askUnlessSkipped, type CellParser, type CellSettings } from './cell-settings.js';
 import { ColumnConvention } from './convention.js';
+import { isRounded } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
 /*
@@ -31,7 +32,10 @@ export function createFloatParser(settings: CellSettings, field: SpaceField): Ce
   function toFloat(number: string): unknown {
     // An id must keep all digits of a long integer, which `Number` would round.
     const id = holdsIds ? fieldTypes[field.type].parseId?.(number) : null;
-    return id ?? Number(number);
+    if (id != null) return id;
+
+    if (isRounded(number)) settings.onRounded?.(number);
+    return Number(number);
   }
 
   return createNumberParser(toFloat, 'a number', settings);

@@ -1,6 +1,6 @@
 import { isZipArchive, loadWorkbookReader, openContent, type ContentOptions } from './content.js';
 import { chooseHeaderByShape, listTitleWarnings, describeAssumedHeader } from './csv-header.js';
-import { isBlank, type CellKind, type CsvRecord } from './csv-records.js';
+import { findQuotedCells, isBlank, type CellKind, type CsvRecord } from './csv-records.js';
 import { GridCells } from './grid-cells.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
@@ -15,8 +15,9 @@ export type { CellKind };
 export interface TableRecord {
   readonly line: number;
   /**
-   * One per column, as the import's cell readers would get them. Null for an empty cell, JSON null, a dump's `\N`, and the markers of
-   * the option `null`. Other markers such as `NULL` stay text. Undefined for a hidden value, and for a key that an object lacks.
+   * One per column, as the import's cell readers would get them. Null for JSON null, a dump's `\N`, and the markers of the option
+   * `null`, or without that option for an empty cell. Other markers such as `NULL` stay text. Undefined for a hidden value, and for a
+   * key that an object lacks.
    */
   readonly cells: readonly (string | null | undefined)[];
   /** Only for formats whose cells have types: JSON and xlsx. A cell of the kind `number` always has a decimal point, never a comma. */
@@ -30,6 +31,10 @@ export interface Table {
    */
   readonly headers: readonly string[] | null;
   readonly isJson: boolean;
+  /** Null for JSON and for a sheet. */
+  readonly delimiter: string | null;
+  /** The positions of the CSV columns that have a value without quotes. The set grows while records are read. */
+  readonly unquotedColumns: ReadonlySet<number>;
   /** As the import would set it in CellSettings for this file. */
   readonly prefersDecimalPoint: boolean;
   readonly warnings: ReadonlySet<string>;
@@ -65,6 +70,14 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
   const isRow = (record: CsvRecord) =>
     gridCells.isBelowHeader(record) && !record.cells.every(isBlank) && !gridCells.repeatsHeader(record);
 
+  const unquotedColumns = new Set<number>();
+  function noteUnquotedCells({ raw, cells }: CsvRecord): void {
+    const isQuoted = raw === undefined ? [] : findQuotedCells(raw, header);
+    for (const [index, cell] of cells.entries()) {
+      if (cell !== null && isQuoted[index] !== true) unquotedColumns.add(index);
+    }
+  }
+
   function toTableRecord(record: CsvRecord): TableRecord {
     const { line, kinds } = record;
     // As in an import, a cell beyond the header is a surplus cell, even if it stands for null.
@@ -76,11 +89,14 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
   return {
     headers: header.isMissing ? null : header.cells.map((cell) => cell?.trim() ?? ''),
     isJson: false,
+    delimiter: body.isSheet ? null : header.delimiter,
+    unquotedColumns,
     prefersDecimalPoint: prefersDecimalPoint(body),
     warnings,
     async *records() {
       for await (const records of body.readRecords()) {
         const rows = records.filter(isRow);
+        if (!body.isSheet) for (const row of rows) noteUnquotedCells(row);
         if (rows.length > 0) yield rows.map(toTableRecord);
       }
     },
@@ -124,7 +140,15 @@ export function openJsonTable(json: JsonRecords, options: FileReadOptions, warni
     }
   }
 
-  return { headers, isJson: true, prefersDecimalPoint: true, warnings, records };
+  return {
+    headers,
+    isJson: true,
+    delimiter: null,
+    unquotedColumns: new Set(),
+    prefersDecimalPoint: true,
+    warnings,
+    records,
+  };
 }
 
 function getJsonKind(value: unknown): CellKind {

@@ -11,6 +11,7 @@ import { openFile } from '../../../src/import-export/read/open-file.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { chooseLabelFields } from '../../../src/records/model/label.js';
 import { findSpace } from '../../../src/records/model/space.js';
+import { read } from '../../unit/import-export/read/reading.js';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -418,6 +419,107 @@ test('the advised command has the options that the proposal has assumed', async 
   expect(advice.split('\n')[0]).toBe(
     String.raw`npx employee-gateway import data --encoding log.csv:utf-8 --null 'log.csv:\N' --timezone UTC`,
   );
+});
+
+describe('the advised command keeps null apart from strings', () => {
+  /** Resolves to what the advised command reads from a file, without the ids. */
+  async function importAsAdvised(name: string, lines: readonly string[]) {
+    const content = lines.join('\n');
+    const { spaces, advice } = await adopt({ [name]: content });
+    const [command = ''] = advice.split('\n');
+    const markers = Array.from(command.matchAll(/--null '?[\w.]+:([^' ]*)/g), (match) => match[1]);
+    const space = findSpace('things', parseDeclaration(spaces).spaces);
+    const { values, messages } = await read(
+      space,
+      content,
+      markers.length > 0 ? { null: markers.join('\n') } : {},
+    );
+    expect(messages).toEqual([]);
+    return values.map((row) => row.slice(1));
+  }
+
+  test.each([
+    [
+      'a JSON null',
+      ['id,note,meta', '1,"",null', '2,,"{""a"": 1}"', '3,x,'],
+      [
+        ['', null],
+        [null, '{"a":1}'],
+        ['x', null],
+      ],
+    ],
+    [
+      'a JSON null among values that stay strings',
+      ['id,note,meta', '1,"",null', '2,,[12345678901234.5678]', '3,null,"{""a"": 1}"'],
+      [
+        ['', 'null'],
+        [null, '[12345678901234.5678]'],
+        ['null', '{"a": 1}'],
+      ],
+    ],
+    [
+      'a JSON null, and the same word as a string',
+      ['id,note,meta', '1,null,null', '2,,"{""a"": 1}"', '3,x,'],
+      [
+        ['null', null],
+        [null, '{"a":1}'],
+        ['x', null],
+      ],
+    ],
+    [
+      'no empty cell',
+      ['id,note,meta', '1,"",null', '2,x,[1]'],
+      [
+        ['', null],
+        ['x', '[1]'],
+      ],
+    ],
+    ['quotes around all strings', ['id,note', '1,""', '2,"x"'], [[null], ['x']]],
+    ['NULL as a string', ['id,note', '1,""', '2,', '3,NULL'], [[''], [null], ['NULL']]],
+    [
+      'a dash among numbers',
+      ['id,note,n', '1,"",-', '2,,5', '3,x,6'],
+      [
+        ['', null],
+        [null, 5],
+        ['x', 6],
+      ],
+    ],
+    [
+      'NULL among numbers',
+      ['id,note,n', '1,"",NULL', '2,,5', '3,NULL,6'],
+      [
+        ['', null],
+        [null, 5],
+        [null, 6],
+      ],
+    ],
+    [
+      'empty cells of all types',
+      ['id,note,n', '1, ,NULL', '2,,5', '3,x,'],
+      [
+        [' ', null],
+        [null, 5],
+        ['x', null],
+      ],
+    ],
+    [
+      'NULL for null',
+      ['id,note,n', '1,NULL,NULL', '2,,5', '3,x,6'],
+      [
+        [null, null],
+        ['', 5],
+        ['x', 6],
+      ],
+    ],
+  ])('in CSV with %s', async (_name, lines, expected) => {
+    expect(await importAsAdvised('things.csv', lines)).toEqual(expected);
+  });
+
+  test.each(['\\N', 'NULL'])('in a dump with %s', async (marker) => {
+    const lines = ['id\tnote', `1\t${marker}`, '2\t', '3\tx'];
+    expect(await importAsAdvised('things.tsv', lines)).toEqual([[null], [''], ['x']]);
+  });
 });
 
 test('unreadable files and overlong rows are reported, and other files are passed over', async () => {

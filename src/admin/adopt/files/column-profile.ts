@@ -1,7 +1,7 @@
 import { splitDateTime } from '../../../base/localized-dates.js';
 import type { CellSettings } from '../../../import-export/read/cell-settings.js';
-import { quoteLongNumbers } from '../../../import-export/read/json-text.js';
 import { cellsForNull } from '../../../import-export/read/null-markers.js';
+import { findRoundedNumberInJson } from '../../../import-export/read/rounded-numbers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
 import type { TypeName } from '../../../records/values/field-types.js';
 import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
@@ -25,6 +25,7 @@ export class ColumnProfile {
   valueCount = 0;
   /** The number of cells that are not null, but have no visible character: `""`, or only spaces. */
   blankCount = 0;
+  hasEmptyString = false;
   /** The cells that can stand for null, such as `NULL` and `-`. */
   readonly possibleMarkers = new Set<string>();
   longestLength = 0;
@@ -64,6 +65,7 @@ export class ColumnProfile {
     const storedText = normalizeText(text);
     if (storedText === '') {
       this.blankCount += 1;
+      this.hasEmptyString ||= text === '';
       return;
     }
 
@@ -110,6 +112,5 @@ function suitsType(type: TypeName, text: string, value: ProbeResult): boolean {
 
   // `any` also takes plain words and numbers.
   const hasBrackets = /^\s*[[{]/.test(text);
-  const keepsAllDigits = quoteLongNumbers(text) === text;
-  return hasBrackets && keepsAllDigits;
+  return hasBrackets && findRoundedNumberInJson(text) === null;
 }

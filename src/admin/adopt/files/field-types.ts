@@ -78,7 +78,7 @@ export function hasLocalTimes(field: FieldDraft): boolean {
 
 function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
   const { profile } = column;
-  const chooseStringBecause = (reason: string | null) => chooseString(profile, survey, reason);
+  const chooseStringBecause = (reason: string | null) => chooseString(column, survey, reason);
   if (profile.valueCount === 0) return chooseStringBecause('the column has no value');
   if (profile.jsonBrackets.has('{') || profile.jsonBrackets.has('[')) return chooseJson(profile);
 
@@ -111,7 +111,7 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
 
   const jsonType = jsonTypes.find((each) => profile.findCandidate(each));
   if (jsonType !== undefined) return { options: { type: jsonType }, guesses: ['its values are JSON'] };
-  if (profile.looksLikeJson) return chooseStringForJson(profile, survey);
+  if (profile.looksLikeJson) return chooseStringForJson(column, survey);
 
   const { misfit } = profile;
   if (misfit === null) return chooseStringBecause(null);
@@ -187,8 +187,9 @@ function chooseFraction({ name, profile: { numbers } }: SurveyedColumn): TypeCho
 }
 
 /** For values that look like JSON, but fit no JSON field. */
-function chooseStringForJson(profile: ColumnProfile, survey: TableSurvey): TypeChoice {
-  const { options, guesses } = chooseString(profile, survey, null);
+function chooseStringForJson(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
+  const { profile } = column;
+  const { options, guesses } = chooseString(column, survey, null);
   const reason = profile.jsonMisfit === null ? 'the file has it in quotes' : describeCell(profile.jsonMisfit);
   return { options, guesses: [`a string, not JSON, because ${reason}`, ...guesses] };
 }
@@ -200,15 +201,20 @@ function chooseJson({ jsonBrackets }: ColumnProfile): TypeChoice {
 }
 
 /** `reason` says why the field has no other type, if that is not obvious. */
-function chooseString(profile: ColumnProfile, { hasNulls }: TableSurvey, reason: string | null): TypeChoice {
+function chooseString(
+  { profile, position }: SurveyedColumn,
+  survey: TableSurvey,
+  reason: string | null,
+): TypeChoice {
   const { longestLength } = profile;
   const guesses = reason === null ? [] : [`a string, because ${reason}`];
 
   const max = chooseMaxLength(longestLength);
   if (max !== undefined) guesses.push(`the longest value has ${longestLength} characters`);
 
-  // A file without any null, such as one that quotes all cells, writes `""` for null.
-  const hasEmptyStrings = profile.blankCount > 0 && hasNulls;
+  // A file that has no null and quotes all strings writes `""` for null.
+  const isQuotedOnPurpose = profile.hasEmptyString && survey.unquotedColumns.has(position);
+  const hasEmptyStrings = isQuotedOnPurpose || (profile.blankCount > 0 && survey.hasNulls);
   if (hasEmptyStrings) guesses.push('min: 0 keeps empty strings apart from null');
 
   // A `text` keeps its outer spaces by default. That suits prose and code, but not short values with a stray line break.

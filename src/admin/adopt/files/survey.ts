@@ -28,12 +28,16 @@ export interface SurveyedColumn {
 export interface TableSurvey {
   readonly file: FolderTable;
   readonly hasHeader: boolean;
+  /** Null for JSON and for a sheet. */
+  readonly delimiter: string | null;
   readonly warnings: ReadonlySet<string>;
   /** Without the columns that have neither a header nor a value. */
   readonly columns: readonly SurveyedColumn[];
   readonly rowCount: number;
   /** True if any cell is null. Such a file tells null from the empty string. */
   readonly hasNulls: boolean;
+  /** The positions of the CSV columns that have a value without quotes. */
+  readonly unquotedColumns: ReadonlySet<number>;
   /** The lines of the rows with more cells than the header. Their cells can be in the wrong columns, so nothing is inferred from them. */
   readonly overlongLines: ReadonlySet<number>;
   /** The line of the last row, if that row seems to sum up the others. */
@@ -67,10 +71,12 @@ export async function surveyTable(
   return {
     file,
     hasHeader: table.headers !== null,
+    delimiter: table.delimiter,
     warnings: table.warnings,
     columns,
     rowCount: profiles.rowCount,
     hasNulls: columns.some(({ profile }) => profile.valueCount + profile.blankCount < profiles.rowCount),
+    unquotedColumns: table.unquotedColumns,
     overlongLines: profiles.overlongLines,
     totalsLine: findTotalsLine(profiles.lastRecord),
     async *records() {

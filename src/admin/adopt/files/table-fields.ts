@@ -1,8 +1,9 @@
 import type { FolderTable } from '../../../import-export/folder/folder.js';
 import type { ContentOptions } from '../../../import-export/read/content.js';
-import { nullMarkers as dumpMarkers } from '../../../import-export/read/null-markers.js';
+import { listNamedMarkers } from '../../../import-export/read/null-markers.js';
 import type { FieldDraft } from './draft.js';
-import { draftField, findFieldCandidate } from './field-types.js';
+import { draftField } from './field-types.js';
+import { completeNamedMarkers, guessNullMarkers } from './null-guesses.js';
 import { surveyTable, type TableSurvey } from './survey.js';
 
 export interface TableReading {
@@ -14,7 +15,7 @@ export interface TableReading {
 export interface TableFields {
   readonly survey: TableSurvey;
   readonly fields: readonly FieldDraft[];
-  /** The cells that are taken for null, although the user has not said so. The import must be told of them. */
+  /** The cells that are taken for null, although the user has not said so. The import must be told of them. `''` is the empty cell. */
   readonly nullMarkers: readonly string[];
 }
 
@@ -29,17 +30,11 @@ export async function draftFields(
   }
 
   const literal = await readWith([]);
-  const hasUserDecided = getOptions(table, []).null !== undefined;
-  const nullMarkers = hasUserDecided ? [] : [...new Set(literal.fields.flatMap(listLikelyMarkers))];
+  const namedMarkers = listNamedMarkers(getOptions(table, []));
+  const nullMarkers =
+    namedMarkers.length > 0 ? completeNamedMarkers(namedMarkers, literal) : guessNullMarkers(literal);
   if (nullMarkers.length === 0) return literal;
 
   // A marker also changes how the import reads empty cells and backslashes, so the table is read again.
   return readWith(nullMarkers);
-}
-
-/** `NULL` stands for null in any column. A cell such as `-` does so only among numbers, dates and the like. */
-function listLikelyMarkers(field: FieldDraft): readonly string[] {
-  const possibleMarkers = [...(field.column?.profile.possibleMarkers ?? [])];
-  const isTyped = findFieldCandidate(field) !== undefined;
-  return possibleMarkers.filter((marker) => isTyped || dumpMarkers.includes(marker));
 }
