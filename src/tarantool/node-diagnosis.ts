@@ -40,6 +40,8 @@ export interface NodeDiagnosis {
   readonly electionTimeoutSeconds: number;
   /** Tarantool's `net_msg_max`: the number of requests that the node processes at a time. */
   readonly netMsgMax: number;
+  /** The version of Tarantool, if the node replaces a private method of its `config`, and no test has run with that version. */
+  readonly untestedConfigVersion?: string | undefined;
   /** Tarantool's `wal_mode`. Absent from nodes that run an older version of this package. */
   readonly walMode?: string | undefined;
   /** True if Tarantool 3 has started without `internal/config/extras.lua`. Absent from nodes before version 0.9.0. */
@@ -143,6 +145,7 @@ const diagnosisSchema = z
     replication_timeout: nonNegative,
     election_timeout: nonNegative,
     net_msg_max: nonNegative,
+    untested_config_version: shortString.optional(),
     wal_mode: shortString.optional(),
     lacks_start_hook: z.boolean().optional(),
   })
@@ -155,6 +158,7 @@ const diagnosisSchema = z
       replication_timeout,
       election_timeout,
       net_msg_max,
+      untested_config_version,
       wal_mode,
       lacks_start_hook,
       ...otherFields
@@ -167,6 +171,7 @@ const diagnosisSchema = z
       replicationTimeoutSeconds: replication_timeout,
       electionTimeoutSeconds: election_timeout,
       netMsgMax: net_msg_max,
+      untestedConfigVersion: untested_config_version,
       walMode: wal_mode,
       lacksStartHook: lacks_start_hook,
     }),

@@ -39,6 +39,10 @@ export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFa
     rule: 'Tarantool 3 has loaded `internal/config/extras.lua`.',
     run: checkStartHook,
   },
+  'config-reader': {
+    rule: 'With a large declaration, the nodes run a version of Tarantool whose reading of `config.yaml` the role is tested with.',
+    run: checkConfigReader,
+  },
 };
 
 function checkPrivileges(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
@@ -73,6 +77,17 @@ function checkStartHook(facts: ClusterFacts): readonly CheckVerdict[] {
         'Tarantool Enterprise cannot load this file, because it has its own',
     ),
   ];
+}
+
+function checkConfigReader(facts: ClusterFacts): readonly CheckVerdict[] {
+  const listVersions = ({ untestedConfigVersion: version }: NodeDiagnosis) =>
+    version === undefined ? [] : [version];
+  return groupByDefects(listDiagnosedNodes(facts), listVersions).map(({ defects: version, nodeNames }) =>
+    warning(
+      `${nodeNames}: to read the large declaration without a pause, the role replaces a private method of Tarantool, which is not tested with Tarantool ${version}`,
+      'run the version of Tarantool that deploy/Dockerfile names, or try a release on a copy of the cluster first',
+    ),
+  );
 }
 
 function checkFencing(facts: ClusterFacts): readonly CheckVerdict[] {

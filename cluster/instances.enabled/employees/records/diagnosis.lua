@@ -13,6 +13,7 @@ local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
 local spaces = require('records.catalog.spaces')
 local trusted_clock = require('replicaset.trusted_clock')
+local withheld_spaces = require('records.releases.withheld_spaces')
 
 -- The privileges of a user, including those of its roles: a list of {privileges, object, name}.
 local function privileges_of(user)
@@ -68,6 +69,7 @@ local function diagnosis()
         spaces = durable_spaces(),
         schema = {version = schema.version, stored = schema.stored_version(), problems = problems.texts(schema.problems())},
         sharding_conflict = shard.conflict(),
+        untested_config_version = withheld_spaces.find_untested_version(),
         expiry = expiry.report(),
         rebuild = rebuild_progress.report(),
         pending_constraints = pending_reasons.report(),

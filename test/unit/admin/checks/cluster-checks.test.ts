@@ -308,7 +308,8 @@ describe('the checks of the cluster', () => {
     expect(new Set(runChecks(all, facts()).map(({ item }) => item))).toEqual(
       new Set(
         Object.keys(all).filter(
-          (item) => !(item in shardingChecks) && !['expiry', 'rebuild', 'start-hook'].includes(item),
+          (item) =>
+            !(item in shardingChecks) && !['expiry', 'rebuild', 'start-hook', 'config-reader'].includes(item),
         ),
       ),
     );
