@@ -16,6 +16,8 @@ local ROLE = 'roles.records'
 local SCOPE_KEYS = {'groups', 'replicasets', 'instances'}
 -- A declaration with this many values is large: about 12 spaces of 10 fields. Each such space costs a reload of one node 8 ms.
 local MIN_LARGE_VALUES = 500
+-- A longer file counts as large, and is not parsed a second time.
+local MAX_PARSED_BYTES = 32 * 1024
 -- Where `roles_cfg` of an instance is, in a conditional section. Also ends the walk through a cycle of YAML aliases.
 local MAX_SCOPE_DEPTH = 8
 -- The releases of Tarantool that the tests run with, and that walk through the settings.
@@ -46,16 +48,20 @@ local function has_large_settings(file)
     return count >= MIN_LARGE_VALUES
 end
 
-local function read_yaml(path)
+-- Returns nil for a long file.
+local function parse_short_file(path)
     local file = assert(fio.open(path, {'O_RDONLY'}))
     local text = file:read()
     file:close()
+    if #text > MAX_PARSED_BYTES then
+        return nil
+    end
     return yaml.decode(text)
 end
 
 -- True unless the file shows that the declaration is small. Tarantool itself reports an invalid file.
 local function can_be_large(config)
-    local is_read, file = pcall(read_yaml, config._config_file)
+    local is_read, file = pcall(parse_short_file, config._config_file)
     if not is_read or type(file) ~= 'table' or file.include ~= nil then
         return true
     end
