@@ -79,14 +79,16 @@ function checkStartHook(facts: ClusterFacts): readonly CheckVerdict[] {
   ];
 }
 
+const listUntestedVersions = ({ untestedConfigVersion: version }: NodeDiagnosis) =>
+  version === undefined ? [] : [version];
+
 function checkConfigReader(facts: ClusterFacts): readonly CheckVerdict[] {
-  const listVersions = ({ untestedConfigVersion: version }: NodeDiagnosis) =>
-    version === undefined ? [] : [version];
-  return groupByDefects(listDiagnosedNodes(facts), listVersions).map(({ defects: version, nodeNames }) =>
-    warning(
-      `${nodeNames}: to read the large declaration without a pause, the role replaces a private method of Tarantool, which is not tested with Tarantool ${version}`,
-      'run the version of Tarantool that deploy/Dockerfile names, or try a release on a copy of the cluster first',
-    ),
+  return groupByDefects(listDiagnosedNodes(facts), listUntestedVersions).map(
+    ({ defects: version, nodeNames }) =>
+      warning(
+        `${nodeNames}: to read the large declaration without a pause, the role replaces a private method of Tarantool, which is not tested with Tarantool ${version}`,
+        'run the version of Tarantool that deploy/Dockerfile names, or try a release on a copy of the cluster first',
+      ),
   );
 }
 

@@ -421,23 +421,23 @@ test('the advised command has the options that the proposal has assumed', async 
   );
 });
 
-describe('the advised command keeps null apart from strings', () => {
-  /** Resolves to what the advised command reads from a file, without the ids. */
-  async function importAsAdvised(name: string, lines: readonly string[]) {
-    const content = lines.join('\n');
-    const { spaces, advice } = await adopt({ [name]: content });
-    const [command = ''] = advice.split('\n');
-    const markers = Array.from(command.matchAll(/--null '?[\w.]+:([^' ]*)/g), (match) => match[1]);
-    const space = findSpace('things', parseDeclaration(spaces).spaces);
-    const { values, messages } = await read(
-      space,
-      content,
-      markers.length > 0 ? { null: markers.join('\n') } : {},
-    );
-    expect(messages).toEqual([]);
-    return values.map((row) => row.slice(1));
-  }
+/** Resolves to what the advised command reads from a file, without the ids. */
+async function importAsAdvised(name: string, lines: readonly string[]) {
+  const content = lines.join('\n');
+  const { spaces, advice } = await adopt({ [name]: content });
+  const [command = ''] = advice.split('\n');
+  const markers = Array.from(command.matchAll(/--null '?[\w.]+:([^' ]*)/g), (match) => match[1]);
+  const space = findSpace('things', parseDeclaration(spaces).spaces);
+  const { values, messages } = await read(
+    space,
+    content,
+    markers.length > 0 ? { null: markers.join('\n') } : {},
+  );
+  expect(messages).toEqual([]);
+  return values.map((row) => row.slice(1));
+}
 
+describe('the advised command keeps null apart from strings', () => {
   test.each([
     [
       'a JSON null',

@@ -33,7 +33,8 @@ describe('the module config', needs('Tarantool 3'), () => {
         by_name = config:get(path, {instance = 'a1'}),
         by_string = config:get('roles_cfg', {instance = 'a1'})['roles.records'].spaces,
         whole = pick(config:get('', {instance = 'a1'})),
-        cluster = pick(config:cluster_config()),
+        -- Older versions have only the private method.
+        cluster = pick((config.cluster_config or config._cconfig)(config)),
       }`);
 
   async function expectSpacesOf(adjust: Adjust): Promise<void> {
@@ -88,7 +89,9 @@ describe('the module config', needs('Tarantool 3'), () => {
       sectionOf(settings, 'spaces', 'ab_records')['description'] = 'Inner';
       sectionOf(config, 'groups', group)['roles_cfg'] = { 'roles.records': settings };
     });
-    const merged = { ab_records: { description: 'Inner' }, ac_records: { description: 'On a1' } };
+    // Older versions leave the variables in the settings of roles.
+    const description = (await isSlowVersion()) ? 'On a1' : 'On {{ instance_name }}';
+    const merged = { ab_records: { description: 'Inner' }, ac_records: { description } };
     expect(await readSpaces()).toMatchObject({ own: merged, by_name: merged });
   });
 

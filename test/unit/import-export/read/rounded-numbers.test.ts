@@ -46,9 +46,10 @@ test.each([
   expect(await read(space, content, { format })).toMatchObject({ warnings: [], messages: [] });
 });
 
+const countWarnings = async (json: string) =>
+  (await read(space, `{"id":1,"meta":${json}}`, { format: 'jsonl' })).warnings.length;
+
 test('JSON that JavaScript has printed gives no warning, until a long number follows it', async () => {
-  const countWarnings = async (json: string) =>
-    (await read(space, `{"id":1,"meta":${json}}`, { format: 'jsonl' })).warnings.length;
   const texts = fc.array(fc.constantFrom('"', '\\', ',', ':', '[', long)).map((parts) => parts.join(''));
   await fc.assert(
     fc.asyncProperty(
