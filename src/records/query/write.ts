@@ -1,4 +1,5 @@
 import { isTakenFromParent } from '../model/constraints.js';
+import type { CodeKind } from '../model/errors.js';
 import type { Id } from '../model/ids.js';
 import { isNow } from '../model/initial-values.js';
 import type { Row } from '../model/row.js';
@@ -51,6 +52,8 @@ interface ArgumentsByKind {
     readonly by: NonEmptyFields;
     readonly changes: FieldValues;
     readonly updateOnly?: readonly string[];
+    /** The fields whose `values` are only for a new row. `changes` lacks them, so their rules do not apply to a stored row. */
+    readonly addOnly?: readonly SpaceField[];
   };
 }
 
@@ -148,8 +151,10 @@ export interface WriteSteps {
   readonly steps: readonly WriteStep[];
 }
 
-/** Tells the author of custom code which step was refused. */
+/** Tells the author of custom code which step was refused, and what to do. */
 export interface StepLocator {
+  /** Decides what an error advises. */
+  readonly codeKind?: CodeKind;
   /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputPathResolver;
   /** Gets the error for a step that the leader has refused, before that error is thrown. */
@@ -288,6 +293,9 @@ export const isComputed = (origin: WriteOrigin): origin is ComputedOrigin =>
 
 export const getReads = (write: Write): readonly PlacedRead[] => ('reads' in write ? write.reads : []);
 
+export const getWriteCodeKind = (write: Write): CodeKind | undefined =>
+  'codeKind' in write ? write.codeKind : undefined;
+
 export const getReplay = (write: Write): Replay | undefined => ('replay' in write ? write.replay : undefined);
 
 export const getCompletion = (write: Write): TaskCompletion | undefined =>
@@ -392,6 +400,18 @@ export function listFieldRulePaths({ writeRule, updateRule }: SpaceField, kind: 
   return paths.filter((path) => path !== null);
 }
 
+/** Like `listFieldRulePaths`, for a field that a step gives. For an upsert, `kind` tells whether it updates or adds its row. */
+export function listGivenFieldRulePaths(
+  step: WriteStep,
+  field: SpaceField,
+  kind: StepKind,
+): readonly string[] {
+  if (step.kind !== 'upsert' || kind !== 'update') return listFieldRulePaths(field, kind);
+  if (step.addOnly?.includes(field) === true) return [];
+  // The key only finds the stored row, and is never updated.
+  return listFieldRulePaths(field, step.by.includes(field) ? 'upsert' : 'update');
+}
+
 /**
  * Returns the config.yaml paths of the rules that a step's row must match, besides `read`: one list for each kind in
  * `listRuleKinds`.
@@ -399,7 +419,7 @@ export function listFieldRulePaths({ writeRule, updateRule }: SpaceField, kind: 
 export function listWriteRulePaths(step: WriteStep): readonly (readonly string[])[] {
   const givenFields = listGivenFields(step);
   return listRuleKinds(step.kind).map((kind) => {
-    const fieldRules = givenFields.flatMap((field) => listFieldRulePaths(field, kind));
+    const fieldRules = givenFields.flatMap((field) => listGivenFieldRulePaths(step, field, kind));
     const paths = [findRulePath(step.space, 'write'), findRulePath(step.space, kind), ...fieldRules];
     return paths.filter((path) => path !== null);
   });
