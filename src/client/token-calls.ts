@@ -1,16 +1,14 @@
 import { isObject } from './json.js';
 
 /*
- * A `getToken` that renews its token through the gateway's `fetch` waits for a request that waits for `getToken`. This module tells a
- * request which calls of `getToken` have begun it. Node.js can follow a call across `await`. A browser cannot, so there a request is
- * recognized only before the first `await` of `getToken`.
+ * A `getToken` that sends a request through the gateway's `fetch` is called again by that request, possibly without end. This module
+ * tells a request which calls of `getToken` have begun it, but not whether they wait for it. Node.js can follow a call across `await`.
+ * A browser cannot, so there a request is recognized only before the first `await` of `getToken`.
  */
 
 /** One call of an application's `getToken`. */
 export interface TokenCall {
   readonly getToken: object;
-  /** The credentials that the call is to replace. Null outside a renewal. */
-  readonly refused: object | null;
   isPending: boolean;
 }
 

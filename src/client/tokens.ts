@@ -34,9 +34,6 @@ const renewals = new Map<string | null, Renewal>();
 const nestingAdvice =
   'getToken must not wait for a fetch or socket that calls getToken: renew the token with the global fetch';
 
-/** A cached token takes far less. A request of `getToken` itself that waits longer for its token waits for its own result. */
-const nestedTimeoutMs = 250;
-
 const getNoToken: GetToken = () => null;
 
 /** Calls `getToken` with a deadline. Keeps no token: on a server, each call can be for another user. */
@@ -67,7 +64,7 @@ export class Tokens {
       .length;
   }
 
-  /** Returns the tokens for a request that begins now. They reject at once if that request and `getToken` would wait for each other. */
+  /** Returns the tokens for a request that begins now. They reject at once if `getToken` and its requests would call each other without end. */
   forRequest(): Tokens {
     const enclosing = listEnclosingCalls();
     if (enclosing.length === 0) return this;
@@ -79,10 +76,9 @@ export class Tokens {
 
   /** Calls `getToken` synchronously. Rejects if it fails or does not return in time. */
   async get(): Promise<Credentials> {
-    // One level can work: `getToken` may return the old token while it renews that token early.
+    // One level can work, even if it must wait: the request may be that of a listener, for which `getToken` does not wait.
     if (this.#nestingDepth > 1) throw new TypeError(nestingAdvice);
-    const deadline = this.isNested ? { ...this.#deadline, timeoutMs: nestedTimeoutMs } : this.#deadline;
-    const caller = await runWithTimeout(() => this.#ask({ fresh: false }, null), deadline);
+    const caller = await runWithTimeout(() => this.#ask({ fresh: false }), this.#deadline);
     return { ...caller, origin: 'cache' };
   }
 
@@ -97,12 +93,8 @@ export class Tokens {
     // Without `userClaims`, in which two clients of one user can differ.
     const key = identifyUser(refused.authorization ?? '', []) ?? refused.authorization;
     for (let running = renewals.get(key); running !== undefined; running = renewals.get(key)) {
-      const { refused: renewed } = running;
-      const isBegunByRenewal = this.#enclosing.some((call) => call.isPending && call.refused === renewed);
-      if (isBegunByRenewal) throw new TypeError(nestingAdvice);
-
       // Only an identical JWT proves the same caller. Different callers can both have no token, or a placeholder.
-      const isSameCaller = refused.user !== null && renewed.authorization === refused.authorization;
+      const isSameCaller = refused.user !== null && running.refused.authorization === refused.authorization;
       if (isSameCaller) {
         const { authorization, origin } = await running.result;
         if (origin === 'renewal') return { ...this.#identify(authorization), origin };
@@ -117,19 +109,19 @@ export class Tokens {
   }
 
   async #replace(refused: Credentials): Promise<Credentials> {
-    const cached = await this.#ask({ fresh: false }, refused);
+    const cached = await this.#ask({ fresh: false });
     const isReplaced = cached.authorization !== null && cached.authorization !== refused.authorization;
     // A user gets one successor, because `getToken` may return another invalid token each time.
     const mayTry = refused.origin === 'cache' || hasUserChanged(refused, cached);
     if (isReplaced && mayTry) return { ...cached, origin: 'successor' };
 
-    const renewed = await this.#ask({ fresh: true }, refused);
+    const renewed = await this.#ask({ fresh: true });
     return { ...renewed, origin: 'renewal' };
   }
 
-  async #ask(options: { readonly fresh: boolean }, refused: Credentials | null): Promise<Caller> {
+  async #ask(options: { readonly fresh: boolean }): Promise<Caller> {
     if (this.#getToken === getNoToken) return visitor;
-    const call = { getToken: this.#getToken, refused, enclosing: this.#enclosing };
+    const call = { getToken: this.#getToken, enclosing: this.#enclosing };
     const token = await runTokenCall(() => this.#getToken(options), call);
     if (token == null || token === '') return visitor;
     if (typeof token === 'string' && /^[\x21-\x7e]+$/.test(token.trim()))

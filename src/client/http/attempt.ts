@@ -1,6 +1,8 @@
 import { isObject, tryParseJson } from '../json.js';
 import { getRetryAfterMs, isResult, isRetryable, type Result } from '../results.js';
 import { runWithTimeout } from '../time.js';
+import { copyResponse } from './responses.js';
+import { readRetryAfterMs } from './retry-after.js';
 
 /** How one HTTP request has ended. */
 export type Attempt =
@@ -43,22 +45,6 @@ export async function runAttempt(
 function isInvalidUrl(error: unknown): boolean {
   const cause = isObject(error) ? (error['cause'] ?? error) : null;
   return isObject(cause) && cause['code'] === 'ERR_INVALID_URL';
-}
-
-/**
- * Returns a readable copy of a consumed response. `clone()` is no alternative: with node-fetch, it stalls until both bodies are
- * read, and some versions of Node.js cancel the original body when the clone is collected.
- */
-export function copyResponse(original: Response, body: ArrayBuffer | ReadableStream | null): Response {
-  const { status, statusText, headers, url, redirected, type } = original;
-  // The constructor refuses the status of an opaque response, which has no body.
-  if (status === 0) return original;
-  const copy = new Response(body, { status, statusText, headers });
-  return Object.defineProperties(copy, {
-    url: { value: url },
-    redirected: { value: redirected },
-    type: { value: type },
-  });
 }
 
 /** Creates a response with status 200, whose errors every GraphQL client passes on. */
@@ -112,9 +98,7 @@ export function findMinPauseMs(attempt: Attempt): number | null {
   if (!isLost(attempt) && !isRetryable(result) && status !== 429) return null;
 
   const exactMs = getRetryAfterMs(result);
-  if (exactMs > 0) return exactMs;
-  const seconds = Number(headers.get('retry-after'));
-  return seconds > 0 ? seconds * 1_000 : 0;
+  return exactMs > 0 ? exactMs : readRetryAfterMs(headers);
 }
 
 /** Returns the result of an attempt, or an error in that format which says why there is no result. */

@@ -1,7 +1,8 @@
 import { raceAbort } from '../time.js';
 import type { Credentials, Tokens } from '../tokens.js';
 import { hasUserChanged } from '../users.js';
-import { copyResponse, hasWebStream } from './attempt.js';
+import { hasWebStream } from './attempt.js';
+import { copyResponse, toByteStream } from './responses.js';
 
 /*
  * A response belongs to the user who has begun its request. `fetch` keeps no current user, because a server calls it for many users
@@ -49,5 +50,5 @@ export function guardBody(response: Response, check: UserCheck): Response {
   forward()
     .catch((error: unknown) => writer.abort(error))
     .catch(() => {});
-  return copyResponse(response, readable);
+  return copyResponse(response, toByteStream(readable));
 }

@@ -46,6 +46,10 @@ const refuseAfter =
   () =>
     new Promise((resolve) => setTimeout(() => resolve(refuseToken()), delayMs));
 const limitRate = refuse(429, { code: 'RATE_LIMITED', retryable: true, retryAfterMs: 20_000 });
+const postpone =
+  (responseHeaders: Record<string, string>): Reply =>
+  () =>
+    new Response('Busy', { status: 503, headers: responseHeaders });
 
 /** Moves only the wall clock, as the sleep of a laptop does. */
 const stepWallClock = (stepMs: number): void => void vi.setSystemTime(Date.now() + stepMs);
@@ -143,6 +147,32 @@ test('a retry waits for the rate limit', async () => {
   const { ask, sent } = connect([limitRate, succeed]);
   await ask();
   expect(sent[1]?.atMs).toBeGreaterThan(20_000);
+});
+
+test.each([
+  ['by the clock of the proxy', 'Sun, 06 Nov 1994 08:49:47 GMT', { date: 'Sun, 06 Nov 1994 08:49:37 GMT' }],
+  ['by the own clock', 'Thu, 01 Jan 2026 00:00:10 GMT', {}],
+  ['in the format of RFC 850', 'Thursday, 01-Jan-26 00:00:10 GMT', {}],
+  ['in the format of asctime', 'Thu Jan  1 00:00:10 2026', {}],
+])('a retry waits for the date in Retry-After, %s', async (_, retryAfter, others) => {
+  vi.setSystemTime('2026-01-01T00:00:00Z');
+  const { ask, sent } = connect([postpone({ 'retry-after': retryAfter, ...others }), succeed]);
+  expect(await ask()).toEqual(added);
+  expect(sent[1]?.atMs).toBeGreaterThan(10_000);
+  expect(sent[1]?.atMs).toBeLessThanOrEqual(10_100);
+});
+
+test.each([
+  ['Thu, 01 Jan 2026 00:01:00 GMT', 503],
+  ['Wed, 31 Dec 2025 00:00:00 GMT', 200],
+  ['soon', 200],
+  ['-2030', 200],
+])('Retry-After: %s causes no wait, and ends with %i', async (retryAfter, status) => {
+  vi.setSystemTime('2026-01-01T00:00:00Z');
+  const startedAt = performance.now();
+  const { fetch } = connect([postpone({ 'retry-after': retryAfter }), succeed]);
+  expect((await settle(fetch(url, post({ query: '{ a }' })))).status).toBe(status);
+  expect(performance.now() - startedAt).toBeLessThanOrEqual(100);
 });
 
 describe.each([
@@ -455,6 +485,7 @@ describe('a change of user while a request is in flight', () => {
 
 describe('a getToken that renews through the same fetch', () => {
   type Renew = () => Promise<string>;
+  const cause = 'getToken must not wait for a fetch or socket that calls getToken';
 
   /** Returns the outcome of a request, and how long it took. The gateway accepts only the token `new`, and visitors. */
   async function askWith(createGetToken: (renew: Renew) => GetToken, renewalHeaders = {}) {
@@ -470,7 +501,10 @@ describe('a getToken that renews through the same fetch', () => {
     });
     const startedAt = performance.now();
     const outcome = await settle(fetch(url, post(mutation)).then(({ status }) => status, String));
-    return { outcome, elapsedMs: performance.now() - startedAt };
+    const elapsedMs = performance.now() - startedAt;
+    // All clients share the renewals in flight, also those of the next test.
+    await vi.runAllTimersAsync();
+    return { outcome, elapsedMs };
   }
 
   const renewWhenRefused =
@@ -486,12 +520,18 @@ describe('a getToken that renews through the same fetch', () => {
   test.each<[string, (renew: Renew) => GetToken]>([
     ['after a refusal', renewWhenRefused],
     ['after a refusal and a wait', (renew) => renewWhenRefused(() => sleep(10).then(renew))],
-    ['on each call', (renew) => renew],
     ['once for all calls', shareOneRenewal],
-  ])('%s fails with the cause, not after the timeout', async (_, createGetToken) => {
+  ])('%s fails with the cause after one timeout', async (_, createGetToken) => {
     const { outcome, elapsedMs } = await askWith(createGetToken);
-    expect(outcome).toContain('getToken must not wait for a fetch or socket that calls getToken');
-    expect(elapsedMs).toBeLessThanOrEqual(250);
+    expect(outcome).toContain(cause);
+    expect(elapsedMs).toBe(15_000);
+  });
+
+  test('on each call fails with the cause at once', async () => {
+    expect(await askWith((renew) => renew)).toEqual({
+      outcome: expect.stringContaining(cause),
+      elapsedMs: 0,
+    });
   });
 
   test.each(['Bearer refresh', 'Bearer expired'])(
@@ -509,5 +549,76 @@ describe('a getToken that renews through the same fetch', () => {
       return renew();
     });
     expect(outcome).toBe(200);
+  });
+});
+
+test.each([
+  ['for its token', true],
+  ['after the old token is refused', false],
+])('a request that a listener sends during a renewal of 600 ms waits %s', async (_, isKnownToExpire) => {
+  const [oldToken, newToken] = [annToken, createUnsignedToken({ ...annClaims, jti: 2 })];
+  let token = oldToken;
+  let renewal: Promise<string> | undefined;
+  let ofListener: Promise<Response> | undefined;
+  async function renew(): Promise<string> {
+    await sleep(10);
+    ofListener = fetch(url, post({ query: '{ a }' }));
+    await sleep(590);
+    token = newToken;
+    return token;
+  }
+  const fetch = createFetch({
+    getToken: ({ fresh }) => (fresh || isKnownToExpire ? (renewal ??= renew()) : token),
+    async fetch(_input, init) {
+      const isValid = new Headers(init?.headers).get('authorization') === `Bearer ${newToken}`;
+      return isValid ? succeed() : refuseToken();
+    },
+  });
+  const responses = await settle(fetch(url, post(mutation)).then(async (first) => [first, await ofListener]));
+  expect(responses.map((response) => response?.status)).toEqual([200, 200]);
+});
+
+describe('the response to a signed-in user', () => {
+  const options = { getToken: () => annToken };
+
+  test('can be read into the buffers of the application, up to its end', async () => {
+    const shared = Uint8Array.of(1, 2, 3, 4, 5);
+    const chunks = [shared.subarray(0, 3), shared.subarray(3, 3), shared.subarray(3)];
+    const { fetch } = connect([() => new Response(ReadableStream.from(chunks))], options);
+    const reader = (await fetch(new URL('/export/a.csv', url))).body?.getReader({ mode: 'byob' });
+    const read = async () => [...((await reader?.read(new Uint8Array(2)))?.value ?? [])];
+    expect([await read(), await read(), await read(), await read()]).toEqual([[1, 2], [3], [4, 5], []]);
+    expect(shared).toHaveLength(5);
+  });
+
+  class TracedResponse extends Response {
+    readonly #traceId = 'abc';
+    readonly timing = { totalMs: 5 };
+
+    get traceId(): string {
+      return this.#traceId;
+    }
+  }
+
+  test.each(['/export/a.csv', '/graphql?query={a}'])(
+    'from %s keeps its properties, also in a clone',
+    async (path) => {
+      const redirection = { url: { value: 'http://127.0.0.1/moved' }, redirected: { value: true } };
+      const original = Object.defineProperties(new TracedResponse(JSON.stringify(added)), redirection);
+      const { fetch } = connect([() => original], options);
+      const response = await fetch(new URL(path, url));
+      for (const each of [response.clone(), response]) {
+        const values = ['traceId', 'timing', 'url', 'redirected'].map((name) => Reflect.get(each, name));
+        expect(values).toEqual(['abc', { totalMs: 5 }, 'http://127.0.0.1/moved', true]);
+        expect(await each.json()).toEqual(added);
+      }
+    },
+  );
+
+  test('closes its connection when the application cancels the body', async () => {
+    const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+    const { fetch } = connect([() => new Response(readable)], options);
+    await (await fetch(new URL('/export/a.csv', url))).body?.cancel(new Error('Enough'));
+    await expect(writable.getWriter().closed).rejects.toThrow('Enough');
   });
 });

@@ -10,7 +10,7 @@ test('without the modules of Node.js, a request that getToken begins at once sti
   const { createFetch } = await import('../../../src/client/client.js');
   const url = 'http://127.0.0.1/graphql?query={a}';
   const fetch: typeof globalThis.fetch = createFetch({
-    getToken: ({ fresh }) => (fresh ? fetch(url).then(() => 'new') : 'expired'),
+    getToken: () => fetch(url).then(() => 'new'),
     fetch: async () => new Response(null, { status: 401 }),
   });
   await expect(fetch(url)).rejects.toThrow('getToken must not wait for a fetch');
