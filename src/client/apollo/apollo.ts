@@ -4,19 +4,19 @@ import {
   ApolloLink,
   type DocumentTransform,
   HttpLink,
-  InMemoryCache,
+  type InMemoryCache,
   type TypePolicies,
 } from '@apollo/client';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
-import { getMainDefinition } from '@apollo/client/utilities';
 import { OperationTypeNode } from 'graphql';
 import { throwError } from 'rxjs';
 import { createFetch, type FetchOptions } from '../http/fetch.js';
 import { assertNoOtherOptions } from '../options.js';
-import { createLiveLink } from './live-link.js';
-import { createOverwriteLink, type OverwriteCheck } from './overwrites.js';
-import { dataIdFromObject, documentTransform } from './previous-rows.js';
+import { GatewayCache } from './cache.js';
+import { isLiveQuery, LiveQueries } from './live-queries.js';
+import { createOverwriteLink } from './overwrites.js';
 import { UserChanges } from './user-changes.js';
+import { documentTransform } from './versions.js';
 
 export { listPolicy } from './list-policy.js';
 
@@ -75,14 +75,14 @@ export function createApolloOptions(settings: ApolloSettings): ApolloOptions {
 
   const gatewayFetch = createFetch({ getToken, userClaims, timeoutMs, retryForMs, fetch });
   const httpLink = new HttpLink({ uri: url, fetch: gatewayFetch });
-  const checks = new Set<OverwriteCheck>();
-  const cache = new InMemoryCache({ typePolicies, dataIdFromObject });
+  const liveQueries = new LiveQueries();
+  const cache = new GatewayCache(typePolicies, liveQueries);
   const userChanges = new UserChanges(cache);
   if (typeof socket?.terminate === 'function') userChanges.listenTo(socket);
   return {
     link: ApolloLink.from([
       userChanges.createClientLink(),
-      ApolloLink.split(isLive, createLiveLink(checks), createOverwriteLink(checks)),
+      ApolloLink.split(isLive, liveQueries.createLink(), createOverwriteLink(liveQueries.checks)),
       ApolloLink.split(
         needsSocket,
         createSocketLink(socket),
@@ -109,5 +109,5 @@ function needsSocket(operation: ApolloLink.Operation): boolean {
 }
 
 function isLive({ query }: ApolloLink.Operation): boolean {
-  return getMainDefinition(query).directives?.some(({ name }) => name.value === 'live') === true;
+  return isLiveQuery(query);
 }

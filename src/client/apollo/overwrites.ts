@@ -1,5 +1,6 @@
-import { ApolloLink } from '@apollo/client';
+import { ApolloLink, type ObservableQuery } from '@apollo/client';
 import { tap } from 'rxjs';
+import { refetch } from './watchers.js';
 
 /*
  * The cache keeps the value that arrives last, so a late response can overwrite a newer result of a live query. The gateway does
@@ -13,27 +14,35 @@ const confirmationMs = 250;
 /** Notices when other operations change the cached data of one live query. */
 export class OverwriteCheck {
   readonly #operation: ApolloLink.Operation;
-  readonly #onOverwritten: () => void;
+  readonly #findWatchers: () => ObservableQuery[];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(operation: ApolloLink.Operation, onOverwritten: () => void) {
+  constructor(operation: ApolloLink.Operation, findWatchers: () => ObservableQuery[]) {
     this.#operation = operation;
-    this.#onOverwritten = onOverwritten;
+    this.#findWatchers = findWatchers;
   }
 
   /** Must be called before the other result is written. */
   start(): void {
     if (this.#timer !== undefined) return;
-    const before = this.#readCache();
+    const cachedBefore = this.#readCache();
+    const shownBefore = this.#readShown();
     this.#timer = setTimeout(() => {
       this.stop();
-      if (this.#readCache() !== before) this.#onOverwritten();
+      // A watcher ignores data that has become incomplete, and an optimistic response changes only what it shows.
+      const isOverwritten = this.#readCache() !== cachedBefore && this.#readShown() !== shownBefore;
+      if (isOverwritten) this.#findWatchers().forEach(refetch);
     }, confirmationMs);
   }
 
   stop(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
+  }
+
+  #readShown(): unknown {
+    const [watcher] = this.#findWatchers();
+    return watcher?.getCurrentResult().data;
   }
 
   /** The cache returns the same object until its data changes. */

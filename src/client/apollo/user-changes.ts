@@ -1,6 +1,9 @@
-import { type ApolloCache, type ApolloClient, ApolloLink, type ObservableQuery } from '@apollo/client';
+import { type ApolloClient, ApolloLink, type ObservableQuery } from '@apollo/client';
+import { OperationTypeNode } from 'graphql';
 import { Observable } from 'rxjs';
-import { identify, refetch } from './watchers.js';
+import { isObject } from '../json.js';
+import type { GatewayCache } from './cache.js';
+import { refetch } from './watchers.js';
 
 /*
  * `socket.terminate()` means that the user has changed. The cache is emptied before that call returns, without asking `getToken`,
@@ -17,12 +20,12 @@ const listenersBySocket = new WeakMap<Socket, Set<WeakRef<UserChanges>>>();
 
 /** Removes the rows of the previous user from one `ApolloClient`. */
 export class UserChanges {
-  readonly #cache: ApolloCache;
+  readonly #cache: GatewayCache;
   /** Null until the first operation. */
   #client: ApolloClient | null = null;
   #count = 0;
 
-  constructor(cache: ApolloCache) {
+  constructor(cache: GatewayCache) {
     this.#cache = cache;
   }
 
@@ -36,6 +39,7 @@ export class UserChanges {
 
   noteChange(): void {
     this.#count += 1;
+    if (this.#client !== null) stopSharingRequests(this.#client);
     this.#forgetRows();
   }
 
@@ -51,32 +55,29 @@ export class UserChanges {
   createLateResponseLink(): ApolloLink {
     return new ApolloLink((operation, forward) => {
       const countAtStart = this.#count;
+      const isLate = (): boolean => this.#count !== countAtStart;
+      const isQuery = operation.operationType === OperationTypeNode.QUERY;
       return new Observable((observer) => {
-        let hasData = false;
+        // Such data is a visitor's, or `fetch` has compared the users just before the change.
+        let hasUnhandledData = false;
         const end = (report: () => void): void => {
           report();
-          if (this.#count !== countAtStart) this.#repairAfter(operation, { hasData });
+          if (isLate() && hasUnhandledData) this.#forgetRows();
         };
         return forward(operation).subscribe({
-          next(result) {
-            hasData ||= 'data' in result && result.data != null;
-            observer.next(result);
+          next: (result) => {
+            const deliver = (): void => observer.next(result);
+            // Apollo writes some results only later, and a mutation can have changed what the watchers have fetched.
+            let isKeptOut = false;
+            if (isLate() && isQuery) isKeptOut = this.#cache.discardWritesOf(deliver);
+            else deliver();
+            hasUnhandledData ||= !isKeptOut && 'data' in result && result.data != null;
           },
           error: (error) => end(() => observer.error(error)),
           complete: () => end(() => observer.complete()),
         });
       });
     });
-  }
-
-  #repairAfter({ query, variables }: ApolloLink.Operation, { hasData }: { hasData: boolean }): void {
-    // The data is a visitor's, or `fetch` has compared the users just before the change.
-    if (hasData) return this.#forgetRows();
-
-    // Apollo has merged equal queries of the next user into the failed request.
-    const key = identify(query, variables);
-    const merged = this.#listWatchers().filter((each) => identify(each.query, each.variables) === key);
-    merged.filter(canFetch).forEach(refetch);
   }
 
   #forgetRows(): void {
@@ -90,6 +91,19 @@ export class UserChanges {
   #listWatchers(): ObservableQuery[] {
     return [...(this.#client?.getObservableQueries('all') ?? [])];
   }
+}
+
+/**
+ * Apollo merges a query into an equal request in flight, before any link sees it. It has no public way to forget these requests, and
+ * `queryDeduplication: false` would also end the merging for one user. The requests themselves go on.
+ */
+function stopSharingRequests(client: ApolloClient): void {
+  const manager: unknown = Reflect.get(client, 'queryManager');
+  if (!isObject(manager)) return;
+  const requests = manager['inFlightLinkObservables'];
+  if (!isObject(requests)) return;
+  const hasWeakKeys = false;
+  Reflect.set(manager, 'inFlightLinkObservables', Reflect.construct(requests.constructor, [hasWeakKeys]));
 }
 
 function wrapTerminate(socket: Socket, listeners: Set<WeakRef<UserChanges>>): void {

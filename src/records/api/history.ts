@@ -65,7 +65,7 @@ const defineEntry = (
       kind: ${kindType}!
       at: DateTime!
       id: ID!
-      "The row before the change. Null for ADDED. With a normalized cache, do not select \`id\` in \`before\` or \`after\`."
+      "The row before the change. Null for ADDED. With a normalized cache that is not set up for versions, select no \`id\` here, in \`after\`, or in the entry."
       before: ${type}
       "The row after the change. Null for REMOVED."
       after: ${type}

@@ -1,6 +1,7 @@
-import { gql, type TypedDocumentNode } from '@apollo/client';
+import { ApolloClient, gql, type TypedDocumentNode } from '@apollo/client';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
+import { createApolloOptions } from '../../../src/client/apollo/apollo.js';
 import { createApolloClient, createSocketClient } from '../../support/clients.js';
 import { withoutPermissions } from '../../support/fakes/identities.js';
 import { declare } from '../../support/spaces.js';
@@ -98,6 +99,59 @@ test('a live list grows with first, and ends with its last watcher', async () =>
   await poll(names).toBe('ABCX');
   subscription.unsubscribe();
   await poll(() => openQueries).toBe(0);
+});
+
+/** Adds three rows, and expects that the watchers show what the gateway returns after each. */
+async function addRowsAndCompare(selections: readonly string[]): Promise<void> {
+  const watchers = selections.map((selection) => watch(`query @live { ${selection} }`).watcher);
+  const listShown = () =>
+    watchers.map((watcher) => {
+      const { data, error, loading } = watcher.getCurrentResult();
+      return { data, hasError: error !== undefined, loading };
+    });
+  async function compare(): Promise<void> {
+    const responses = await Promise.all(selections.map((selection) => gateway.post(`{ ${selection} }`)));
+    const expected = responses.map(({ body }) => ({
+      data: body.data,
+      hasError: 'errors' in body,
+      loading: false,
+    }));
+    await poll(listShown).toMatchObject(expected);
+  }
+  await compare();
+  for (const id of [5, 6, 7]) {
+    rename(id, `New ${id}`);
+    await compare();
+  }
+}
+
+test.each([
+  ['totalCount', 'nodes { id }'],
+  ['nodes { id name }', 'nodes { id position }'],
+  ['nodes { name }', 'nodes { position }'],
+  ['pageInfo { endCursor }', 'pageInfo { hasNextPage } edges { node { id } }'],
+  ['totalCount', 'nodes { id salary }'],
+])('live queries for %s and %s of one list do not start again', async (...selections) => {
+  client = new ApolloClient(createApolloOptions({ url: `${gateway.url}/graphql`, socket }));
+  let subscribed = 0;
+  const subscribe = socket.subscribe.bind(socket);
+  socket.subscribe = (request, sink) => {
+    subscribed += 1;
+    return subscribe(request, sink);
+  };
+  await addRowsAndCompare(selections.map((selection) => `employees { ${selection} }`));
+  expect(subscribed).toBe(2);
+});
+
+test('the cache has the fields of both live queries of a list, but drops them for a newer response', async () => {
+  client = new ApolloClient(createApolloOptions({ url: `${gateway.url}/graphql`, socket }));
+  await addRowsAndCompare(['employees { totalCount }', 'employees { nodes { id } }']);
+  const both = gql('{ employees { totalCount nodes { id } } }');
+  expect(client.readQuery({ query: both })).toMatchObject({
+    employees: { totalCount: 7, nodes: { length: 7 } },
+  });
+  await client.query({ query: gql('{ employees { nodes { id } } }'), fetchPolicy: 'network-only' });
+  expect(client.readQuery({ query: both })).toBeNull();
 });
 
 test('a watcher gets the error that ends its live query', async () => {

@@ -177,6 +177,52 @@ test("a visitor's query in flight resolves, but does not stay in the cache of th
   expect(listTexts((await client.query({ query })).data)).toBe('of bob');
 });
 
+test.each([null, 'ann'])('a query after the change does not share the request of %s', async (previous) => {
+  user = previous;
+  const { outcome } = await beginHeld(() => client.query({ query }));
+  changeUser('bob');
+  const ofBob = client.query({ query });
+  gate.emit('release');
+  await outcome;
+  expect(listTexts((await ofBob).data)).toBe('of bob');
+});
+
+test("without a socket, a query after resetStore does not share the visitor's request", async () => {
+  user = null;
+  client = new ApolloClient(
+    createApolloOptions({ url: `${gateway.url}/graphql`, getToken, fetch: fetchOverNetwork }),
+  );
+  await beginHeld(() => client.query({ query }));
+  user = 'bob';
+  await client.resetStore();
+  const ofBob = client.query({ query });
+  gate.emit('release');
+  expect(listTexts((await ofBob).data)).toBe('of bob');
+});
+
+test("the late response to a visitor never replaces the user's rows", async () => {
+  user = null;
+  const { outcome } = await beginHeld(() => client.query({ query: gql(`query Early ${selection}`) }));
+  changeUser('bob');
+  const { shown, waitUntilShown } = watch(query);
+  await waitUntilShown('of bob');
+  shown.length = 0;
+  gate.emit('release');
+  await outcome;
+  expect(listTexts(client.readQuery({ query }) ?? undefined)).toBe('of bob');
+  expect(shown).toEqual([]);
+});
+
+test('equal queries of one user still share a request', async () => {
+  await client.query({ query });
+  changeUser('bob');
+  const { outcome } = await beginHeld(() => client.query({ query }));
+  network = 'broken';
+  const second = client.query({ query });
+  gate.emit('release');
+  expect(await second).toEqual(await outcome);
+});
+
 test('an event stream gets no further row of the previous user, and continues as the next user', async () => {
   user = 'bob';
   const fetchFn = createFetch({ getToken });
