@@ -1,10 +1,15 @@
 // The gateway needs examples/operations/remove-selection.ts.
 import { gql, type TypedDocumentNode } from '@apollo/client';
-import { useMutation, useQuery } from '@apollo/client/react';
+import { useApolloClient, useMutation, useQuery } from '@apollo/client/react';
+import { useState } from 'react';
+import { filterFor } from './search.js';
 
 type State = 'WAITING' | 'RUNNING' | 'FINISHED' | 'CANCELED' | 'FAILED' | 'EXPIRED';
 type Task = { state: State; total: number | null; done: number; failed: number };
 
+const countMatches: TypedDocumentNode<{ matches: { totalCount: number } }> =
+  gql(`query ($filter: EmployeeFilter) {
+  matches: employees(filter: $filter) { totalCount } }`);
 const start: TypedDocumentNode<{ id: string | null }> = gql(`mutation ($filter: EmployeeFilter!) {
   id: removeSelection(filter: $filter) }`);
 const follow: TypedDocumentNode<{ task: Task | null }> = gql(`query ($id: ID!) @live {
@@ -52,18 +57,52 @@ function Progress({ id }: { id: string }) {
   );
 }
 
-export function BulkRemoval({ filter }: { filter: object }) {
-  const [remove, { data, error, loading }] = useMutation(start, {
-    variables: { filter },
-    errorPolicy: 'all',
-  });
+function formatQuestion(count: number, text: string): string {
+  if (count === 1)
+    return text === '' ? 'Remove the only employee?' : `Remove 1 employee that matches "${text}"?`;
+  return text === ''
+    ? `Remove all ${format(count)} employees?`
+    : `Remove ${format(count)} employees that match "${text}"?`;
+}
+
+export function BulkRemoval() {
+  const client = useApolloClient();
+  const [text, setText] = useState('');
+  const [isBusy, setIsBusy] = useState(false);
+  const [problem, setProblem] = useState('');
+  const [taskId, setTaskId] = useState<string | null>(null);
+
+  // The count, the question and the removal have one filter: that of the text at the click.
+  async function removeMatches(search: string) {
+    const variables = { filter: filterFor(search) };
+    const counted = await client.query({ query: countMatches, variables, fetchPolicy: 'no-cache' });
+    const count = counted.data?.matches.totalCount ?? 0;
+    if (count === 0)
+      return setProblem(search === '' ? 'There are no employees' : `No employee matches "${search}"`);
+    if (!confirm(formatQuestion(count, search))) return;
+    const started = await client.mutate({ mutation: start, variables });
+    setTaskId(started.data?.id ?? null);
+  }
+
+  function handleClick() {
+    if (isBusy) return; // `disabled` would take the focus away from the button.
+    setIsBusy(true);
+    setProblem('');
+    void removeMatches(text.trim())
+      .catch((error: Error) => setProblem(error.message))
+      .finally(() => setIsBusy(false));
+  }
+
   return (
     <>
-      <button disabled={loading} onClick={() => confirm('Remove all matching employees?') && void remove()}>
+      <label>
+        Search <input type="search" value={text} onChange={(event) => setText(event.target.value)} />
+      </label>
+      <button aria-disabled={isBusy} onClick={handleClick}>
         Remove all matches
       </button>
-      <p role="alert">{error?.message}</p>
-      {data?.id && <Progress key={data.id} id={data.id} />}
+      <p role="alert">{problem}</p>
+      {taskId !== null && <Progress key={taskId} id={taskId} />}
     </>
   );
 }

@@ -5,7 +5,6 @@ import { createApolloOptions } from 'employee-gateway/client/apollo';
 import { createClient } from 'graphql-ws';
 import { createRoot } from 'react-dom/client';
 import { BulkRemoval } from './bulk-removal.js';
-import { Search } from './search.js';
 
 const url = '/graphql';
 const socket = createSocket(createClient, { url });
@@ -14,6 +13,6 @@ const client = new ApolloClient(createApolloOptions({ url, socket }));
 createRoot(document.body).render(
   <ApolloProvider client={client}>
     <h1>Remove employees</h1>
-    <Search results={BulkRemoval} />
+    <BulkRemoval />
   </ApolloProvider>,
 );

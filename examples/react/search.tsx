@@ -1,8 +1,9 @@
 import { type ComponentType, useEffect, useState } from 'react';
 
-const filterFor = (text: string) =>
+export const filterFor = (text: string) =>
   text === '' ? {} : { or: [{ name: { contains: text } }, { position: { contains: text } }] };
 
+/** The filter follows the text after a pause. That suits a list, but a button must use the present text. */
 export function Search({ results: Results }: { results: ComponentType<{ filter: object }> }) {
   const [text, setText] = useState('');
   const [filter, setFilter] = useState({});

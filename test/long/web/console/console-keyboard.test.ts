@@ -8,6 +8,7 @@ import {
   untilLedAndLoaded,
   untilLoaded,
 } from '../../../support/browser/console-page.js';
+import { holdTimers } from '../../../support/browser/hold-timers.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 
@@ -234,6 +235,17 @@ test('the focus stays inside an open dialog', async () => {
   }
   // After the last control, the focus leaves the page for the browser toolbar.
   expect([...seen]).toEqual(['Name', 'Position', 'Salary', 'Cancel', 'Save', 'nothing']);
+});
+
+test('the rows of the previous search cannot be selected while a new search waits', async () => {
+  await holdTimers(page, 250);
+  await tabTo('Search');
+  await page.keyboard.type('Person 13');
+  await tabTo('Select all on this page');
+  await press('Space');
+  expect(
+    await page.getByRole('button', { name: /^(Remove \d+ selected|Set a field)/ }).allTextContents(),
+  ).toEqual([]);
 });
 
 test('a condition is added, its rows are selected and removed, and the condition is dropped', async () => {

@@ -6,6 +6,7 @@ import { packageRoot } from '../../../../src/base/package-root.js';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
 import { freeOrigin, serveExamplePages } from '../../../support/browser/example-pages.js';
+import { holdTimers } from '../../../support/browser/hold-timers.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
 import { createGate, probeSource, TaskProbe } from '../../../support/task-probe.js';
@@ -78,4 +79,30 @@ test('the page says what it means that a row has failed', async () => {
   await expect
     .poll(() => page.getByRole('status').textContent(), { timeout: 20_000 })
     .toContain('1 kept, because you may not remove them or an error occurred');
+});
+
+test('a removal right after typing takes the present text, and its question has the count', async () => {
+  probe.behave = () => false;
+  await gateway.ask('{ employees { totalCount } }');
+  await forEmployees(1, `replace({id, 'Person ' .. id, id <= 3 and 'Designer' or 'Cook', 1})`);
+  const { page } = await open(`${origin}/bulk.html`);
+  await page.getByRole('searchbox').waitFor();
+  await holdTimers(page, 200);
+  const questions: string[] = [];
+  page.on('dialog', (dialog) => {
+    questions.push(dialog.message());
+    void dialog.accept();
+  });
+
+  await page.keyboard.press('Tab');
+  await page.keyboard.type('Designer');
+  await page.keyboard.press('Tab');
+  await page.keyboard.press('Enter');
+  await page.getByText(/^Finished/).waitFor();
+  expect(await gateway.ask('{ employees { totalCount } }')).toEqual({ employees: { totalCount: 1_497 } });
+  expect(questions).toEqual(['Remove 3 employees that match "Designer"?']);
+
+  await page.keyboard.press('Enter');
+  await page.getByText('No employee matches "Designer"').waitFor();
+  expect(questions).toHaveLength(1);
 });

@@ -59,7 +59,9 @@ export function RecordsPanel(props: Props) {
   const listRequest = { spaces, space, address: removeGrouping(address), derived, revision: reloadCount };
   const records = useRecords(listRequest, restartCount);
   const linkNotice = useLinkNotice(props.address, updated, records.error);
-  const selection = useSelection(address, records.page?.nodes ?? []);
+  // An action must not affect rows that the present filter excludes.
+  const matchingRows = records.hasFormerFilter ? [] : (records.page?.nodes ?? []);
+  const selection = useSelection(address, matchingRows);
 
   const view = chooseView(address);
   const [activity, setActivity] = useState(noActivity);

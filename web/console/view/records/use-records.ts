@@ -21,6 +21,8 @@ export interface RecordsState {
   /** Changes when the rows of another address or of a reload have arrived, but not with a live update. */
   readonly key: string;
   readonly isLoading: boolean;
+  /** True while `page` is still that of another search text or filter. */
+  readonly hasFormerFilter: boolean;
   /** True if the page comes from a live update, not from an action of the user. */
   readonly isUpdate: boolean;
   readonly error: ApiError | null;
@@ -33,7 +35,7 @@ interface PageRequest extends TableRequest {
   readonly revision: number;
 }
 
-interface LoadedPage extends Omit<RecordsState, 'key' | 'isLoading' | 'interruption'> {
+interface LoadedPage extends Omit<RecordsState, 'key' | 'isLoading' | 'hasFormerFilter' | 'interruption'> {
   /** The request that has led to this result; null before the first result. */
   readonly request: PageRequest | null;
 }
@@ -71,12 +73,14 @@ export function useRecords(request: PageRequest, restartCount: number): RecordsS
   }, [requestKey, space, restartCount]);
 
   // The rows of another space do not fit the columns, so they cannot stay visible during the load.
-  if (loaded.request?.space !== space) return { ...nothingLoaded, key: '', isLoading: true, interruption };
+  if (loaded.request?.space !== space)
+    return { ...nothingLoaded, key: '', isLoading: true, hasFormerFilter: false, interruption };
 
   const loadedKey = buildRequestKey(loaded.request);
   const isLoading = loadedKey !== requestKey;
   const error = isLoading ? null : loaded.error;
-  return { ...loaded, key: loadedKey, isLoading, interruption, error };
+  const hasFormerFilter = isCausedByTyping(request, loaded.request);
+  return { ...loaded, key: loadedKey, isLoading, hasFormerFilter, interruption, error };
 }
 
 /** Holds the loaded page, and removes the marks of its rows when they expire. */
