@@ -15,6 +15,9 @@ const fetchHeaders = (): Promise<Headers | null> =>
     () => null,
   );
 
+/** Resolves to true if the gateway responds to a new request. */
+export const isGatewayResponding = async (): Promise<boolean> => (await fetchHeaders()) !== null;
+
 /** Resolves to the response headers of this page, which are requested only once. Null if the gateway was unreachable. */
 export function loadPageHeaders(): Promise<Headers | null> {
   cachedHeaders ??= fetchHeaders();

@@ -1,4 +1,5 @@
 import { type Client, TerminatedCloseEvent, createClient } from 'graphql-ws';
+import { startResponseTimer } from './response-timer.js';
 
 /** Returns the header for HTTP requests and for the `connection_init` message of a WebSocket. Empty without a token. */
 export const buildAuthorizationHeader = (token: string | null): Record<string, string> =>
@@ -54,10 +55,10 @@ export function createReconnectingClient(options: ReconnectingClientOptions): Cl
   };
 
   // One timer guards whichever reply is due: the acknowledgment of the connection, or a pong.
-  let timeout: ReturnType<typeof setTimeout> | undefined;
+  let stopTimer: (() => void) | undefined;
   const terminateAfter = (ms: number) => {
-    clearTimeout(timeout);
-    timeout = setTimeout(() => client.terminate(), ms);
+    stopTimer?.();
+    stopTimer = startResponseTimer(ms, () => client.terminate());
   };
 
   const client = createClient({
@@ -77,7 +78,7 @@ export function createReconnectingClient(options: ReconnectingClientOptions): Cl
     onNonLazyError: () => {},
     on: {
       connected: () => {
-        clearTimeout(timeout);
+        stopTimer?.();
         setState('connected');
       },
       ping: (received) => {
@@ -85,10 +86,10 @@ export function createReconnectingClient(options: ReconnectingClientOptions): Cl
         if (!received) terminateAfter(pongTimeoutMs);
       },
       pong: (received) => {
-        if (received) clearTimeout(timeout);
+        if (received) stopTimer?.();
       },
       closed: (event) => {
-        clearTimeout(timeout);
+        stopTimer?.();
         if (isTokenRejection(event)) {
           isTokenRejected = !onTokenRejected(token, event.reason);
           return;

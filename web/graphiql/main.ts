@@ -22,6 +22,7 @@ import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { waitBeforeReconnect, createReconnectingClient } from '../socket-client.js';
+import { probeSockets } from '../socket-probe.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { toGatewayUrl } from '../gateway-url.js';
 import { writeStorage } from '../tab-storage.js';
@@ -63,10 +64,15 @@ const wsClient = createReconnectingClient({
       showNotice('connection', 'Gateway unreachable. Reconnecting automatically.');
     } else {
       socketSupport = 'blocked';
-      showNotice('connection', 'WebSockets do not connect. Subscriptions use event streams.');
+      void probeSockets({ onBlocked: reportBlockedSockets });
     }
   },
 });
+
+function reportBlockedSockets(): void {
+  if (socketSupport === 'blocked')
+    showNotice('connection', 'WebSockets do not connect. Subscriptions use event streams.');
+}
 
 const hasOwnToken = (headers?: HeadersInit): boolean => new Headers(headers).has('authorization');
 

@@ -1,12 +1,12 @@
 /* The entry point of the GraphQL Playground page. It loads the prebuilt script of that editor, and configures it for the gateway. */
 
-import { showNotice } from '../editor-status.js';
+import { clearNotice, showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
-import { connectTimeoutMs } from '../socket-client.js';
+import { probeSockets } from '../socket-probe.js';
 import { repairControls } from './controls.js';
 import { showServedTextOfLargeSchemas } from './large-schema-tab.js';
 import { buildLargeSchemasLazily } from './large-schema.js';
@@ -17,6 +17,7 @@ import { applyDefaultSettings, repairSettings } from './settings.js';
 import { gatewayEndpoint as endpoint } from './transport.js';
 
 document.title = `GraphQL Playground · ${await loadProjectName()}`;
+const servedPaths = await loadServedPages();
 const spaces = await fetchSpaces();
 await chooseEditorStorage(spaces);
 const referredIds = await fetchReferredIds(spaces ?? []);
@@ -27,12 +28,8 @@ library.src = document.querySelector('#library')?.getAttribute('href') ?? '';
 library.addEventListener('load', openEditor);
 document.head.append(library);
 
-// Tests whether WebSockets connect. If they are blocked, a subscription would only report that it is reconnecting.
-const probe = new WebSocket(endpoint.replace(/^http/, 'ws'), 'graphql-transport-ws');
-probe.addEventListener('open', () => probe.close());
-probe.addEventListener('error', () => void reportBlockedSockets());
-// Closing a socket that is still connecting fires `error`, so a connection that hangs is reported too.
-setTimeout(() => probe.close(), connectTimeoutMs);
+// If WebSockets are blocked, a subscription would only report that it is reconnecting.
+void probeSockets({ onBlocked: reportBlockedSockets, onOpen: () => clearNotice('blocked sockets') });
 
 function openEditor(): void {
   // The link of a table in the console has its parameters in the fragment.
@@ -69,11 +66,9 @@ function openEditor(): void {
   void watchSchema(reloadSchema);
 }
 
-async function reportBlockedSockets(): Promise<void> {
+function reportBlockedSockets(): void {
   const problem = 'WebSockets do not connect, and Playground needs them for subscriptions.';
   showNotice('blocked sockets', problem);
-
-  const servedPaths = await loadServedPages();
   if (servedPaths !== null && !servedPaths.has('/graphiql')) return;
 
   const link = document.createElement('a');
