@@ -1,4 +1,4 @@
-import type { Client } from 'graphql-ws';
+import { type Client, TerminatedCloseEvent } from 'graphql-ws';
 
 export type Message = { id: string; body: string; likeCount: number; author: { name: string } };
 type List = { edges: { cursor: string; node: Message }[]; pageInfo: { hasNextPage: boolean } };
@@ -12,6 +12,10 @@ const query = `query ($channelId: ID!, $after: String, $before: String) @live {
 
 export function followMessages(socket: Client, channelId: string, { show, fail }: View) {
   const pages = [open(null, null)];
+  const stopListening = socket.on('closed', (event) => {
+    for (const page of pages) delete page.list; // The next connection can have another user.
+    if (event instanceof TerminatedCloseEvent) show([], false);
+  });
 
   function open(after: string | null, before: string | null): Page {
     const request = { query, variables: { channelId, after, before } };
@@ -46,6 +50,9 @@ export function followMessages(socket: Client, channelId: string, { show, fail }
 
   return {
     loadMore: () => split(pages.at(-1), 180), // Leaves room for 20 inserts.
-    stop: () => pages.splice(0).forEach((page) => page.stop()),
+    stop() {
+      stopListening();
+      for (const page of pages.splice(0)) page.stop();
+    },
   };
 }

@@ -174,6 +174,20 @@ test('Relay keeps the rows of two types apart, refetches them, pages a relation,
   });
 });
 
+test('Relay keeps the versions of a row apart from the current row', async () => {
+  const { url } = await serve();
+  await writeFile(inProject('schema.graphql'), await (await fetch(`${url}/schema.graphql`)).text());
+  await saveRecipe('relay.config.json', 'schemaConfig');
+  await saveRecipe('environment.js', 'getDataID');
+  await run('node_modules/.bin/relay-compiler');
+  expect(JSON.parse(await run('node', 'relay-versions.js', `${url}/graphql`))).toEqual({
+    history: ['20 to 30', '10 to 20'],
+    afterHistory: 30,
+    change: '30 to 10',
+    afterChange: 10,
+  });
+});
+
 test('urql and Relay show no value of the previous user, and their live queries go on', async () => {
   const { url } = await serve(withTokens());
   // A gateway with authentication does not show its schema.

@@ -38,6 +38,37 @@ export const documents = [
     }
   `,
   graphql`
+    query fragmentsHistoryQuery {
+      employeeHistory(id: 1) {
+        nodes {
+          id
+          old: before {
+            salary
+          }
+          after {
+            id
+            salary
+          }
+        }
+      }
+      employees {
+        changesCursor
+      }
+    }
+  `,
+  graphql`
+    subscription fragmentsChangeSubscription($after: String) {
+      employeeChanged(after: $after) {
+        employee {
+          salary
+        }
+        previous {
+          salary
+        }
+      }
+    }
+  `,
+  graphql`
     subscription fragmentsLiveSubscription {
       live {
         artists {
