@@ -21,6 +21,7 @@ local recorder = require('records.changes.recorder')
 local spaces = require('records.catalog.spaces')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
+local yield_points = require('records.values.yield_points')
 
 -- As for a page of rows (read/calls.lua).
 local LIMITS = {entries = 500, bytes = 2 ^ 20}
@@ -55,9 +56,21 @@ local function to_wire(space, entries)
             end
         end
     end
-    return entries
 end
 
+local function yield()
+    fiber.sleep(0)
+end
+
+-- An entry can have two rows with 1 MiB of JSON each.
+local function convert_with_yields(space, entries)
+    local has_succeeded, err = yield_points.pcall(yield, to_wire, space, entries)
+    if not has_succeeded then
+        error(err, 0)
+    end
+end
+
+-- Returns the reply, whose entries are as they are stored, and their space.
 local function read_entries(request, hash)
     local space, refusal = validation.parse(parse, request, hash)
     if space == nil then
@@ -80,9 +93,9 @@ local function read_entries(request, hash)
     garbage.collect_after(#entries)
     local readable = request.buckets and from == nil and buckets.readable().text or nil
     return {
-        status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), columns = space.columns, bytes = bytes,
+        status = 'ok', start = {start.number, start.at}, entries = entries, columns = space.columns, bytes = bytes,
         buckets = readable, before = before, erasures = log.erasures(),
-    }
+    }, space
 end
 
 -- The ICU of a gateway can differ from that of the nodes, so only they know what a list would have.
@@ -106,7 +119,15 @@ local function read(request, _, hash)
     if newest ~= nil and newest[1] == changes.from and changes.wait ~= nil and leadership.may_write() then
         recorder.wait(space.name, math.min(changes.wait, MAX_WAIT))
     end
-    return consistency.read(function() return read_entries(request, hash) end, {consistency = 'leader'})
+    local reply = consistency.read(function()
+        local stored_reply, read_space = read_entries(request, hash)
+        space = read_space
+        return stored_reply
+    end, {consistency = 'leader'})
+    if reply.entries ~= nil then
+        convert_with_yields(space, reply.entries)
+    end
+    return reply
 end
 
 return read

@@ -92,7 +92,7 @@ function long_writes.apply(write, apply, argument)
             yield_and_check()
         end
     end
-    local succeeded, result = yield_points.pcall(yield_after_slice, apply, write, argument)
+    local succeeded, result = yield_points.pcall_in_write(yield_after_slice, apply, write, argument)
     if has_yielded then
         close_long_write()
     end

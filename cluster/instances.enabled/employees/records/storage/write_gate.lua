@@ -3,7 +3,8 @@
 -- 1. for a lagging follower, if the write is bulk work: at most FOLLOWER_PAUSE_SECONDS;
 -- 2. while a node joins the replica set (replicaset/joins/admission.lua);
 -- 3. while the transaction of a long write yields (storage/long_writes.lua), because a commit would force it to start again;
--- 4. while the synchronous queue has no room (replicaset/synchronous_queue.lua). These writes go on in the order of their arrival.
+-- 4. for the next iteration of the event loop, if this iteration is long already; and while the synchronous queue has no room
+--    (replicaset/synchronous_queue.lua). These writes go on in the order of their arrival.
 --
 -- Each wait has a limit, so all work ends.
 local admission = require('replicaset.joins.admission')
@@ -11,6 +12,7 @@ local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
+local lines = require('records.storage.lines')
 local long_writes = require('records.storage.long_writes')
 local synchronous_queue = require('replicaset.synchronous_queue')
 
@@ -24,10 +26,11 @@ local FOLLOWER_PAUSE_SECONDS = 0.05
 -- Work without a deadline goes on after this time, even if the synchronous queue has no room. Few fibers do such work.
 local ROOM_TIMEOUT_SECONDS = 5
 local ROOM_POLL_SECONDS = 0.001
+-- A node sends no heartbeats during one iteration of its event loop, and a burst of large writes arrives in one iteration.
+local LONG_ITERATION_SECONDS = 0.05
 
 local checked_lsn = 0
--- Holds a value while a write waits for room. Further writes wait to put theirs.
-local head_of_line = fiber.channel(1)
+local line = lines.new()
 
 -- A follower that is down does not count: no pause would help it.
 local function has_lagging_follower()
@@ -48,8 +51,18 @@ local function wait_for_other_work()
     long_writes.wait()
 end
 
+---@return boolean
+local function is_iteration_long()
+    -- fiber.clock() is the time at which this iteration of the event loop began.
+    return clock.monotonic() > fiber.clock() + LONG_ITERATION_SECONDS
+end
+
 ---@param deadline number
 local function wait_at_head_of_line(deadline)
+    -- Only once, or long reads could starve all writes.
+    if is_iteration_long() then
+        fiber.sleep(0)
+    end
     wait_for_other_work()
     while not synchronous_queue.has_room() and leadership.may_write() and clock.monotonic() <= deadline do
         fiber.sleep(ROOM_POLL_SECONDS)
@@ -57,18 +70,17 @@ local function wait_at_head_of_line(deadline)
     end
 end
 
-local function leave_line()
-    head_of_line:get(0)
-end
-
 ---@param deadline number
 local function wait_in_line(deadline)
-    -- A timeout can end early, because it counts from the last iteration of the event loop.
-    while clock.monotonic() <= deadline do
-        if head_of_line:put(true, math.max(0, deadline - clock.monotonic())) then
-            return fibers.finally(leave_line, wait_at_head_of_line, deadline)
-        end
+    if line:enter(deadline) then
+        fibers.finally(function() line:leave() end, wait_at_head_of_line, deadline)
     end
+end
+
+--- True if a write should pass the gate even before it is validated.
+---@return boolean
+function write_gate.is_crowded()
+    return line:is_occupied() or is_iteration_long()
 end
 
 ---@class GateOptions
@@ -86,7 +98,7 @@ function write_gate.pass(options)
         checked_lsn = box.info.lsn
     end
     wait_for_other_work()
-    if leadership.may_write() and (head_of_line:is_full() or not synchronous_queue.has_room()) then
+    if leadership.may_write() and (write_gate.is_crowded() or not synchronous_queue.has_room()) then
         wait_in_line(options and options.deadline or clock.monotonic() + ROOM_TIMEOUT_SECONDS)
     end
     return leadership.may_write()

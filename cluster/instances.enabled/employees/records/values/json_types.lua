@@ -3,9 +3,12 @@ local binary = require('records.values.binary')
 local ffi = require('ffi')
 local json = require('json').new()
 local utf8 = require('utf8')
+local yield_points = require('records.values.yield_points')
 
 -- Tarantool encodes up to 128 levels, and the change log adds some.
 local MAX_DEPTH = 100
+-- Encoding this many items takes about 10 ms, and 1 MiB takes 0.2 s. So even a read yields within a value that has more.
+local MANY_ITEMS = 10000
 local LONG_NUMBER = ('%d'):rep(19)
 
 json.cfg({decode_max_depth = MAX_DEPTH, decode_invalid_numbers = false})
@@ -18,6 +21,7 @@ end
 local function is_json(value, depth)
     if type(value) == 'table' then
         for key, item in pairs(value) do
+            yield_points.pass_in_value()
             if depth >= MAX_DEPTH or not is_json(key, depth + 1) or not is_json(item, depth + 1) then
                 return false
             end
@@ -52,8 +56,16 @@ local function encode_scalar(value)
     return json.encode(type(value) == 'cdata' and binary.is(value) and binary.to_base64(value) or value)
 end
 
--- Unlike json.encode(), keeps all digits of a number, and sorts the keys of a map: equal values have equal texts.
+-- The items that encode_whole() has passed in its value.
+local item_count = 0
+
 local function encode(value)
+    item_count = item_count + 1
+    if item_count > MANY_ITEMS then
+        yield_points.pass()
+    else
+        yield_points.pass_in_value()
+    end
     if type(value) ~= 'table' then
         return encode_scalar(value)
     end
@@ -67,24 +79,40 @@ local function encode(value)
     for key, item in pairs(value) do
         table.insert(items, json.encode(type(key) == 'string' and key or encode(key)) .. ':' .. encode(item))
     end
-    table.sort(items)
+    if #items > 1 then
+        table.sort(items)
+    end
     return '{' .. table.concat(items, ',') .. '}'
+end
+
+-- Unlike json.encode(), keeps all digits of a number, and sorts the keys of a map: equal values have equal texts.
+local function encode_whole(value)
+    item_count = 0
+    local text = encode(value)
+    -- Another fiber can be in the middle of a large value.
+    item_count = MANY_ITEMS
+    return text
 end
 
 -- json.decode() clamps whole numbers to 64 bits, unless they have a fraction.
 local function with_fractions(text)
     local function mark(number)
+        yield_points.pass_in_value()
         return number:match('^-?%d+$') and tonumber64(number) == nil and number .. '.0' or nil
     end
     return (text:gsub('\\.', {['\\"'] = '\\u0022'}):gsub('([^"]*)("?[^"]*"?)', function(outside, quoted)
+        yield_points.pass_in_value()
         return outside:gsub('[%d.eE+-]+', mark) .. quoted
     end))
 end
 
 -- An update on Tarantool 2.6 encodes any whole Lua number as an integer, which overflows.
 local function with_doubles(value)
-    for key, item in pairs(type(value) == 'table' and value or {}) do
-        value[key] = with_doubles(item)
+    yield_points.pass_in_value()
+    if type(value) == 'table' then
+        for key, item in pairs(value) do
+            value[key] = with_doubles(item)
+        end
     end
     return type(value) == 'number' and math.abs(value) >= 2 ^ 63 and math.abs(value) < math.huge and ffi.cast('double', value) or value
 end
@@ -107,8 +135,8 @@ local function json_type(example, has_shape)
             end
         end,
         has = has,
-        key = encode,
-        text = encode,
+        key = encode_whole,
+        text = encode_whole,
         shown_as_text = shown_as_text,
         is_unordered = true,
         example = example,

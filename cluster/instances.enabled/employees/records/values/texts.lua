@@ -2,10 +2,12 @@
 -- rules (src/records/values/texts.ts). Other programs and older versions can have stored other forms, which compare as equal.
 local data = require('records.values.unicode')
 local utf8 = require('utf8')
+local yield_points = require('records.values.yield_points')
 
 local texts = {}
 
 local ANY = '[^\128-\191][\128-\191]*'
+local FIRST_CHAR = '^' .. ANY
 local NOT_ASCII = '[\194-\244][\128-\191]*'
 
 -- Has an entry for every byte, so that a lookup is an access to an array.
@@ -76,7 +78,9 @@ for char in pairs(BREAKS) do
     unstable[char] = ''
 end
 -- \v is a soft line break of Office programs.
+local ASCII_BREAK_BYTES = new_byte_set()
 for _, char in ipairs({'\r', '\v', '\f'}) do
+    ASCII_BREAK_BYTES[char:byte()] = true
     unstable_bytes[char:byte()] = true
 end
 for char in pairs(unstable) do
@@ -88,6 +92,7 @@ local function code_of(char)
 end
 
 local function decompose_syllable(char)
+    yield_points.pass_in_value()
     local index = code_of(char) - SYLLABLE
     if index < 0 or index >= 19 * 21 * 28 then
         return nil
@@ -116,12 +121,14 @@ end
 local function sort_marks(chars)
     local marks = {}
     for i = 1, #chars + 1 do
+        yield_points.pass_in_value()
         local class = classes[chars[i]]
         if class ~= nil then
             table.insert(marks, {char = chars[i], class = class, index = i})
         elseif #marks > 0 then
             local first = marks[1].index
             table.sort(marks, function(a, b)
+                yield_points.pass_in_value()
                 return a.class < b.class or (a.class == b.class and a.index < b.index)
             end)
             for index, mark in ipairs(marks) do
@@ -137,10 +144,12 @@ function texts.decompose(text)
     local before
     repeat
         before, text = text, text:gsub(NOT_ASCII, decomposed)
+        yield_points.pass_in_value()
     until text == before
     text = text:gsub('[\234-\237][\128-\191][\128-\191]', decompose_syllable)
     local chars = {}
     for char in text:gmatch(ANY) do
+        yield_points.pass_in_value()
         table.insert(chars, char)
     end
     sort_marks(chars)
@@ -150,6 +159,7 @@ end
 local function compose(chars)
     local result, letter, last_class = {}, nil, 0
     for _, char in ipairs(chars) do
+        yield_points.pass_in_value()
         local class = classes[char] or 0
         -- A mark cannot combine with the letter across another mark of the same class.
         local is_blocked = letter == nil or (#result > letter and last_class >= class)
@@ -172,6 +182,7 @@ end
 
 -- True if the text has a byte of the set. Spares most texts the patterns: LuaJIT compiles this loop.
 local function has_byte_of(text, bytes)
+    yield_points.pass_in_value()
     for i = 1, #text do
         if bytes[text:byte(i)] then
             return true
@@ -180,16 +191,31 @@ local function has_byte_of(text, bytes)
     return false
 end
 
+-- Nothing combines with a later ASCII character, so each match can be normalized by itself.
+local RUN = '[%z\1-\127]?[\128-\255]+'
+
+local function normalize_run(run)
+    if #run:gsub(NOT_ASCII, unstable) == #run then
+        return run
+    end
+    return compose(texts.decompose((run:gsub(NOT_ASCII, BREAKS))))
+end
+
 -- Returns the text in NFC, with \n for every line break.
 local function to_nfc(text)
     if not has_byte_of(text, unstable_bytes) then
         return text
     end
-    text = text:gsub('\r\n?', '\n'):gsub('[\v\f]', '\n')
-    if #text:gsub(NOT_ASCII, unstable) == #text then
-        return text
+    if has_byte_of(text, ASCII_BREAK_BYTES) then
+        text = text:gsub('\r\n?', '\n'):gsub('[\v\f]', '\n')
     end
-    return compose(texts.decompose((text:gsub(NOT_ASCII, BREAKS))))
+    -- Most words of a long text occur many times.
+    local normal_runs = {}
+    return (text:gsub(RUN, function(run)
+        yield_points.pass_in_value()
+        normal_runs[run] = normal_runs[run] or normalize_run(run)
+        return normal_runs[run]
+    end))
 end
 
 -- The character that ends at the byte position `last`.
@@ -216,17 +242,14 @@ end
 
 texts.is_plain = is_plain
 
--- Returns the text as it is stored; '' if it has no visible character.
-function texts.normal(text)
-    if is_plain(text) then
-        return text
-    end
-    text = to_nfc(text)
+-- Removes the leading and trailing spaces. Returns '' if the text has no visible character.
+local function trim(text)
     local first, last = 1, #text
     -- Advances to the first visible character.
     local visible = 1
     while visible <= #text do
-        local char = text:match('^' .. ANY, visible)
+        yield_points.pass_in_value()
+        local char = text:match(FIRST_CHAR, visible)
         if not invisible[char] then
             break
         end
@@ -237,14 +260,21 @@ function texts.normal(text)
         return ''
     end
     while spaces[char_before(text, last)] do
+        yield_points.pass_in_value()
         last = last - #char_before(text, last)
     end
     return text:sub(first, last)
 end
 
+-- Returns the text as it is stored; '' if it has no visible character.
+function texts.normal(text)
+    return is_plain(text) and text or trim(to_nfc(text))
+end
+
 -- The same for a field that keeps the ends of its texts.
 function texts.untrimmed(text)
-    return texts.normal(text) == '' and '' or to_nfc(text)
+    local normal = to_nfc(text)
+    return trim(normal) == '' and '' or normal
 end
 
 -- Returns the forms of a text to look up in an index (as given, NFC, NFD), and the form that a write would store. With
@@ -266,17 +296,20 @@ local MULTILINE_ONLY = {['\n'] = 'a line break', ['\t'] = 'a tab'}
 
 -- The first bytes of the control characters.
 local CONTROL_BYTES = new_byte_set()
+local MULTILINE_CONTROL_BYTES = new_byte_set()
 read_ranges('0-1f 7f-9f', function(char)
     CONTROL_BYTES[char:byte()] = true
+    MULTILINE_CONTROL_BYTES[char:byte()] = MULTILINE_ONLY[char] == nil
 end)
 
 -- Returns a message if a normalized text contains a forbidden character, or nil.
 function texts.problem(text, is_multiline)
-    if not has_byte_of(text, CONTROL_BYTES) then
+    if not has_byte_of(text, is_multiline and MULTILINE_CONTROL_BYTES or CONTROL_BYTES) then
         return nil
     end
-    local checked = is_multiline and text:gsub('[\n\t]', '') or text
-    local char = checked:match('%c') or checked:match('\194[\128-\159]')
+    local char = text:match(is_multiline and '[%z\1-\8\11-\31\127]' or '%c')
+    yield_points.pass_in_value()
+    char = char or text:match('\194[\128-\159]')
     if char == nil then
         return nil
     end

@@ -1,5 +1,6 @@
 -- A yield point is a place in a loop at which a long call can yield or be abandoned. The loop does not know what is safe: the call
--- decides that in its handler (storage/long_reads.lua, storage/long_writes.lua). Without a handler, a yield point does nothing.
+-- decides that in its handler (storage/long_reads.lua, storage/long_writes.lua, write/long_parses.lua). Without a handler, a yield point
+-- does nothing.
 local clock = require('clock')
 local fiber = require('fiber')
 
@@ -16,10 +17,12 @@ local CHECK_INTERVAL = 0.001
 ---@field slice_count integer The number of slices that have ended.
 ---@field slice_ends_at number? On the CPU clock of the thread; nil before the first check.
 ---@field paused_seconds number The CPU time that other fibers have used while the handler yielded.
+---@field is_write boolean
 
 ---@type table<integer, HandledCall> The running calls of yield_points.pcall(), by the id of their fiber.
 local calls = {}
 local next_check_at = 0
+local next_value_check_at = 0
 
 ---@param call HandledCall
 local function call_handler_if_due(call)
@@ -44,6 +47,19 @@ function yield_points.pass()
     next_check_at = now + CHECK_INTERVAL
     local call = calls[fiber.id()]
     if call ~= nil then
+        call_handler_if_due(call)
+    end
+end
+
+-- Like pass(), in the work on one value. Does nothing in a read, which would otherwise lose its snapshot for small values.
+function yield_points.pass_in_value()
+    local now = clock.monotonic()
+    if now < next_value_check_at then
+        return
+    end
+    next_value_check_at = now + CHECK_INTERVAL
+    local call = calls[fiber.id()]
+    if call ~= nil and call.is_write then
         call_handler_if_due(call)
     end
 end
@@ -76,7 +92,15 @@ end
 ---@param handler fun(slice_count: integer)
 ---@param fn function
 function yield_points.pcall(handler, fn, ...)
-    calls[fiber.id()] = {handler = handler, slice_count = 0, paused_seconds = 0}
+    calls[fiber.id()] = {handler = handler, slice_count = 0, paused_seconds = 0, is_write = false}
+    return remove_handler(pcall(fn, ...))
+end
+
+-- Like yield_points.pcall(), but the handler also applies within a value.
+---@param handler fun(slice_count: integer)
+---@param fn function
+function yield_points.pcall_in_write(handler, fn, ...)
+    calls[fiber.id()] = {handler = handler, slice_count = 0, paused_seconds = 0, is_write = true}
     return remove_handler(pcall(fn, ...))
 end
 

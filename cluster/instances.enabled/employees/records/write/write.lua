@@ -11,6 +11,7 @@ local fiber = require('fiber')
 local fingerprint_of = require('records.write.fingerprints')
 local given_ids = require('records.write.given_ids')
 local guards = require('records.write.guards')
+local long_parses = require('records.write.long_parses')
 local modes = require('records.write.modes')
 local open_runs = require('records.write.open_runs')
 local outcomes = require('records.storage.outcomes')
@@ -41,6 +42,7 @@ local REQUEST = validation.set({
 local DRY_RUN_TIMEOUT = 5
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
 local MANY_ROWS = 20
+local SCHEMA_CHANGED = 'The schema has changed during the write'
 
 local function parse(request, options, hash)
     validation.check_keys(request, REQUEST, 'a write')
@@ -79,6 +81,37 @@ local function not_applied(code, message)
     return {status = 'not_applied', code = code, message = message}
 end
 
+local function refuse_if_late(expires_at)
+    return clock.monotonic() > expires_at and not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline') or nil
+end
+
+-- Returns why the write must not go on, or nil.
+local function pass_gate(expires_at)
+    local may_write = write_gate.pass({deadline = expires_at})
+    local refusal = refuse_if_late(expires_at)
+    if refusal == nil and not (may_write and ownership.requests() ~= nil) then
+        return not_applied('READ_ONLY', 'This node may not write now')
+    end
+    return refusal
+end
+
+-- Returns the parsed write, or nil and a reply. Yields if the write is large, or follows large writes.
+local function parse_in_turn(request, options, hash, expires_at)
+    local gate_refusal = write_gate.is_crowded() and pass_gate(expires_at)
+    if gate_refusal then
+        return nil, gate_refusal
+    end
+
+    local schema_version = binding.schema_version()
+    local step, refusal, has_yielded = long_parses.run(expires_at, validation.parse, parse, request, options, hash)
+    if not has_yielded then
+        return step, refusal
+    elseif binding.schema_version() ~= schema_version then
+        return nil, not_applied('TRY_AGAIN', SCHEMA_CHANGED)
+    end
+    return step, refuse_if_late(expires_at) or refusal
+end
+
 -- Returns why a write with tasks cannot run now, or nil.
 local function prepare_tasks(is_vinyl)
     if is_vinyl then
@@ -113,7 +146,7 @@ local function serve(request, options, hash, author, extras)
         open_runs.close(extras.closes_run)
     end
     local schema_version = binding.schema_version()
-    local step, refusal = validation.parse(parse, request, options, hash)
+    local step, refusal = parse_in_turn(request, options, hash, expires_at)
     if refusal ~= nil then
         return refusal
     end
@@ -126,12 +159,9 @@ local function serve(request, options, hash, author, extras)
     end
     local targets = steps.targets(step, {})
     local chosen_ids = reserved_ids.prepare(targets)
-    local may_write = write_gate.pass({deadline = expires_at})
-    if clock.monotonic() > expires_at then
-        return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
-    end
-    if not may_write or ownership.requests() == nil then
-        return not_applied('READ_ONLY', 'This node may not write now')
+    refusal = pass_gate(expires_at)
+    if refusal ~= nil then
+        return refusal
     end
     local reads = request.reads
     local is_vinyl = step.first_space ~= nil and step.first_space.is_vinyl
@@ -163,7 +193,7 @@ local function serve(request, options, hash, author, extras)
     turns.finish(write, reply)
     if reply.status == 'not_applied' and reply.code == 'NODE_FAILURE' and binding.schema_version() ~= schema_version then
         -- The write has waited since it was parsed, and a rebuild can have replaced its indexes.
-        return not_applied('TRY_AGAIN', 'The schema has changed during the write')
+        return not_applied('TRY_AGAIN', SCHEMA_CHANGED)
     end
     reply.sender = nil
     if reply.status == 'ok' then
