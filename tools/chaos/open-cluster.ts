@@ -22,7 +22,9 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
 }
 
 /** By default, one burst of large writes would displace the changes that a reconnecting subscriber needs. */
-const changeLogBytes = 96 * 2 ** 20;
+const changeLogBytes = 64 * 2 ** 20;
+/** Less than the default, so that automatic snapshots meet the faults too. */
+const logBytes = 32 * 2 ** 20;
 
 /** An indexed field of `employees` that no client uses. */
 export const spareField = 'badge';
@@ -37,6 +39,7 @@ export async function startPrivateCluster(
   const adjust: Adjust = (config) => {
     declareSpaces(config);
     sectionOf(config, 'roles_cfg', 'roles.records')['changes'] = { max_bytes: changeLogBytes };
+    sectionOf(config, 'snapshot', 'by')['wal_size'] = logBytes;
     if (options.hasRebuild === true) withHeldRebuilds(options.directory)(config);
   };
   const cluster = await PrivateCluster.start({ ...options, adjust });

@@ -35,11 +35,11 @@ const watchForCopy = `
 /** The faults in which a burst of large writes waits for its quorum, and so fills the queues of the leader. */
 export class BurstFaults {
   readonly #cluster: PrivateCluster;
-  readonly #startBurst: () => void;
+  readonly #startBurst: () => Promise<void>;
   readonly #backupProblems: string[] = [];
   #backupCount = 0;
 
-  constructor(cluster: PrivateCluster, startBurst: () => void) {
+  constructor(cluster: PrivateCluster, startBurst: () => Promise<void>) {
     this.#cluster = cluster;
     this.#startBurst = startBurst;
   }
@@ -62,24 +62,19 @@ export class BurstFaults {
     await this.#cluster.kill(leader);
   }
 
-  /** The command verifies its backup. */
+  /** A backup may fail because its leader has resigned. It is then repeated without a fault, as its message advises. */
   async takeBackup(fault: BurstFault): Promise<void> {
-    const { definition, directory, tarantool } = this.#cluster;
-    const folder = join(directory, 'backup');
-    const project = { configPath: definition.path, signal: new AbortController().signal };
     this.#backupCount += 1;
-    const backup = await startCommand(project, ['backup', folder], {
-      TARANTOOL: tarantool.path,
-      TMPDIR: directory,
-    });
-    await this.#meetCopy(fault.leader);
-    await this.#holdBurst(fault);
-    try {
-      await waitForSuccess(backup, project.signal);
-    } catch (error) {
-      this.#backupProblems.push(`backup ${this.#backupCount}: ${String(error)}`);
+    const disturb = async () => {
+      await this.#meetCopy(fault.leader);
+      await this.#holdBurst(fault);
+    };
+    let [problem] = await Promise.all([this.#runBackup(), disturb()]);
+    if (problem?.includes('has failed or stopped leading') === true) {
+      await this.#cluster.waitForLeader();
+      problem = await this.#runBackup();
     }
-    await rm(folder, { recursive: true, force: true });
+    if (problem !== null) this.#backupProblems.push(`backup ${this.#backupCount}: ${problem}`);
   }
 
   /** Settles like `joining`, which has just started the victim. */
@@ -95,6 +90,25 @@ export class BurstFaults {
     };
   }
 
+  /** Resolves to null if the command has written and verified a backup, and otherwise to its last output. */
+  async #runBackup(): Promise<string | null> {
+    const { definition, directory, tarantool } = this.#cluster;
+    const folder = join(directory, 'backup');
+    const project = { configPath: definition.path, signal: new AbortController().signal };
+    try {
+      const backup = await startCommand(project, ['backup', folder], {
+        TARANTOOL: tarantool.path,
+        TMPDIR: directory,
+      });
+      await waitForSuccess(backup, project.signal);
+      return null;
+    } catch (error) {
+      return String(error);
+    } finally {
+      await rm(folder, { recursive: true, force: true });
+    }
+  }
+
   async #meetCopy(leader: string): Promise<void> {
     await this.#cluster.evaluate(leader, watchForCopy);
     const hasBegun = () => this.#cluster.evaluate(leader, 'return has_begun');
@@ -108,8 +122,8 @@ export class BurstFaults {
   ): Promise<void> {
     const cluster = this.#cluster;
     const readBytes = async () => Number(await cluster.evaluate(leader, readReceivedBytes));
+    await this.#startBurst();
     const formerBytes = await readBytes();
-    this.#startBurst();
     const isArriving = async () => (await readBytes()) > formerBytes + firstBytesOfBurst;
     await waitFor('the burst is arriving', isArriving, { timeoutMs: meetingTimeoutMs }).catch(() => {});
 

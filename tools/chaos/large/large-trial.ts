@@ -20,8 +20,8 @@ import {
 } from './large-writes.js';
 
 /** The results of a burst stay in memory for more than a minute. More bursts would fill it: docs/limits.md. */
-const burstPauseMs = { min: 6_000, max: 16_000 };
-const cratePauseMs = { min: 1_000, max: 8_000 };
+const burstPauseMs = { min: 8_000, max: 20_000 };
+const cratePauseMs = { min: 2_000, max: 12_000 };
 /** The rows of each mutation of a burst: some mutations near the limit of a row, and some near their own. */
 const rowsOfMutations = [1, 2, 1, 2, 1, 2, 1, 2];
 
@@ -41,8 +41,9 @@ export class LargeWriteTrial {
   readonly #options: TrialOptions;
   readonly #client: LargeClient;
   readonly #problems: string[] = [];
-  /** The bursts and loops that `finish` must wait for. */
-  readonly #pending = new Set<Promise<void>>();
+  #loops: Promise<unknown> = Promise.resolve();
+  /** Null between two bursts. */
+  #burst: Promise<void> | null = null;
   #burstCount = 0;
   #lastBurstAt = 0;
   #crateCount = 0;
@@ -61,29 +62,30 @@ export class LargeWriteTrial {
     return new LargeWriteTrial(options, url);
   }
 
-  /** Sends many large mutations at once, and does not wait for them. */
-  startBurst(): void {
+  /** Sends many large mutations at once. Waits for the end of the previous burst, but not for these mutations. */
+  async startBurst(): Promise<void> {
+    while (this.#burst !== null) await this.#burst;
     this.#burstCount += 1;
-    this.#lastBurstAt = performance.now();
     const freeIds = Array.from({ length: blobCount }, (_, index) => index + 1);
     const writes = rowsOfMutations.map(async (rowCount, index) => {
       const receipt = `burst-${this.#burstCount}-${index}`;
       const steps = freeIds.splice(0, rowCount).map((id) => replaceBlob(id, receipt));
       await this.#noteFailure(this.#client.write(receipt, steps));
     });
-    const burst = Promise.all(writes).then(() => void this.#pending.delete(burst));
-    this.#pending.add(burst);
+    this.#burst = Promise.all(writes).then(() => {
+      this.#burst = null;
+      this.#lastBurstAt = performance.now();
+    });
   }
 
   /** Writes until `work` settles, and then settles like it. The last writes end in `finish`. */
   async writeDuring<T>(work: Promise<T>): Promise<T> {
     const ended = new AbortController();
     const { seed } = this.#options;
-    const loops = [
+    this.#loops = Promise.all([
       this.#sendBursts(new SeededRandom(seed + 1), ended.signal),
       this.#fillAndRemoveCrates(new SeededRandom(seed + 2), ended.signal),
-    ];
-    for (const loop of loops) this.#pending.add(loop);
+    ]);
     try {
       return await work;
     } finally {
@@ -95,7 +97,8 @@ export class LargeWriteTrial {
   async finish(): Promise<Check> {
     const { cluster } = this.#options;
     const { receipts } = this.#client;
-    await Promise.all(this.#pending);
+    await this.#loops;
+    await this.#burst;
 
     const findProblems = async () => {
       const problems: string[] = [];
@@ -122,7 +125,8 @@ export class LargeWriteTrial {
       const pauseMs = random.between(burstPauseMs.min, burstPauseMs.max);
       await pause(pauseMs, signal);
       // A fault can have started a burst meanwhile.
-      if (!signal.aborted && performance.now() >= this.#lastBurstAt + burstPauseMs.min) this.startBurst();
+      const isDue = this.#burst === null && performance.now() >= this.#lastBurstAt + burstPauseMs.min;
+      if (isDue && !signal.aborted) await this.startBurst();
     }
   }
 
