@@ -39,6 +39,8 @@ export interface ChangeLogEntry extends ChangeLogPosition {
    * `number`, and only then the entries that follow this entry.
    */
   readonly link?: { readonly shard: string; readonly number: number };
+  /** Ascends among the transactions that a leader has recorded with the same time. Absent in a link. */
+  readonly transactionNumber?: number;
   /** The estimated memory of the entry. */
   readonly bytes: number;
 }
@@ -46,7 +48,6 @@ export interface ChangeLogEntry extends ChangeLogPosition {
 /** A log entry with its transaction and author, as a search of the history returns it. */
 export interface AuthoredLogEntry extends ChangeLogEntry {
   readonly transaction: string;
-  /** Ascends among the transactions that a leader has recorded with the same time. */
   readonly transactionNumber: number;
   /** Null if the log has not recorded an author. */
   readonly author: Author | null;
@@ -190,7 +191,7 @@ export async function searchLog(
 
 /** Adds the transaction and the author to a parsed entry. An entry that version 0.4 has written has neither in its raw `values`. */
 function addTransactionAndAuthor(entry: ChangeLogEntry, values: readonly unknown[]): AuthoredLogEntry {
-  const transactionNumber = Number(values[entryColumns.transactionNumber] ?? 0);
+  const { transactionNumber = 0 } = entry;
   const transaction = `${entry.at.toString(transactionIdRadix)}-${transactionNumber.toString(transactionIdRadix)}`;
 
   const subject = values[entryColumns.subject];
@@ -324,7 +325,8 @@ function parseEntry(
 
   const previous = parseRow(values[entryColumns.previous]);
   const row = parseRow(values[entryColumns.row]);
-  return { number, at, previous, row, bytes };
+  const transactionNumber = Number(values[entryColumns.transactionNumber] ?? 0);
+  return { number, at, previous, row, transactionNumber, bytes };
 }
 
 function requirePosition(value: unknown): ChangeLogPosition {

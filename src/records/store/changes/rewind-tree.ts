@@ -17,7 +17,8 @@ import { createFirstRowsRead } from '../../query/read.js';
 import { maxListLength } from '../../values/filter-operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import { buildValuesFilter } from '../joins/substitution.js';
-import { hasMatchForJoinValue, readJoinValue, testRow, type RowTestScope } from '../row-tests.js';
+import { hasMatchForJoinValue, readJoinValue, type RowTestScope } from '../row-tests.js';
+import { findMatchingJoinValues, type PastRows } from './changed-rows.js';
 
 /*
  * Tells what `ancestors` or `descendants` matched before some changes of the tree, although a node can walk only the current tree.
@@ -30,13 +31,11 @@ import { hasMatchForJoinValue, readJoinValue, testRow, type RowTestScope } from 
  * A move that does not concern the caller needs one round, whatever the size of the subtree.
  */
 
-interface TreeChanges {
-  readonly space: Space;
+interface TreeChanges extends PastRows {
   /** Matches the rows without a change. */
   readonly isUnchanged: RowFilter;
-  /** The changed rows before their first change. */
-  readonly originals: readonly Row[];
-  readonly rowsAfter: readonly Row[];
+  /** The changed rows before and after each change. */
+  readonly allVersions: readonly Row[];
 }
 
 /** The former result for each join value whose result is different now. */
@@ -55,7 +54,7 @@ export async function rewindTree(
   changes: TreeChanges,
   scope: RowTestScope,
 ): Promise<{ readonly before: RowFilter; readonly alteredRows: RowFilter }> {
-  const { space, originals, rowsAfter } = changes;
+  const { space, allVersions } = changes;
   const [near, far] = getJoinFields(space, related, space);
   const current = createCompoundFilter({ $related: [related] });
   let exceptions: Exceptions = new Map();
@@ -67,7 +66,7 @@ export async function rewindTree(
     const before = uniteFilters([stillMatches, buildValuesFilter(near, formerMatches)]);
 
     const neighbors = exceptions.size === 0 ? [] : await readAlteredRows(space, alteredRows, scope);
-    const values = new Set([...originals, ...rowsAfter, ...neighbors].map((row) => readJoinValue(row, far)));
+    const values = new Set([...allVersions, ...neighbors].map((row) => readJoinValue(row, far)));
     values.delete(null);
 
     const found = await findExceptions([...values], { related, changes, restOfWalk: before }, scope);
@@ -98,16 +97,16 @@ interface Round {
 
 async function findExceptions(
   values: readonly StoredValue[],
-  { related, changes: { space, originals, isUnchanged }, restOfWalk }: Round,
+  { related, changes, restOfWalk }: Round,
   scope: RowTestScope,
 ): Promise<Exceptions> {
+  const { space, isUnchanged } = changes;
   const [, far] = getJoinFields(space, related, space);
   const leadsToMatch = uniteFilters([related.filter, restOfWalk]);
-  const results = await Promise.all(
-    originals.map(async (row) => await testRow(space, leadsToMatch, row, scope)),
-  );
-  const viaChangedRow = new Set(
-    originals.filter((_, index) => results[index]).map((row) => readJoinValue(row, far)),
+  const viaChangedRow = await findMatchingJoinValues(
+    changes,
+    { filter: leadsToMatch, joinField: far },
+    scope,
   );
   const viaUnchangedRow = {
     ...unrollRelation(related),

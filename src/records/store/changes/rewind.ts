@@ -1,8 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { toCanonicalIdKey, type Id } from '../../model/ids.js';
-import { readRowId, Row } from '../../model/row.js';
+import { Row } from '../../model/row.js';
 import { findField, findSpace, type Space, type SpaceField } from '../../model/space.js';
-import type { ChangeLogEntry } from '../../protocol/changes.js';
 import {
   intersectFilters,
   uniteFilters,
@@ -17,8 +15,17 @@ import {
   type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
-import { readJoinValue, testRow, type RowTestScope } from '../row-tests.js';
+import { buildValuesFilter } from '../joins/substitution.js';
+import { readJoinValue, type RowTestScope } from '../row-tests.js';
+import type { StoredValue } from '../../values/stored-value.js';
 import { listNeededFields } from '../tested-fields.js';
+import {
+  findMatchingJoinValues,
+  listChangedRows,
+  negateVersions,
+  type CountedVersions,
+  type RelatedChange,
+} from './changed-rows.js';
 import { rewindTree } from './rewind-tree.js';
 import { createLenientMatcher } from './row-matcher.js';
 import { listRowVersions } from './row-versions.js';
@@ -27,9 +34,6 @@ import { listRowVersions } from './row-versions.js';
  * A filter can have relations (`$related`): conditions on the rows of another space, such as "the project of this task is public".
  * So a change of a project can alter which tasks match. These functions tell whether it can, and what matched before the change.
  */
-
-/** A change in the log of a related space. `previous` is null for an addition, and `row` for a removal. */
-export type RelatedChange = Pick<ChangeLogEntry, 'previous' | 'row'> & { readonly space: Space };
 
 /** A relation joins a filtered row to the rows of `relatedSpace` whose `relatedField` equals the row's `ownField`. */
 interface RelationJoin {
@@ -41,6 +45,7 @@ interface RelationJoin {
 interface RewindScope extends RowTestScope {
   /** The changes of related rows, oldest first. Their number must not exceed the limit of an `in` list. */
   readonly changes: readonly RelatedChange[];
+  readonly versions: CountedVersions;
 }
 
 function resolveJoin(space: Space, related: RelationFilter, spaces: readonly Space[]): RelationJoin {
@@ -112,8 +117,11 @@ export function findParentSpaces(
   return new Set([...reachedNames].filter((name) => !unenforcedNames.has(name)));
 }
 
-interface RewoundFilter {
-  /** Matches now what the filter matched before the changes. */
+export interface RewoundFilter {
+  /**
+   * With the `original` versions, matches now what the filter matched before the changes. With `any`, matches at least the rows that
+   * have matched at some time since. With `every`, matches only rows that have matched all the time.
+   */
   readonly before: RowFilter;
   /** Matches at least the rows for which the changes have altered the result. Indexes can serve it. */
   readonly linkedRows: RowFilter;
@@ -126,8 +134,8 @@ export async function rewindFilter(
   scope: RewindScope,
 ): Promise<RewoundFilter> {
   const rewound = new Map<RelationFilter, RewoundFilter>();
-  for (const related of listRelationFilters(filter))
-    rewound.set(related, await rewindRelation(space, related, scope));
+  for (const [related, versions] of listCountedVersions(filter, scope.versions))
+    rewound.set(related, await rewindRelation(space, related, { ...scope, versions }));
   return {
     before: mapFilter(filter, {
       relation: (related) => rewound.get(related)?.before ?? noRow,
@@ -137,7 +145,24 @@ export async function rewindFilter(
   };
 }
 
-/** A plain relation becomes: "an unchanged related row matches, or the row joins a changed row whose original version matched". */
+/** Returns the versions that count for each relation of a filter. */
+function listCountedVersions(
+  filter: RowFilter,
+  versions: CountedVersions,
+): ReadonlyMap<RelationFilter, CountedVersions> {
+  const versionsByRelation = new Map<RelationFilter, CountedVersions>();
+  // The mapping only serves to visit the relations. Its result is not used.
+  mapFilter(filter, {
+    relation(related, { isNegated }) {
+      versionsByRelation.set(related, isNegated ? negateVersions(versions) : versions);
+      return noRow;
+    },
+    simplifies: false,
+  });
+  return versionsByRelation;
+}
+
+/** A plain relation becomes: "an unchanged related row matches, or the row joins a changed row whose counted versions matched". */
 async function rewindRelation(
   space: Space,
   related: RelationFilter,
@@ -154,11 +179,11 @@ async function rewindRelation(
   const isUnchanged = negateFilter(
     uniteFilters(changedRows.map(({ id }) => createIdFilter(relatedSpace, id))),
   );
-  const originals = changedRows.map(({ original }) => original).filter((row) => row !== null);
-  const rowsAfter = changes.flatMap(({ row }) => row ?? []);
+  const past = { space: relatedSpace, changedRows, versions: scope.versions };
+  const allVersions = changes.flatMap(listRowVersions);
 
   if (related.is_recursive !== undefined) {
-    const treeChanges = { space: relatedSpace, isUnchanged, originals, rowsAfter };
+    const treeChanges = { ...past, isUnchanged, allVersions };
     const { before, alteredRows } = await rewindTree(
       { ...related, filter: nested.before },
       treeChanges,
@@ -167,44 +192,26 @@ async function rewindRelation(
     return { before, linkedRows: uniteFilters([alteredRows, follow(nested.linkedRows)]) };
   }
 
-  const results = await Promise.all(
-    originals.map(async (row) => await testRow(relatedSpace, nested.before, row, scope)),
+  const matchingValues = await findMatchingJoinValues(
+    past,
+    { filter: nested.before, joinField: join.relatedField },
+    scope,
   );
-  const matchingOriginals = originals.filter((_, index) => results[index]);
   const viaUnchangedRow = follow(intersectFilters([nested.before, isUnchanged]));
-  const rowsBefore = changes.flatMap(({ previous }) => previous ?? []);
+  const valuesBefore = changes.map(({ previous }) => previous && readJoinValue(previous, join.relatedField));
+  const valuesAfter = changes.map(({ row }) => row && readJoinValue(row, join.relatedField));
   return {
-    before: uniteFilters([viaUnchangedRow, buildJoinFilter(join, matchingOriginals)]),
+    before: uniteFilters([viaUnchangedRow, buildJoinFilter(join, [...matchingValues])]),
     linkedRows: uniteFilters([
-      buildJoinFilter(join, rowsBefore),
-      buildJoinFilter(join, rowsAfter),
+      buildJoinFilter(join, valuesBefore),
+      buildJoinFilter(join, valuesAfter),
       follow(nested.linkedRows),
     ]),
   };
 }
 
-/** Builds a filter for the rows that join one of `relatedRows`. */
-function buildJoinFilter({ ownField, relatedField }: RelationJoin, relatedRows: readonly Row[]): RowFilter {
-  const joinValues = new Set(relatedRows.flatMap((row) => readJoinValue(row, relatedField) ?? []));
-  if (joinValues.size === 0) return noRow;
-  return { [ownField.name]: { in: [...joinValues] } };
-}
-
-interface ChangedRow {
-  readonly id: Id;
-  /** The row before its first change. Null if that change has added it. */
-  readonly original: Row | null;
-}
-
-/** Returns each changed row once. All changes must belong to `space`. */
-function listChangedRows(space: Space, changes: readonly RelatedChange[]): readonly ChangedRow[] {
-  const rowsById = new Map<string | number, ChangedRow>();
-  // Goes backwards, so that the first change of a row overwrites its later changes.
-  for (const change of changes.toReversed()) {
-    const row = change.previous ?? change.row;
-    if (row === null) continue;
-    const id = readRowId(space, row);
-    rowsById.set(toCanonicalIdKey(space, id), { id, original: change.previous });
-  }
-  return [...rowsById.values()];
+/** Builds a filter for the rows that join a related row with one of these values. Null joins nothing. */
+function buildJoinFilter({ ownField }: RelationJoin, values: readonly StoredValue[]): RowFilter {
+  const joinValues = new Set(values.filter((value) => value !== null));
+  return buildValuesFilter(ownField, [...joinValues]);
 }

@@ -13,8 +13,9 @@ import { createFirstRowsRead } from '../../query/read.js';
 import { maxListLength } from '../../values/filter-operators.js';
 import { testRow, type RowTestScope } from '../row-tests.js';
 import type { BufferedLog } from './buffered-log.js';
+import { listChangesSinceEachTransaction, type CountedVersions, type RelatedChange } from './changed-rows.js';
 import type { ChangeFeed } from './feed.js';
-import { canAffectFilter, findParentSpaces, rewindFilter, type RelatedChange } from './rewind.js';
+import { canAffectFilter, findParentSpaces, rewindFilter, type RewoundFilter } from './rewind.js';
 import { listRowVersions } from './row-versions.js';
 
 /*
@@ -90,8 +91,8 @@ export class VisibilityCheck {
   /** Consumes the related logs up to their ends. Rejects with CursorExpiredError unless their changes are known to show or hide nothing. */
   async checkRelatedChanges(): Promise<void> {
     // Each pass of the loop reads the current rows, so a change during the pass can conceal the effect of the changes that it checks.
-    // The next pass therefore checks the previous and the new changes together. The loop ends only when nothing new has arrived.
-    let previousChanges: RelatedChange[] = [];
+    // The next pass therefore checks all changes together. The loop ends only when nothing new has arrived.
+    const changes: RelatedChange[] = [];
     for (;;) {
       const { relevantRemovals } = this.#removedParents;
       const removalCountBefore = relevantRemovals.length;
@@ -100,7 +101,7 @@ export class VisibilityCheck {
       const hasNewRemovals = relevantRemovals.length > removalCountBefore;
       if (newChanges.length === 0 && !hasNewRemovals) return;
 
-      const changes = [...previousChanges, ...newChanges];
+      changes.push(...newChanges);
       if (changes.length === 0) {
         await this.#reapplyRulesWithRemovedParents();
       } else {
@@ -108,7 +109,6 @@ export class VisibilityCheck {
         // undone, so here the removals of parents are checked like all other changes.
         await this.#assertNoEffect([...changes, ...relevantRemovals]);
       }
-      previousChanges = newChanges;
     }
   }
 
@@ -122,12 +122,12 @@ export class VisibilityCheck {
       let isAtEnd = false;
       while (!isAtEnd) {
         isAtEnd = await log.readToEnd(entriesPerRead);
-        for (const { previous, row } of log.take()) {
-          const change = { space: log.space, previous, row };
+        for (const entry of log.take()) {
+          const change = { ...entry, space: log.space };
           const parentKey = this.#findParentKey(change);
           if (parentKey !== null) {
             this.#trackParent(parentKey, change);
-            if (row === null) hasRemovedParent = true;
+            if (entry.row === null) hasRemovedParent = true;
           } else if (this.#canAffectRules(change)) {
             changes.push(change);
           }
@@ -179,7 +179,7 @@ export class VisibilityCheck {
 
   /** Evaluates the rules on all unsent rows again, as if the removed parents still existed. */
   async #reapplyRulesWithRemovedParents(): Promise<void> {
-    const { space, rules, applyRules } = this.#subscription;
+    const { rules, applyRules } = this.#subscription;
     const changes = this.#removedParents.relevantRemovals;
     assertFitsInFilter(changes);
 
@@ -187,28 +187,44 @@ export class VisibilityCheck {
     if (!isAtEnd) throw new CursorExpiredError();
     if (changes.length === 0) return;
 
-    const scope = { ...this.#sources.scope, changes };
-    const rewoundRules = await Promise.all(rules.map((rule) => rewindFilter(space, rule, scope)));
+    const rewoundRules = await Promise.all(rules.map((rule) => this.#rewind(rule, changes, 'original')));
     const rulesBeforeRemovals = rewoundRules.map(({ before }) => before);
     await Promise.all(this.#listUnsentRows().map((row) => applyRules(row, rulesBeforeRemovals)));
   }
 
-  /** Rejects with CursorExpiredError if the changes alter the result of a rule for a row that matches the subscriber's filter. */
+  /**
+   * Rejects with CursorExpiredError if a rule has had another result for a row that matches the subscriber's filter, before or between the
+   * changes. The client can have loaded rows, and the rules can have been evaluated on unsent rows, in any of these states.
+   */
   async #assertNoEffect(changes: readonly RelatedChange[]): Promise<void> {
     assertFitsInFilter(changes);
+    const changesSinceStates = listChangesSinceEachTransaction(changes);
+
+    // One test usually clears all states. It fails needlessly if one related row has taken over from another without a gap.
+    if (changesSinceStates.length > 1) {
+      const canHaveEffect = await this.#hasAffectedRow((rule) => this.#compareAllVersions(rule, changes));
+      if (!canHaveEffect) return;
+    }
+    for (const undoneChanges of changesSinceStates) {
+      const hasEffect = await this.#hasAffectedRow((rule) => this.#compareWithOriginals(rule, undoneChanges));
+      if (hasEffect) throw new CursorExpiredError();
+    }
+  }
+
+  /** Resolves to true if the filter that `findDifference` builds for one of the rules matches a row of the subscriber. */
+  async #hasAffectedRow(findDifference: (rule: RowFilter) => Promise<RowFilter>): Promise<boolean> {
     const { space, filter, rules } = this.#subscription;
     const { scope, subscribedLog } = this.#sources;
 
     const [rowRule] = rules;
-    const differenceFilters = await Promise.all(
-      rules.map((rule, index) => {
-        // The rule of a field matters only in visible rows.
-        const isFieldRule = index > 0;
-        return this.#buildDifferenceFilter(rule, { changes, within: isFieldRule ? rowRule : everyRow });
-      }),
-    );
-    if (differenceFilters.every((difference) => difference === noRow)) return;
-    const affectedFilter = intersectFilters([filter, uniteFilters(differenceFilters)]);
+    const differences = await Promise.all(rules.map(findDifference));
+    if (differences.every((difference) => difference === noRow)) return false;
+    const relevantDifferences = differences.map((difference, index) => {
+      // The rule of a field matters only in visible rows.
+      const isFieldRule = index > 0;
+      return isFieldRule && difference !== noRow ? intersectFilters([difference, rowRule]) : difference;
+    });
+    const affectedFilter = intersectFilters([filter, uniteFilters(relevantDifferences)]);
 
     // Passed as `rule`, because the budget of examined rows applies only to what is in `filter`.
     const affectedRowRead = createFirstRowsRead(
@@ -216,7 +232,7 @@ export class VisibilityCheck {
       1,
     );
     const { rows } = await scope.source.read(affectedRowRead);
-    if (rows.length > 0) throw new CursorExpiredError();
+    if (rows.length > 0) return true;
 
     // An affected row can have been updated or removed before that read. Then its earlier version is in an unsent entry.
     const isAtEnd = await subscribedLog.readToEnd(maxBacklog);
@@ -224,23 +240,37 @@ export class VisibilityCheck {
     const results = await Promise.all(
       this.#listUnsentRows().map(async (row) => testRow(space, affectedFilter, row, scope)),
     );
-    if (results.includes(true)) throw new CursorExpiredError();
+    return results.includes(true);
   }
 
-  /** Builds a filter for the rows of `within` on which a rule has another result now than before the changes. */
-  async #buildDifferenceFilter(
-    rule: RowFilter,
-    { changes, within }: { changes: readonly RelatedChange[]; within: RowFilter },
-  ): Promise<RowFilter> {
-    const { space } = this.#subscription;
-    const scope = { ...this.#sources.scope, changes };
-    const { before: ruleBefore, linkedRows } = await rewindFilter(space, rule, scope);
+  /** Builds a filter for the rows on which a rule has another result now than before the changes. */
+  async #compareWithOriginals(rule: RowFilter, changes: readonly RelatedChange[]): Promise<RowFilter> {
+    const { before, linkedRows } = await this.#rewind(rule, changes, 'original');
     if (linkedRows === noRow) return noRow;
-    const becameHidden = intersectFilters([ruleBefore, negateFilter(rule)]);
-    const becameVisible = intersectFilters([rule, negateFilter(ruleBefore)]);
+    const becameHidden = intersectFilters([before, negateFilter(rule)]);
+    const becameVisible = intersectFilters([rule, negateFilter(before)]);
 
     // Only rows that are linked to a changed row can differ. This condition is redundant, but lets the node use an index.
-    return intersectFilters([linkedRows, uniteFilters([becameHidden, becameVisible]), within]);
+    return intersectFilters([linkedRows, uniteFilters([becameHidden, becameVisible])]);
+  }
+
+  /** Builds a filter for at least the rows on which a rule has had different results, whatever the order of the changes was. */
+  async #compareAllVersions(rule: RowFilter, changes: readonly RelatedChange[]): Promise<RowFilter> {
+    const [sometimes, always] = await Promise.all([
+      this.#rewind(rule, changes, 'any'),
+      this.#rewind(rule, changes, 'every'),
+    ]);
+    const linkedRows = uniteFilters([sometimes.linkedRows, always.linkedRows]);
+    if (linkedRows === noRow) return noRow;
+    return intersectFilters([linkedRows, sometimes.before, negateFilter(always.before)]);
+  }
+
+  #rewind(
+    rule: RowFilter,
+    changes: readonly RelatedChange[],
+    versions: CountedVersions,
+  ): Promise<RewoundFilter> {
+    return rewindFilter(this.#subscription.space, rule, { ...this.#sources.scope, changes, versions });
   }
 
   #listUnsentRows(): readonly Row[] {
