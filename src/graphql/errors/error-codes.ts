@@ -132,7 +132,8 @@ export const errorCodeGroups = {
       retryable: false,
     },
     INVALID_STORED_VALUE: {
-      cause: 'A stored value does not fit the declared type or `values`. The other fields are returned.',
+      cause:
+        'A stored value does not fit the declared type, its GraphQL type or `values`. Except in aggregates, `space` and `id` name its row.',
       remedy:
         'Correct the row or the declaration. For an enum, a filter with `not` and `in` finds such rows.',
       retryable: false,

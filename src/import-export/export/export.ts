@@ -1,6 +1,6 @@
 import { InvalidStoredValueError, NodeLimitError, StoreError } from '../../records/model/errors.js';
 import { readOutputValue, Row } from '../../records/model/row.js';
-import { isId, type SpaceField } from '../../records/model/space.js';
+import { isId, type Space, type SpaceField } from '../../records/model/space.js';
 import type { RowSortKey } from '../../records/query/order.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { getFieldType } from '../../records/values/field-types.js';
@@ -126,7 +126,10 @@ export class Exporter {
   async #readValues({ rows, store }: ExportPage): Promise<readonly ExportedValues[]> {
     const fields = this.#plan.columns.map(({ field }) => field);
     const revealedRows = await store.revealAll(this.#plan.request.space, rows, fields);
-    const readers = fields.map((field) => ({ field, read: createValueReader(field) }));
+    const readers = fields.map((field) => ({
+      field,
+      read: createValueReader(this.#plan.request.space, field),
+    }));
     return revealedRows.map((row) =>
       readers.map(({ field, read }) => (Row.hides(row, field) ? undefined : read(row))),
     );
@@ -134,7 +137,7 @@ export class Exporter {
 }
 
 /** Returns a function that reads the field from a row, as the API would return it in JSON. */
-function createValueReader(field: SpaceField): (row: Row) => unknown {
+function createValueReader(space: Space, field: SpaceField): (row: Row) => unknown {
   // The API returns the field `id` as a GraphQL ID, which is a string even for a numeric key.
   if (isId(field)) return ({ id }) => String(id);
 
@@ -148,8 +151,9 @@ function createValueReader(field: SpaceField): (row: Row) => unknown {
       if (error instanceof NodeLimitError) throw error;
       const { message } =
         error instanceof InvalidStoredValueError ? error : new InvalidStoredValueError(field);
+      const details = { space: space.name, id: String(row.id) };
       const advice = 'correct it, or export other columns';
-      throw new StoreError('INVALID_STORED_VALUE', `${message} in the row ${row.id}: ${advice}`, {});
+      throw new StoreError('INVALID_STORED_VALUE', `${message} in the row ${details.id}: ${advice}`, details);
     }
   };
 }

@@ -2,7 +2,7 @@ import type { RecordContext } from '../context.js';
 import { listOperands } from '../model/derived.js';
 import { listGraphqlNames } from '../model/names.js';
 import { listPermissionsToSelect } from '../model/permissions.js';
-import { readOutputValue, readRowId, Row } from '../model/row.js';
+import { readRowId, Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { chooseProjection } from '../query/projection.js';
 import { createRowRead } from '../query/read.js';
@@ -13,6 +13,7 @@ import { buildSchemaMembers, callCost, type SchemaMember, type SpaceFeature } fr
 import { getRootReadMode } from './read-options.js';
 import { computeFromValues } from './removed-rows.js';
 import { printDescription, printLines, printNameAndType } from './sdl.js';
+import { readSentValueOfRow } from './sent-values.js';
 
 /** Adds the derived fields of a space to its row type. Filters, orders and groups take them like stored fields. */
 export const derivedFeature: SpaceFeature = (space) => {
@@ -46,7 +47,7 @@ function buildMember(space: Space, field: SpaceField): SchemaMember {
     usesFields: [field],
     cost: { work: estimateCost(field) },
     resolve(row: MaskedRow, _args: unknown, context: RecordContext, info) {
-      if (Row.hasDerived(row, field)) return readOutputValue(row, field);
+      if (Row.hasDerived(row, field)) return readSentValueOfRow(space, row, field);
       const mode = getRootReadMode(context, info);
       const fieldRead = { space, field, mode, spaces: context.spaces, store: context.store };
       if (isCustomRow(row)) return readDerivedOfCustomRow(row, fieldRead);
@@ -55,7 +56,7 @@ function buildMember(space: Space, field: SpaceField): SchemaMember {
       return context.store
         .read(read)
         .then((current) =>
-          current === null ? computeFromValues(row, fieldRead) : readOutputValue(current, field),
+          current === null ? computeFromValues(row, fieldRead) : readSentValueOfRow(space, current, field),
         );
     },
   };

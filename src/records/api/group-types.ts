@@ -10,7 +10,7 @@ import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
 import { listPermissionsToSelect, toReadPermission } from '../model/permissions.js';
-import { readOutputValue, Row } from '../model/row.js';
+import { Row } from '../model/row.js';
 import {
   findSpace,
   getOrderName,
@@ -44,6 +44,7 @@ import {
 import { getRootReadMode } from './read-options.js';
 import { printLines, printDescription } from './sdl.js';
 import { createRowByIdReader } from './row-by-id.js';
+import { readSentValue } from './sent-values.js';
 
 /*
  * The GraphQL types for aggregating the rows of a space, as in `groups(by: [CITY]) { by { city } count sum { salary } }`. A key is a
@@ -271,7 +272,7 @@ function wrapInRow(field: SpaceField, value: unknown): Row {
 }
 
 const toOutputValue = (field: SpaceField, value: unknown): unknown =>
-  value == null ? null : readOutputValue(wrapInRow(field, value), field);
+  value == null ? null : readSentValue(wrapInRow(field, value), field);
 
 const periodTypes: Readonly<Record<Period, Pick<MemberSpec, 'type' | 'description'>>> = {
   // An hour that the clocks repeat forms two groups, which differ in their offsets.

@@ -1,11 +1,10 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
 import { parseId } from '../model/ids.js';
 import { listGraphqlNames } from '../model/names.js';
 import { toReadPermission, listPermissionsToSelect } from '../model/permissions.js';
-import { findOverflowError, isSentAsStored, readOutputValue, Row } from '../model/row.js';
+import { findOverflowError, isSentAsStored, Row } from '../model/row.js';
 import { flattenRule } from '../model/rule.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from '../model/space.js';
 import type { MaskedRow } from '../store/masks.js';
@@ -22,6 +21,7 @@ import {
 import { readOptions, getRootReadMode, recordRootReadMode, type ReadArgs } from './read-options.js';
 import { createRowByIdReader } from './row-by-id.js';
 import { printLines, printDescription, printNameAndType, listReadCaveats } from './sdl.js';
+import { findRowId, getUsualValueTest, readSentValueOfRow } from './sent-values.js';
 
 export const semanticNonNull: WrittenAddition = {
   typeDefs: /* GraphQL */ `
@@ -127,11 +127,11 @@ export function guardWithReadRule(space: Space, field: SpaceField, resolve: RowR
  */
 function findMissingValue(row: Row, space: Space, field: SpaceField): InvalidStoredValueError | null {
   if (Row.readOrDefault(row, field) !== null) return null;
-  // Custom code can return a row without a key.
-  if (space.key.some((part) => Row.raw(row, part) === null)) return null;
+  const id = findRowId(space, row);
+  if (id === null) return null;
   const remedy = 'set it there, or declare is_nullable: true or a default';
-  const problem = `is missing in the row ${row.id} of ${space.name}, but the field is required: ${remedy}`;
-  return new InvalidStoredValueError(field, problem);
+  const problem = `is missing in the row ${id} of ${space.name}, but the field is required: ${remedy}`;
+  return new InvalidStoredValueError(field, problem, { space: space.name, id });
 }
 
 /** True if the schema promises a value in each row. */
@@ -150,22 +150,24 @@ function createFieldResolver(space: Space, field: SpaceField): (row: Row) => unk
     return (row) => {
       const isMissing = needsValue && Row.raw(row, field) === null;
       const error = isMissing ? findMissingValue(row, space, field) : null;
-      return error ?? readOutputValue(row, field);
+      return error ?? readSentValueOfRow(space, row, field);
     };
   }
   // A row that is older than a field has no value for it, and gets the field's default. `default: now` is no constant, so such a
-  // row lacks a value until the leader fills it in. In that case, `readOutputValue` throws the error "has no time yet".
-  if (field.defaultsToNow) return (row) => Row.read(row, field) ?? readOutputValue(row, field);
+  // row lacks a value until the leader fills it in. In that case, the error says "has no time yet".
+  if (field.defaultsToNow) return (row) => readSentValueOfRow(space, row, field);
 
   const readStored = Row.readerOf(field);
+  const isUsual = getUsualValueTest(field);
   const read = (row: Row): unknown => {
     const value = readStored(row);
-    if (value === null && needsValue) return findMissingValue(row, space, field);
-    // A row from the history can predate a change of the field's type. The database then sends `{}` or `{ former }`.
-    const hasWrongType =
-      typeof value === 'object' && value !== null && ('former' in value || isDeepStrictEqual(value, {}));
-    if (hasWrongType) return new InvalidStoredValueError(field);
-    return findOverflowError(value) ?? value;
+    if (value === null) return needsValue ? findMissingValue(row, space, field) : null;
+    if (isUsual(value)) return value;
+    try {
+      return findOverflowError(value) ?? readSentValueOfRow(space, row, field);
+    } catch (error) {
+      return error;
+    }
   };
   return Object.assign(read, { read });
 }

@@ -393,9 +393,25 @@ export class BytesExceededError extends GraphQLError {
 
 /** Another program has stored a value that does not fit the declaration. */
 export class InvalidStoredValueError extends GraphQLError {
-  constructor({ graphqlName, type }: SpaceField, problem = `does not fit its declaration as ${type}`) {
-    super(`The stored value of ${graphqlName} ${problem}`, {
-      extensions: { code: 'INVALID_STORED_VALUE' },
+  readonly #field: SpaceField;
+  readonly #problem: string;
+
+  /** `row` is given if the problem names a row. */
+  constructor(
+    field: SpaceField,
+    problem = `does not fit its declaration as ${field.type}`,
+    row?: { readonly space: string; readonly id: string },
+  ) {
+    super(`The stored value of ${field.graphqlName} ${problem}`, {
+      extensions: { code: 'INVALID_STORED_VALUE', ...row },
     });
+    this.#field = field;
+    this.#problem = problem;
+  }
+
+  /** Returns the same error for a certain row. */
+  withRow(space: string, id: string): InvalidStoredValueError {
+    const problem = `${this.#problem} in the row ${id} of ${space}`;
+    return new InvalidStoredValueError(this.#field, problem, { space, id });
   }
 }

@@ -44,7 +44,7 @@ export class Row {
 
   /**
    * The id: a number if the nodes generate it, otherwise the primary key as a string. This getter reads a generated id
-   * from the first field; subclasses override it for other keys.
+   * from the first field. The class of each space overrides it, and throws InvalidStoredValueError for an invalid key.
    */
   get id(): number | string {
     const id = Row.#readAndTrack(this, 0);
@@ -295,6 +295,19 @@ export function registerRowTypes(
   return spaces.map(getBareClass);
 }
 
+function createSerialIdReader({ name, key: [field] }: Space): (row: Row) => unknown {
+  const readStored = Row.readerOf(field);
+  return (row) => {
+    const id = readStored(row);
+    if (typeof id === 'number') return id;
+    // Another program can store an id beyond 2^53, which no request could name.
+    if (typeof id === 'bigint')
+      throw new InvalidStoredValueError(field, 'is outside the range of ID').withRow(name, String(id));
+    if (field.index === 0) throw new TypeError('A row whose id is no number');
+    return id;
+  };
+}
+
 function completeRowClass(space: Space): typeof Row {
   const { names, fields } = space;
   const SpaceRow = getBareClass(space);
@@ -309,9 +322,8 @@ function completeRowClass(space: Space): typeof Row {
   // Tells graphql-js the type of a row in an interface or a union.
   defineGetter('__typename', () => names.type);
 
-  // The inherited getter only covers a generated id in the first field.
-  if (!hasSerialIds(space)) defineGetter('id', (row) => formatId(readRowId(space, row)));
-  else if (space.key[0].index > 0) defineGetter('id', Row.readerOf(space.key[0]));
+  if (hasSerialIds(space)) defineGetter('id', createSerialIdReader(space));
+  else defineGetter('id', (row) => formatId(readRowId(space, row)));
 
   for (const field of fields) {
     if (!isId(field)) defineGetter(field.graphqlName, (row) => readOutputValue(row, field));

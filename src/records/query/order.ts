@@ -1,10 +1,12 @@
 import { BadInputError } from '../../base/errors.js';
+import { isObject } from '../../base/json.js';
 import { findRankField } from '../model/derived.js';
+import { InvalidStoredValueError } from '../model/errors.js';
 import { toFormerField } from '../model/former-names.js';
 import { formatId, toIdPart } from '../model/ids.js';
 import { listLabelLookups } from '../model/label.js';
 import { avoidTakenNames } from '../model/names.js';
-import { Row } from '../model/row.js';
+import { findOverflowError, Row } from '../model/row.js';
 import { hasDefault, getOrderName, type Space, type SpaceField, listReadableFields } from '../model/space.js';
 import { hasType, toStored } from '../model/values.js';
 import { fieldTypes, isFloat, getIdFieldType } from '../values/field-types.js';
@@ -287,7 +289,10 @@ export const readSortKey = (row: Row, { parts, thenBy, unindexed }: Order): RowS
     // A row that was stored before its field got a default has null there. An index sorts the row by that null, but
     // `thenBy` sorts it by the default.
     const isThenByField = thenBy !== undefined && position > 0;
-    return toStored(isThenByField ? Row.readOrDefault(row, field) : Row.read(row, field));
+    const value = isThenByField ? Row.readOrDefault(row, field) : Row.read(row, field);
+    // A node sends an object in place of a value that it cannot convert.
+    if (isObject(value)) throw findOverflowError(value) ?? new InvalidStoredValueError(field);
+    return toStored(value);
   });
 
 /** True if a sort key can have this value for the field. */

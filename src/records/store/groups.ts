@@ -3,7 +3,7 @@ import { GraphQLError } from 'graphql';
 import { InvalidStoredValueError } from '../model/errors.js';
 import type { Row } from '../model/row.js';
 import type { SpaceField } from '../model/space.js';
-import { toEqualityKey, toStored } from '../model/values.js';
+import { hasType, toEqualityKey, toStored } from '../model/values.js';
 import {
   buildGroupsRequest,
   createPartialGroupMapper,
@@ -195,7 +195,9 @@ function createKeyNormalizer({ field, period }: RowGroupKey): KeyNormalizer {
     if (typeof value === 'object') return '';
     if (typeof value === 'number' && hasCanonicalNumbers) return value;
 
-    const key = toEqualityKey(toStored(value), field);
+    // Another program can store a year that JavaScript cannot parse. Nodes send each time in one spelling.
+    const isDistantTime = field.type === 'datetime' && !hasType(value, field.type);
+    const key = isDistantTime ? String(toStored(value)) : toEqualityKey(toStored(value), field);
     // An integer can also arrive as a bigint or a string.
     if (isNumeric && String(Number(key)) === key) return Number(key);
     return `=${toCanonicalSpelling(key)}`;
