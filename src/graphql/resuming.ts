@@ -3,7 +3,7 @@ import { createGenerator, iteratorDone, type ClosableGenerator } from '../base/c
 import { noteWait } from '../base/queues.js';
 import { createSliceWaiter } from '../base/slices.js';
 import type { RecordContext } from '../records/context.js';
-import { DeclarationReplacedError } from '../records/query/position.js';
+import { DeclarationReplacedError, SubscriptionMovedError } from '../records/query/position.js';
 
 /*
  * A release replaces the schema (the API) of a running gateway. Each open subscription or live query must then pass
@@ -11,13 +11,14 @@ import { DeclarationReplacedError } from '../records/query/position.js';
  *
  * - A live query moves at once, and continues with a new result.
  * - A subscription to row changes reads the change log of the database. It moves before it sends its next change, or as
- *   soon as the reader of the log notices the release. It continues after the position that it has reached in the log.
+ *   soon as the reader of the log notices the release. It continues after the position that it has reached in the log,
+ *   unless the release has changed what its caller may read (records/query/rule-stamps.ts).
  * - Any other subscription moves when its next event arrives. It keeps its source of events, and continues with that event.
  */
 
 /** Where an operation continues in the new API. */
 export interface Resumption {
-  /** For a subscription to row changes: the position or cursor in the change log after which it continues. */
+  /** For a subscription to row changes: the cursor after which it continues. */
   readonly after?: RecordContext['resumeAfter'];
   /** For any other subscription: its open source of events, which does not depend on the schema. */
   readonly events?: AsyncIterator<unknown>;
@@ -62,6 +63,7 @@ export function resumeAcrossReleases(
     } catch (error) {
       const resumption = findResumption(error);
       await waitForSlice().then(noteWait('release'));
+      if (!isOpen) return iteratorDone;
       const resumed = await resume(resumption);
       if (typeof resumed === 'string') {
         // The new API refuses the operation: send its errors as the last result.
@@ -81,7 +83,9 @@ export function resumeAcrossReleases(
 function findResumption(error: unknown): Resumption {
   if (error instanceof ApiReplacedError) return error.resumption;
   // The reader of the change log has its own error for a release, with the position that it has reached.
-  if (error instanceof DeclarationReplacedError) return { after: error.after };
+  if (error instanceof SubscriptionMovedError) return { after: error.cursor };
+  // A live query needs no position.
+  if (error instanceof DeclarationReplacedError) return {};
   throw error;
 }
 

@@ -1,7 +1,7 @@
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { Space } from './model/space.js';
 import type { IdempotencyKeys } from './query/idempotency-keys.js';
-import type { ChangeLogPosition, ChangeLogPositions, ProgressListener } from './query/position.js';
+import type { ProgressListener } from './query/position.js';
 import type { ReadMode } from './query/read-mode.js';
 import type { Store } from './store/store.js';
 
@@ -29,9 +29,9 @@ export interface RecordContext {
   readonly readModes: Map<string | number, ReadMode>;
   /**
    * Where a subscription continues when it is restarted because the declaration of the spaces has changed, or because its
-   * client has reconnected. Overrides the argument `after`. A string is an encoded cursor.
+   * client has reconnected. This cursor overrides the argument `after`.
    */
-  readonly resumeAfter?: ChangeLogPosition | ChangeLogPositions | string | null;
+  readonly resumeAfter?: string | null;
   /** Set if the client of a subscription asks for its position in the change log. */
   readonly progress?: ProgressListener | undefined;
 }

@@ -1,9 +1,18 @@
+import type { GraphQLResolveInfo } from 'graphql';
+import { createGenerator, type ClosableGenerator } from '../../base/closable-generator.js';
 import type { RecordContext } from '../context.js';
 import { toReadPermission } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
 import { computeFilterArgumentCost } from '../query/filter-cost.js';
 import { parseFilter } from '../query/parse-filter.js';
-import { decodeChangesCursor } from '../query/position.js';
+import {
+  CursorExpiredError,
+  DeclarationReplacedError,
+  decodeChangesCursor,
+  decodeRuleStamp,
+  SubscriptionMovedError,
+} from '../query/position.js';
+import { haveRulesChanged } from '../query/rule-stamps.js';
 import type { RowChange } from '../store/changes/row-change.js';
 import {
   buildSpaceDeprecation,
@@ -13,6 +22,7 @@ import {
   type SpaceFeature,
   type SchemaMember,
 } from './feature.js';
+import { listFieldsSelectedOfRows } from './selections.js';
 
 interface ChangesArgs {
   readonly after?: string | null;
@@ -48,17 +58,41 @@ const buildPermissionsAndCost = (space: Space, spaces: readonly Space[]): Schema
 });
 
 const buildResolvers = (space: Space): SchemaMember => ({
-  subscribe(_source, { after, filter }: ChangesArgs, { store, resumeAfter, progress }: RecordContext) {
+  subscribe(_source, { after, filter }: ChangesArgs, context: RecordContext, info: GraphQLResolveInfo) {
+    const { store, resumeAfter, progress } = context;
     // The filter of a subscription cannot use relations, so the parser gets no related spaces.
     const relatedSpaces = null;
     const rowFilter = parseFilter(space, filter, relatedSpaces);
     // `resumeAfter` is set when the subscription continues after a reconnect, or after a change of the spaces in config.yaml.
-    const start = resumeAfter ?? after ?? null;
-    const position = typeof start === 'string' ? decodeChangesCursor(space, start) : start;
-    return store.follow(space, rowFilter, { after: position, progress });
+    const cursor = resumeAfter ?? after ?? null;
+    const position = cursor === null ? null : decodeChangesCursor(space, cursor);
+
+    const stamp = store.getRuleStamp(space);
+    const earlierStamp = cursor === null ? null : decodeRuleStamp(cursor);
+    const sentFields = listFieldsSelectedOfRows(info, [space.names.changedRow, 'previous']);
+    if (earlierStamp !== null && haveRulesChanged(earlierStamp, stamp, sentFields))
+      return createExpiredStream();
+
+    const changes = store.follow(space, rowFilter, { after: position, progress });
+    const rethrow = (error: unknown): never => {
+      throw error instanceof DeclarationReplacedError
+        ? new SubscriptionMovedError(error, space, stamp)
+        : error;
+    };
+    return createGenerator(
+      () => changes.next().catch(rethrow),
+      () => changes.return(undefined),
+    );
   },
   resolve: (change: RowChange) => change,
 });
+
+/** The error comes from the stream, so that a client gets it in the same way as for a cursor that is older than the log. */
+const createExpiredStream = (): ClosableGenerator<RowChange> =>
+  createGenerator(
+    () => Promise.reject(new CursorExpiredError()),
+    () => {},
+  );
 
 /** Defines the enum `ChangeKind`. All spaces share it: calls with the same `meaning` get the same name. */
 export const defineChangeKind = (names: FeatureContext['names']): GeneratedType => ({

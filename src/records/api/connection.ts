@@ -8,16 +8,20 @@ import { withOrderFields } from '../query/projection.js';
 import type { ReadMode } from '../query/read-mode.js';
 import type { Read, RowReadable, ReadResults } from '../query/read.js';
 import type { MaskedRow } from '../store/masks.js';
+import type { Store } from '../store/store.js';
 import type { ConnectionRequest } from './page.js';
 import { wholeConnection, type ConnectionSelection } from './selections.js';
+import { nameRowInError } from './sent-values.js';
 
 /* Reads one page of a list, and serves the fields of its Relay connection. */
 
 /** Stands in for the result if the operation selects nothing that needs rows, for example only `totalCount`. */
 const skippedPage: ReadResults<MaskedRow>['page'] = { rows: [], answeredBy: null, position: null };
 
+type ConnectionStore = RowReadable<MaskedRow> & Pick<Store, 'getRuleStamp'>;
+
 interface ConnectionOptions {
-  readonly store: RowReadable<MaskedRow>;
+  readonly store: ConnectionStore;
   readonly mode: ReadMode;
   readonly selection: ConnectionSelection;
 }
@@ -28,7 +32,7 @@ interface ConnectionOptions {
  */
 export const readConnection = async (
   request: ConnectionRequest,
-  store: RowReadable<MaskedRow>,
+  store: ConnectionStore,
   mode: ReadMode,
 ): Promise<RowConnection> => resolveConnection(request, { store, mode, selection: wholeConnection });
 
@@ -71,7 +75,7 @@ function buildPageRead(request: ConnectionRequest, { mode, selection }: Connecti
 
 interface ConnectionParts {
   readonly request: ConnectionRequest;
-  readonly store: RowReadable<MaskedRow>;
+  readonly store: ConnectionStore;
   readonly read: Read<'page'>;
   readonly result: ReadResults<MaskedRow>['page'];
 }
@@ -121,9 +125,10 @@ export class RowConnection {
   changesCursor(): string | null | Promise<string | null> {
     const { space } = this.#parts.request;
     const { position } = this.#parts.result;
-    if (typeof position !== 'function') return position && encodeChangesCursor(space, position);
+    const stamp = this.#parts.store.getRuleStamp(space);
+    if (typeof position !== 'function') return position && encodeChangesCursor(space, position, stamp);
     // If several logs are involved, as with shards, `position` is a function, because finding their ends can cost another read.
-    return position().then((positions) => positions && encodeChangesCursor(space, positions));
+    return position().then((positions) => positions && encodeChangesCursor(space, positions, stamp));
   }
 
   totalCount(): Promise<number> {
@@ -138,9 +143,12 @@ export class RowConnection {
   }
 
   #encodeRowCursor(row: MaskedRow): string {
-    const { scope } = this.#parts.request;
-    const sortKey = readSortKey(row, scope.order);
-    return encodeCursor(formatSortKey(sortKey), scope);
+    const { scope, space } = this.#parts.request;
+    try {
+      return encodeCursor(formatSortKey(readSortKey(row, scope.order)), scope);
+    } catch (error) {
+      throw nameRowInError(error, space, row);
+    }
   }
 
   /**

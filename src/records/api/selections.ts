@@ -7,6 +7,7 @@ import {
   type GraphQLResolveInfo,
   type SelectionSetNode,
 } from 'graphql';
+import { listOperands } from '../model/derived.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { chooseProjection, type Projection } from '../query/projection.js';
 import { hasOwnResolver } from './own-resolvers.js';
@@ -96,6 +97,22 @@ export function parseRowSelection(space: Space, info: GraphQLResolveInfo): RowSe
     hasLists: subfields.some(({ field }) => field.extensions.needsOnlyId === true),
   };
 }
+
+/** Returns the fields that are selected of the rows in some subfields of the resolved field, and those from which they are derived. */
+export function listFieldsSelectedOfRows(
+  info: GraphQLResolveInfo,
+  rowNames: readonly string[],
+): readonly SpaceField[] {
+  const subfields = listSubfields(listResolvedFields(info), info.fragments);
+  const rows = rowNames.flatMap((name) => pickByName(subfields, name));
+  const selected = listSubfields(rows, info.fragments).flatMap(
+    ({ field }) => field.extensions.usesFields ?? [],
+  );
+  return selected.flatMap(withOperands);
+}
+
+const withOperands = (field: SpaceField): readonly SpaceField[] =>
+  field.derivation === undefined ? [field] : listOperands(field.derivation).flatMap(withOperands);
 
 /** What an operation needs of a connection. */
 export interface ConnectionSelection {

@@ -1,8 +1,10 @@
 import { GraphQLError } from 'graphql';
+import { z } from 'zod';
 import { BadInputError } from '../../base/errors.js';
 import { isNameOfSpace } from '../model/former-names.js';
 import type { Space } from '../model/space.js';
 import { decodeList, encodeList } from './cursor.js';
+import type { RuleStamp } from './rule-stamps.js';
 
 /*
  * Each space has a change log on each of its shards. This module has the positions in those logs, and the cursors that encode them, by
@@ -67,16 +69,33 @@ export const logBeginning: ChangeLogPosition = { number: 0, at: 0 };
 const isSinglePosition = (position: ChangeLogPosition | ChangeLogPositions): position is ChangeLogPosition =>
   'number' in position;
 
-/** Encodes the name of the space and a position for each log. The cursor is valid with any filter. */
+/**
+ * Encodes the name of the space, a position for each log, and the stamp of the read rules. The cursor is valid with any filter. The stamp
+ * is a fourth item of the first position, which gateways up to version 0.9.0 ignore.
+ */
 export function encodeChangesCursor(
   { name }: Space,
   position: ChangeLogPosition | ChangeLogPositions,
+  stamp: RuleStamp | null = null,
 ): string {
-  if (isSinglePosition(position)) return encodeList([name, [position.number, position.at]]);
+  if (isSinglePosition(position)) {
+    const { number, at } = position;
+    return encodeList([name, stamp === null ? [number, at] : [number, at, ownLogName, [...stamp]]]);
+  }
 
   const sortedByName = [...position].toSorted(([nameA], [nameB]) => (nameA < nameB ? -1 : 1));
-  const entries = sortedByName.map(([logName, { number, at }]) => [number, at, logName]);
+  const entries = sortedByName.map(([logName, { number, at }]): unknown[] => [number, at, logName]);
+  if (stamp !== null) entries[0]?.push([...stamp]);
   return encodeList([name, ...entries]);
+}
+
+const stampEntries = z.array(z.tuple([z.string(), z.array(z.string())]));
+
+/** Returns the stamp of the read rules in a cursor. Null if the cursor has no stamp, like those of versions up to 0.9.0. */
+export function decodeRuleStamp(cursor: string): RuleStamp | null {
+  const [, firstPosition] = decodeList(cursor);
+  const entries = stampEntries.safeParse(Array.isArray(firstPosition) ? firstPosition[3] : null);
+  return entries.success ? new Map(entries.data) : null;
 }
 
 /**
@@ -91,8 +110,15 @@ export function decodeChangesCursor(space: Space, cursor: string): ChangeLogPosi
     const reason = `must be the changesCursor of a list of ${space.names.many}, or the cursor of one of their changes`;
     throw new BadInputError('after', reason);
   }
-  if (isSinglePosition(position) && values.length > 1) throw new CursorExpiredError();
+  if (!isSinglePosition(position)) return toSingleIfOwnLog(position);
+  if (values.length > 1) throw new CursorExpiredError();
   return position;
+}
+
+function toSingleIfOwnLog(positions: ChangeLogPositions): ChangeLogPosition | ChangeLogPositions {
+  const ownPosition = positions.get(ownLogName);
+  const isOnlyLog = positions.size === 1 && ownPosition !== undefined && ownPosition !== logBeginning;
+  return isOnlyLog ? ownPosition : positions;
 }
 
 /** Parses a list of `[number, at, logName]`. Returns null if the list is empty or malformed. */
@@ -131,6 +157,19 @@ export class DeclarationReplacedError extends Error {
   constructor(after: ChangeLogPosition | ChangeLogPositions | null = null) {
     super('The gateway serves another declaration');
     this.after = after;
+  }
+}
+
+/** Replaces `DeclarationReplacedError` above the store: unlike a position, a cursor tells under which rules the subscription has run. */
+export class SubscriptionMovedError extends Error {
+  override readonly name = 'SubscriptionMovedError';
+  /** The cursor to resume after. Null if the subscription has no position yet. */
+  readonly cursor: string | null;
+
+  constructor({ after }: DeclarationReplacedError, space: Space, stamp: RuleStamp) {
+    super('The subscription must continue with another declaration');
+    const hasPosition = after !== null && (isSinglePosition(after) || after.size > 0);
+    this.cursor = hasPosition ? encodeChangesCursor(space, after, stamp) : null;
   }
 }
 

@@ -41,6 +41,7 @@ import type { RowGrouping } from '../query/grouping.js';
 import { replaceOrderFields, type Order } from '../query/order.js';
 import type { ListParent, Read, ReadKind } from '../query/read.js';
 import { buildRuleFilter, listRuleClaims, readClaimInputs } from '../query/rule-filter.js';
+import { createRuleStamp, type RuleStamp } from '../query/rule-stamps.js';
 import {
   listGivenFields,
   isComputed,
@@ -94,6 +95,7 @@ export class Access implements Viewpoint {
   /** A nested list asks for its rule once for each parent. */
   readonly #readFilters = new Map<Space, RowFilter>();
   readonly #masks = new Map<Space, FieldMask>();
+  readonly #ruleStamps = new Map<Space, RuleStamp>();
   readonly #restrictions = new Map<Space, ReadRestriction>();
   /** Caches `#restrictFilter` for the filter of a nested list, which is the same object for all parent rows. */
   readonly #sharedFilters = new WeakMap<RowFilter, RowFilter>();
@@ -167,6 +169,17 @@ export class Access implements Viewpoint {
     const mask = new FieldMask(space, this);
     this.#masks.set(space, mask);
     return mask;
+  }
+
+  /** Returns the stamp of the read rules of a space, for the cursors of its changes. */
+  getRuleStamp(space: Space): RuleStamp {
+    const known = this.#ruleStamps.get(space);
+    if (known !== undefined) return known;
+    const { permissions, claims } = this.#caller;
+    const caller = claims === null || bypasses(this.#bypassed, space) ? null : { permissions, claims };
+    const stamp = createRuleStamp(space, { spaces: this.spaces, caller });
+    this.#ruleStamps.set(space, stamp);
+    return stamp;
   }
 
   /** Lists the names of the related spaces whose rows decide which rows and fields of a space the caller sees. */

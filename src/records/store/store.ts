@@ -19,6 +19,7 @@ import {
 import { withOrderFields } from '../query/projection.js';
 import { leaderMode, type ReadMode } from '../query/read-mode.js';
 import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
+import type { RuleStamp } from '../query/rule-stamps.js';
 import {
   getReplay,
   lastProbeMs,
@@ -216,6 +217,11 @@ export class Store {
   /** Returns the filter of the rows that the caller can see. Throws if the rules of the space are invalid. */
   ruleOf(space: Space): RowFilter {
     return this.#access?.getReadFilter(space) ?? everyRow;
+  }
+
+  /** Returns the stamp of the caller's read rules, which belongs into each cursor of changes. */
+  getRuleStamp(space: Space): RuleStamp {
+    return this.#access?.getRuleStamp(space) ?? new Map();
   }
 
   /**
@@ -451,7 +457,7 @@ export class Store {
     // Evaluates the filter and the rules on a changed row before it becomes an event.
     const prepare = view.createPreparer(scope);
     const onProgress = (getPosition: () => ChangeLogPosition | ChangeLogPositions) =>
-      progress?.notePosition(() => encodeChangesCursor(space, getPosition()));
+      progress?.notePosition(() => encodeChangesCursor(space, getPosition(), view.ruleStamp));
     const onPosition = (position: ChangeLogPosition | ChangeLogPositions) => onProgress(() => position);
     const toEvent = (entry: ChangeLogEntry, positions?: ChangeLogPositions) => {
       const event = toRowChange(entry, view, positions);

@@ -29,3 +29,20 @@ test('requests are served while the open operations move to a new API', async ()
   expect(results.map(({ value }) => value)).toEqual(names);
   expect(events.slice(0, -1)).toContain('request');
 });
+
+test('an operation whose client leaves while it waits does not move', async () => {
+  const moved: string[] = [];
+  const createStream = (name: string, onMove = () => {}) =>
+    resumeAcrossReleases(createReplacedStream(), async () => {
+      moved.push(name);
+      onMove();
+      blockThread(10);
+      return name;
+    });
+  const leaving = createStream('leaving');
+  const staying = createStream('staying', () => void leaving.return(undefined));
+
+  await Promise.all([staying.next(), leaving.next()]);
+
+  expect(moved).toEqual(['staying']);
+});

@@ -4,6 +4,7 @@ import type { Permissions } from '../../model/rule.js';
 import type { Space, SpaceField } from '../../model/space.js';
 import type { ChangeLogEntry } from '../../protocol/changes.js';
 import { everyRow, type RowFilter } from '../../query/filter.js';
+import type { RuleStamp } from '../../query/rule-stamps.js';
 import type { Access } from '../access.js';
 import { hideFields, type MaskedRow } from '../masks.js';
 import { testRow, type RowTestScope } from '../row-tests.js';
@@ -32,6 +33,9 @@ export class CallerView {
   /** The rule for whole rows, followed by the rules for single fields. */
   readonly rules: readonly [RowFilter, ...RowFilter[]];
   readonly hasRules: boolean;
+  readonly ruleStamp: RuleStamp;
+  /** Equal for equal stamps. */
+  readonly ruleStampKey: string;
   readonly #matcher: SubscriptionMatcher;
   /** The fields for which the caller has the permission. */
   readonly #permittedFields: readonly SpaceField[];
@@ -47,6 +51,8 @@ export class CallerView {
     this.space = space;
     this.rules = [rowRule, ...fieldRules.values()];
     this.hasRules = this.rules.some((rule) => rule !== everyRow);
+    this.ruleStamp = access?.getRuleStamp(space) ?? new Map();
+    this.ruleStampKey = JSON.stringify([...this.ruleStamp]);
     this.#matcher = createSubscriptionMatcher(space, filter);
     this.#permittedFields = space.fields.filter(
       ({ permission }) => permission === null || permissions.has(permission),

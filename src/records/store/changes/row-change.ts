@@ -35,8 +35,8 @@ export class RowChange {
 }
 
 /**
- * The events of each entry, by their variant (the kind, or GONE) and their hidden fields. Subscribers that get the same object share
- * its GraphQL execution (graphql/subscriptions.ts).
+ * The events of each entry, by their variant (the kind, or GONE), their hidden fields and the stamp in their cursor. Subscribers that get
+ * the same object share its GraphQL execution (graphql/subscriptions.ts).
  */
 const eventCache = new WeakMap<ChangeLogEntry, Map<string, RowChange>>();
 
@@ -54,12 +54,12 @@ export function toRowChange(
 
   const events = eventCache.get(entry) ?? new Map<string, RowChange>();
   eventCache.set(entry, events);
-  const key = variant + view.buildMaskKey(entry);
+  const key = variant + view.buildMaskKey(entry) + view.ruleStampKey;
   const cachedEvent = events.get(key);
   if (cachedEvent !== undefined && positions === undefined) return cachedEvent;
 
   // Subscribers can differ in their positions in the other logs, and share an event only if their cursors are equal.
-  const cursor = encodeChangesCursor(view.space, positions ?? entry);
+  const cursor = encodeChangesCursor(view.space, positions ?? entry, view.ruleStamp);
   if (cachedEvent?.cursor === cursor) return cachedEvent;
 
   const event = new RowChange(cursor, entry, { variant, view });
