@@ -53,7 +53,7 @@ export class KeyIndex {
 
   #hashKey(parts: readonly StoredValue[]): Hash64 {
     const texts = this.key.map((field, index) => toComparableText(parts[index] ?? null, field));
-    return computeHash64(texts.join('\0'));
+    return computeHash64(JSON.stringify(texts));
   }
 
   #fillSlot(slot: number, { high, low }: Hash64, line: number): void {

@@ -4,7 +4,7 @@ import type { Space, SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { Viewpoint } from './derived-definitions.js';
 import type { FieldUse } from './field-use.js';
-import { everyRow, matchesNothing, noRow, createIdFilter, type RowFilter } from './filter.js';
+import { everyRow, hasConditions, matchesNothing, noRow, createIdFilter, type RowFilter } from './filter.js';
 import type { RowGroup, RowGrouping } from './grouping.js';
 import { getPrimaryKeyOrder, type RowSortKey, type Order } from './order.js';
 import type { ChangeLogPosition, ChangeLogPositions } from './position.js';
@@ -178,8 +178,10 @@ export const createReadLog = (): ReadLog => ({ reads: [], before: () => undefine
  * caller.
  */
 export function toReadRowsKey(read: Read): string {
-  const rowsKey = read.kind === 'row' ? toCanonicalIdKey(read.space, read.id) : JSON.stringify(read.filter);
-  return `${read.space.renamedTo ?? read.space.name} ${rowsKey}`;
+  const spaceName = read.space.renamedTo ?? read.space.name;
+  if (read.kind === 'row') return `${spaceName} ${toCanonicalIdKey(read.space, read.id)}`;
+  // The JSON of any other filter has a colon, which the key of an id escapes. But `{}` can be an id.
+  return hasConditions(read.filter) ? `${spaceName} ${JSON.stringify(read.filter)}` : spaceName;
 }
 
 /** True if the filter or the rule plainly matches no row, so that no node needs to be asked. */

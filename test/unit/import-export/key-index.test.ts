@@ -36,4 +36,6 @@ test('the parts of a key do not run together', () => {
   const index = indexOf('exact', 'name');
   index.add(['ab', 'c'], 1);
   expect(index.findLine(['a', 'bc'])).toBeNull();
+  index.add(['a\0b', 'c'], 2);
+  expect(index.findLine(['a', 'b\0c'])).toBeNull();
 });

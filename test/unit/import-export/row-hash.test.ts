@@ -20,3 +20,13 @@ test('a row is a repeat with its columns in another order, or without an empty c
   expect(hash({ from: 1, to: 2 }, fields.toReversed())).toBe(hash({ from: 1, to: 2 }));
   expect(hash({ from: 1, to: null })).toBe(hash({ from: 1 }));
 });
+
+test('a string cannot pass for several fields, and other strings keep the hashes that journals have', () => {
+  const texts = ['a', 'b'].map((name) => ({ name, type: 'string', is_nullable: true }));
+  const notes = findSpace('notes', declare({ notes: { existing: true, fields: [id, ...texts] } }));
+  const hashNote = (row: Readonly<Record<string, string>>) =>
+    hashValues(notes.fields, ({ name }) => row[name]);
+
+  expect(hashNote({ a: 'x\0b\0y' })).not.toBe(hashNote({ a: 'x', b: 'y' }));
+  expect(hashNote({ a: 'x\0z', b: 'y' })).toBe(4344408033429971);
+});

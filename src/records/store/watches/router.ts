@@ -290,8 +290,12 @@ function buildPathKey(path: readonly Link[]): string {
   return keys.join();
 }
 
+/** JSON has neither bigints nor infinite numbers. */
+const formatSpanEnd = (end: unknown): unknown =>
+  typeof end === 'number' || typeof end === 'bigint' ? String(end) : end;
+
 function buildTestKey({ filter, onlyFields, span }: IndexedFilter, locator: Locator | null): string {
-  const spanKey = span && `${span.field.index} ${span.ends.join()}`;
+  const spanKey = span && [span.field.index, ...span.ends.map(formatSpanEnd)];
   const locatorKey = locator && `${locator.keyField?.index} ${locator.hasOwnRows}`;
   return JSON.stringify([filter, onlyFields, spanKey, locatorKey]);
 }
