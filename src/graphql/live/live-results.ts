@@ -1,4 +1,4 @@
-import type { ExecutionResult, FormattedExecutionResult } from 'graphql';
+import type { ExecutionResult, FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
 import { createGenerator, iteratorDone, type ClosableGenerator } from '../../base/closable-generator.js';
 import type { LiveQuery, PublishedResult } from '../../records/store/live/live-query.js';
 import type { FailedOperation } from '../errors/error-handler.js';
@@ -48,6 +48,16 @@ function buildSharingKey(prepared: PreparedOperation, live: LiveOperation): stri
   return JSON.stringify([context.tracker.text, operationName, variableValues, callerKey]);
 }
 
+/** The errors that only another caller, other arguments or a change of the rows can end. */
+const lastingErrorCodes: ReadonlySet<unknown> = new Set([
+  'BAD_USER_INPUT',
+  'FORBIDDEN',
+  'INVALID_STORED_VALUE',
+]);
+
+const isTransient = ({ extensions }: GraphQLFormattedError): boolean =>
+  !lastingErrorCodes.has(extensions?.['code']);
+
 interface RunResult {
   /** The number of the run that produced the result, counted from 1. Zero before the first result. */
   readonly run: number;
@@ -85,7 +95,8 @@ class SharedQuery {
       const json = JSON.stringify(response);
       const isChanged = json !== this.#newest.json;
       this.#publish(json, formatted.errors);
-      return { characters: json.length, isChanged };
+      const hasTransientError = formatted.errors?.some(isTransient) ?? false;
+      return { characters: json.length, isChanged, hasTransientError };
     };
 
     const request = {

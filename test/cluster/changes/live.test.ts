@@ -32,9 +32,14 @@ const spaces = {
 };
 
 const operations = `
-import { field, query, t } from 'employee-gateway';
+import { field, OperationError, query, t } from 'employee-gateway';
 export const runs = query({ returns: t.int, permission: [] }, () => (globalThis.runs = (globalThis.runs ?? 0) + 1));
 export const mine = query({ returns: t.int, permission: [] }, (_args, db, { subject }) => db.notes.count({ text: { eq: subject } }));
+export const flaky = query({ args: { failures: t.int }, returns: t.int, permission: [] }, async ({ failures }, db) => {
+  const runs = (globalThis['flaky' + failures] = (globalThis['flaky' + failures] ?? 0) + 1);
+  if (runs <= failures) throw new OperationError('NOT_YET', 'Run ' + runs);
+  return db.notes.count({ text: { eq: 'flaky' } });
+});
 export const noteCount = field('departments', { returns: t.int, permission: [] }, (rows, _args, db) =>
   Promise.all(rows.map(({ title }) => db.notes.count({ text: { eq: title } }))));`;
 
@@ -117,6 +122,29 @@ test('own queries and computed fields follow what they read, for each caller', a
   await run(`box.atomic(function() notes:insert({20, 'ann'}) notes:insert({21, 'Sales'}) end)`);
   expect(await ofAnn.next()).toEqual({ mine: 1, department: { noteCount: 1 } });
   expect(await ofBob.next()).toEqual({ mine: 0, department: { noteCount: 1 } });
+});
+
+test('a custom query that has failed before its first read recovers without a write, and follows the next', async () => {
+  const { next } = live('flaky(failures: 1)');
+  expect(await next()).toBe('NOT_YET');
+  expect(await next()).toEqual({ flaky: 0 });
+  await run(`notes:insert({22, 'flaky'})`);
+  expect(await next()).toEqual({ flaky: 1 });
+});
+
+test('two pages whose ends are equal when joined by a comma each get their changes', async () => {
+  await run(
+    `for index, text in ipairs({'a', 'a,a', 'a,a,b', 'a,b'}) do notes:insert({50 + index, text}) end`,
+  );
+  const list = 'notes(filter: { text: { gte: "a" } }, first: 2, orderBy: { field: TEXT }';
+  const { data } = await ann.post(`{ ${list}) { edges { cursor } } }`);
+  const [afterA, afterAa] = Object(data).notes.edges.map(({ cursor }: { cursor: string }) => cursor);
+  await live(`${list}, after: "${afterAa}") { nodes { text } }`).next();
+  const { next } = live(`${list}, after: "${afterA}") { nodes { text } }`);
+  await next();
+
+  await run(`notes:insert({55, 'a b'})`);
+  expect(await next()).toEqual({ notes: { nodes: [{ text: 'a b' }, { text: 'a,a' }] } });
 });
 
 test('a right that a related row withdraws removes the rows', async () => {

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { ObservedLiveRun, WideWatchReason } from '../../../observability/operation-observer.js';
 import type { Space } from '../../model/space.js';
 import type { Read } from '../../query/read.js';
@@ -32,6 +33,9 @@ import { WatchedRead } from './watched-read.js';
  * - The run has read a space whose log the query did not follow yet, and can have missed a change there.
  * - The run is torn: its reads may have seen different states of the data (snapshot-check.ts). After `tornLimits`, the result is
  *   published anyway.
+ *
+ * A result with a failure is published, and the idle query then runs again after a delay: the cause can end without any change of the
+ * rows, and the run can have stopped before the reads that would watch these rows.
  */
 
 /** The read of a value that no change log has, such as the progress of a task. */
@@ -70,12 +74,16 @@ export interface PublishedResult {
   readonly characters: number;
   /** False if the result equals the previous one. */
   readonly isChanged: boolean;
+  /** True if the result has an error that another run over the same rows may not have, such as an error or a timeout of custom code. */
+  readonly hasTransientError: boolean;
 }
 
 /** The least time between the starts of two runs: 50 results a second are more than a screen shows. */
 const minIntervalMs = 20;
-/** A query with a failed read runs again within this time, because its result can differ without any change of the rows. */
-const maxRetryDelayMs = 5_000;
+/** A failed query runs again within this time, which leaves its run a second to recover within 5 s. */
+const maxRetryDelayMs = 4_000;
+/** The delay after the first transient error. It doubles with each further one. */
+const firstRetryDelayMs = 500;
 /** Torn runs are repeated until they have reached both limits. */
 const tornLimits = { runs: 3, ms: 1_000 };
 /** This many sent lookups, or characters of a result, cost as much as a small query, which has the weight 1. */
@@ -109,16 +117,24 @@ export class LiveQuery<T> implements SpaceListener {
   readonly #torn = { runs: 0, ms: 0 };
   /** When the first run began that has failed in the current outage of the cluster. Null without an outage. */
   #outageStartedAt: number | null = null;
+  /** The number of consecutive results with a transient error. */
+  #failedResults = 0;
   #resultCharacters = 0;
   /** True if the last run has needed a long scan or many replies. */
   #hasLongReads = false;
   #timer: NodeJS.Timeout | undefined;
+  /** Takes the scheduled run out of its pacer. */
+  #leavePacer = (): void => {};
+  /** Takes the reads of a run out of their queues when the query closes. */
+  readonly #closing = new AbortController();
 
   constructor(scope: LiveScope, request: LiveRequest<T>) {
     this.#scope = scope;
     this.#request = request;
     this.#watches = new QueryWatches(scope.watcher, this);
     this.#watches.follow(request.spaces);
+    // Lifts the limit, because each read that waits for a leader listens to the signal.
+    setMaxListeners(0, this.#closing.signal);
   }
 
   get waitsForNodes(): boolean {
@@ -143,8 +159,10 @@ export class LiveQuery<T> implements SpaceListener {
   }
 
   close(): void {
+    if (this.#state === 'running') this.#closing.abort();
     this.#state = 'closed';
     clearTimeout(this.#timer);
+    this.#leavePacer();
     this.#watches.close();
     this.#stopExternalWatches();
   }
@@ -205,6 +223,7 @@ export class LiveQuery<T> implements SpaceListener {
   }
 
   #enqueueRun(): void {
+    if (this.#state === 'closed') return;
     const unready = this.#watches.followedSpaces.find(({ isReady }) => !isReady);
     if (unready !== undefined) return void unready.ready.then(() => this.#enqueueRun());
 
@@ -212,7 +231,7 @@ export class LiveQuery<T> implements SpaceListener {
     const pacer = this.#hasLongReads ? pacers.long : pacers.short;
     // Each caller has two queues, so that a first result does not wait behind all updates of the caller's other queries.
     const queueKind = this.#isRefreshRequested ? 'first' : 'update';
-    pacer.add({
+    this.#leavePacer = pacer.add({
       owner: `${queueKind} ${this.#request.subject}`,
       weight: this.#estimateWeight(),
       run: () => this.#run().catch((error: unknown) => this.fail(error)),
@@ -246,7 +265,8 @@ export class LiveQuery<T> implements SpaceListener {
     const deadlineAt = startedAt + timeoutMs;
     const stampedNames = this.#listStampedSpaces().map(({ name }) => name);
     const createWatchedRead = (sample: Read) => new WatchedRead(sample, { spaces, onImpact: this.#receive });
-    const runScope = { reader, stampedNames, deadlineAt, observer, subject, createWatchedRead };
+    const { signal } = this.#closing;
+    const runScope = { reader, stampedNames, deadlineAt, signal, observer, subject, createWatchedRead };
     const run = new LiveRun(runScope, this.#reads);
     const check = new SnapshotCheck(run, watcher);
     const cause = this.#cause?.name ?? null;
@@ -331,8 +351,9 @@ export class LiveQuery<T> implements SpaceListener {
       if (!hasTriedEnough) return this.#repeatRun(0);
     }
 
-    const { characters, isChanged } = this.#request.onResult(result, isSnapshot);
+    const { characters, isChanged, hasTransientError } = this.#request.onResult(result, isSnapshot);
     this.#resultCharacters = characters;
+    this.#failedResults = hasTransientError ? this.#failedResults + 1 : 0;
     this.#becomeIdle({ run, check, isSnapshot });
     return isChanged ? 'changed' : 'unchanged';
   }
@@ -369,8 +390,18 @@ export class LiveQuery<T> implements SpaceListener {
     if (floodingSpace !== null) this.#reportWideWatch(floodingSpace, 'backlog');
     if (this.#mustReadAll || !isSnapshot || !check.knowsAllChanges) return this.#readAllSoon();
 
+    if (this.#state === 'idle') this.#retryIfFailed(run);
+  }
+
+  #retryIfFailed(run: LiveRun): void {
     const hasFailedRead = run.errors.length > 0;
-    if (hasFailedRead && this.#state === 'idle')
+    if (hasFailedRead) {
+      // The read can have failed of an overload, which an early retry would add to.
       this.#timer = setTimeout(() => this.#readAllSoon(), maxRetryDelayMs);
+    } else if (this.#failedResults > 0) {
+      const delayMs = Math.min(firstRetryDelayMs * 2 ** (this.#failedResults - 1), maxRetryDelayMs);
+      // The results of the reads are still watched, so the next run can reuse them.
+      this.#timer = setTimeout(() => this.#wake(null), delayMs);
+    }
   }
 }

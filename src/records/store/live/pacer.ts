@@ -43,7 +43,7 @@ const maxRestMs = 2_000;
  */
 export class Pacer {
   readonly #options: PacerOptions;
-  readonly #queuesByOwner = new Map<string, QueuedJob[]>();
+  readonly #queuesByOwner = new Map<string, Set<QueuedJob>>();
   readonly #runningJobs = new Set<Promise<unknown>>();
   #isDraining = false;
 
@@ -51,11 +51,19 @@ export class Pacer {
     this.#options = options;
   }
 
-  add(job: PacedJob): void {
-    const queue = this.#queuesByOwner.get(job.owner) ?? [];
+  /** Queues a job. Returns a function that removes the job, unless it has started. */
+  add(job: PacedJob): () => void {
+    const queue = this.#queuesByOwner.get(job.owner) ?? new Set();
+    const queued = { job, noteEndOfWait: noteWait('live') };
     this.#queuesByOwner.set(job.owner, queue);
-    queue.push({ job, noteEndOfWait: noteWait('live') });
+    queue.add(queued);
     if (!this.#isDraining) void this.#drainQueues();
+
+    return () => {
+      if (!queue.delete(queued)) return;
+      queued.noteEndOfWait();
+      if (queue.size === 0) this.#queuesByOwner.delete(job.owner);
+    };
   }
 
   async #drainQueues(): Promise<void> {
@@ -95,10 +103,11 @@ export class Pacer {
     const runs: Promise<unknown>[] = [];
     let weight = 0;
     for (const [owner, queue] of this.#queuesByOwner) {
-      const next = queue.shift();
+      const [next] = queue;
+      if (next !== undefined) queue.delete(next);
       // An owner that has more jobs moves to the end of the map, where this loop finds it again.
       this.#queuesByOwner.delete(owner);
-      if (queue.length > 0) this.#queuesByOwner.set(owner, queue);
+      if (queue.size > 0) this.#queuesByOwner.set(owner, queue);
       if (next === undefined) continue;
 
       const { job, noteEndOfWait } = next;

@@ -19,6 +19,7 @@ import { getLookupKey, toMapKey, type WatchedRead } from './watched-read.js';
 export type WatchedReads = ReadonlyMap<string, WatchedRead>;
 
 interface RunScope extends Pick<StoreOperation, 'observer'> {
+  readonly signal: AbortSignal;
   readonly reader: Pick<Reader, 'read'>;
   /** The spaces for which each reply tells where their change logs ended. */
   readonly stampedNames: readonly string[];
@@ -194,7 +195,7 @@ export class LiveRun {
 
   /** The lookups of a group have one operation, so that they are one job for the batcher. */
   #startGroup(use: ReadUse): NonNullable<ReadUse['sending']> {
-    const { stampedNames, deadlineAt, observer, subject } = this.#scope;
+    const { stampedNames, deadlineAt, signal, observer, subject } = this.#scope;
     const stamps = new LogStamps(stampedNames);
     const group: LookupGroup = { stamps, lookupCount: 0, replyCount: 0, bytes: 0, examinedRows: 0 };
     const onStamp = (shard: string, stamp: LogEndStamp): void => {
@@ -206,6 +207,7 @@ export class LiveRun {
     const operation: StoreOperation = {
       meter: { error: null, addExamined: (rows) => (group.examinedRows += rows) },
       deadlineAt,
+      signal,
       onStamp,
       onScan: () => {
         this.isLong = true;
