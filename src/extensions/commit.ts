@@ -96,13 +96,14 @@ export async function commitCall<Value, Outcome>(
   const canConflict = isolation === 'serializable' || readOwnWrites === true;
   if (!canConflict) return (await run(createReadLog())).commit();
 
-  const { contention, clock, deadlineAt, tracker } = context;
+  const { contention, clock, deadlineAt, signal, tracker } = context;
   return runSerializable(run, {
     name,
     idempotencyKey,
     contention,
     clock,
     deadlineAt,
+    signal,
     onConflict: (conflict) => tracker.reportConflict(conflict),
   });
 }

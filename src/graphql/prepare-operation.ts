@@ -6,6 +6,7 @@ import {
   OperationTypeNode,
   type GraphQLSchema,
 } from 'graphql';
+import type { Clock } from '../base/clock.js';
 import { asError } from '../base/errors.js';
 import type { Space } from '../records/model/space.js';
 import { createOperationAuthorizer } from './authorization/operation-authorization.js';
@@ -60,6 +61,7 @@ const charactersPerRateLimitToken = 4_000;
 
 export interface PrepareOptions extends KeyRetention, DocumentOptions {
   readonly spaces: readonly Space[];
+  readonly clock: Clock;
   /** True if Apollo Server may parse and validate documents again for its plugins, which the rate limit must count. */
   readonly hasPlugins?: boolean;
   /** Null for no rate limit. */
@@ -100,6 +102,7 @@ export function createOperationPreparer(
   const introspector = new Introspector(schema, {
     alwaysAllowedSize: options.limits.cost,
     sharesResponses: options.hasPlugins !== true,
+    clock: options.clock,
   });
   const authorize = createOperationAuthorizer(schema, permissions);
   const inspectLive = createLiveInspector(schema, {
@@ -143,7 +146,7 @@ export function createOperationPreparer(
 
     const plan = planOperation(valid.document, valid.operation);
     const introspect =
-      plan !== null && isIntrospection(plan) ? () => introspector.execute(plan, charge) : null;
+      plan !== null && isIntrospection(plan) ? () => introspector.execute(plan, charge, context) : null;
     const budget = introspect === null ? checkCost(valid, charge) : null;
     if (budget instanceof GraphQLError) return budget;
 

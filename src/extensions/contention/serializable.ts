@@ -10,7 +10,8 @@ import {
   type SeenRead,
 } from '../../records/query/read.js';
 import type { LeaderTurn } from '../../records/query/write.js';
-import { ClusterUnavailableError } from '../../replicaset/errors.js';
+import { CancelledError, ClusterUnavailableError } from '../../replicaset/errors.js';
+import type { CancelSignal } from '../../replicaset/replica-set.js';
 import { OperationDeadlineError } from '../call.js';
 import { isExclusive, uniteClaims, type Claim, type Claims } from './claims.js';
 import type { Contention } from './contention.js';
@@ -69,6 +70,8 @@ interface SerializableOptions {
   readonly contention: Contention;
   readonly clock: Clock;
   readonly deadlineAt: number;
+  /** Aborted when the client has left. The call then stops waiting for its turn. */
+  readonly signal?: CancelSignal | undefined;
   readonly onConflict: (conflict: ObservedConflict) => void;
 }
 
@@ -277,9 +280,9 @@ class SerializableCall<T> {
 
   /** Rejects if the turn comes too late to finish. A call that used it anyway would make the calls behind it late, too. */
   async #waitForTurn(begun: Promise<void>): Promise<void> {
-    const { name, contention, clock } = this.#options;
+    const { name, contention, clock, signal } = this.#options;
     await runWithTimeout(
-      () => begun,
+      () => waitUnlessCancelled(begun, signal),
       this.#getTimeLeftMs(),
       () => this.#createDeadlineError(),
     );
@@ -344,3 +347,13 @@ const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 
 const haveSameResults = (reads: readonly SeenRead[], others: readonly SeenRead[]): boolean =>
   reads.length === others.length && reads.every(({ result }, index) => result === others[index]?.result);
+
+/** Resolves when a turn has begun. Rejects with CancelledError if the client leaves before. */
+function waitUnlessCancelled(begun: Promise<void>, signal: CancelSignal | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const cancel = (): void => reject(new CancelledError('The client disconnected'));
+    if (signal?.aborted === true) return cancel();
+    signal?.addEventListener('abort', cancel, { once: true });
+    void begun.then(resolve).finally(() => signal?.removeEventListener('abort', cancel));
+  });
+}

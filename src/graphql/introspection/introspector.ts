@@ -9,13 +9,16 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
-import { describeOverload, noteRefusal, noteWait } from '../../base/queues.js';
+import { systemClock, type Clock } from '../../base/clock.js';
+import { describeOverload, noteRefusal } from '../../base/queues.js';
 import { encodeInSlices, splitJson } from '../../base/sliced-json.js';
 import { runInSlices, type SlicedWork } from '../../base/slices.js';
 import { buildRootFields } from '../../records/api/deferred-types.js';
+import type { WaitLimits } from '../../replicaset/wait-list.js';
 import { metaFields, type OperationPlan } from '../execution/plan.js';
 import { createCostError, type Charge } from '../limits/cost-check.js';
 import { createCostEstimator } from '../limits/cost.js';
+import { BuildQueue } from './build-queue.js';
 import { buildIntrospectionData, type BuiltData } from './build-response.js';
 
 /*
@@ -31,8 +34,7 @@ const valuesPerToken = 5_000;
 const maxCachedBytes = 96 * 2 ** 20;
 const maxCachedResponses = 16;
 
-// An introspection is charged only when its size is known, so the rate limit alone does not bound the queue.
-const maxQueuedResponses = 1_000;
+const noWaitLimits: WaitLimits = { deadlineAt: Infinity, signal: null };
 
 /** The depth of one field in a result: `data.__schema.types[0].fields[0]`. */
 const fieldDepth = 6;
@@ -42,6 +44,8 @@ interface IntrospectorOptions {
   readonly alwaysAllowedSize: number;
   /** False if each caller needs its own response, because plugins can change it. */
   readonly sharesResponses: boolean;
+  /** The clock of the deadlines. */
+  readonly clock?: Clock | undefined;
 }
 
 /** The text of each shared response, by its `data`. */
@@ -85,23 +89,22 @@ export class Introspector {
     maxSize: maxCachedBytes,
     sizeCalculation: ({ data }) => sharedTexts.get(data)?.length ?? 1,
   });
-  readonly #inFlight = new Map<string, Promise<BuiltData>>();
-  #queueEnd: Promise<unknown> = Promise.resolve();
-  #queueLength = 0;
+  readonly #queue: BuildQueue<BuiltData>;
   #maxSize: number | null = null;
 
   constructor(schema: GraphQLSchema, options: IntrospectorOptions) {
     this.#schema = schema;
     this.#options = options;
+    this.#queue = new BuildQueue(options.clock ?? systemClock);
   }
 
   /** Executes a plan for which `isIntrospection` is true. A result without `data` is a refusal. Never rejects. */
-  async execute(plan: OperationPlan, charge: Charge): Promise<ExecutionResult> {
+  async execute(plan: OperationPlan, charge: Charge, limits = noWaitLimits): Promise<ExecutionResult> {
     try {
-      const building = this.#options.sharesResponses ? this.#share(plan) : this.#enqueue(plan);
-      if (building === null) return { errors: [refuseAsQueueFull()] };
+      const built = await this.#findOrBuild(plan, limits);
+      if (built === null) return { errors: [createOverloadedError()] };
 
-      const { data, size } = await building;
+      const { data, size } = built;
       const maxSize = this.#getMaxSize();
       // A refused operation is charged too, because measuring it was work.
       charge(Math.floor(Math.min(size, maxSize) / valuesPerToken));
@@ -111,47 +114,24 @@ export class Introspector {
     }
   }
 
-  #share(plan: OperationPlan): BuiltData | Promise<BuiltData> | null {
+  /** Settles like `BuildQueue.run`. */
+  async #findOrBuild(plan: OperationPlan, limits: WaitLimits): Promise<BuiltData | null> {
     const { loc } = plan.operation;
-    const key = `${loc?.start} ${loc?.source.body}`;
-    const known = this.#cache.get(key) ?? this.#inFlight.get(key);
-    if (known !== undefined) return known;
-
-    const building = this.#enqueue(plan);
-    if (building === null) return null;
-
-    const remember = (built: BuiltData): BuiltData => {
-      if (sharedTexts.has(built.data)) this.#cache.set(key, built);
-      return built;
-    };
-    const remembering = building.then(remember).finally(() => this.#inFlight.delete(key));
-    this.#inFlight.set(key, remembering);
-    return remembering;
+    const key = this.#options.sharesResponses ? `${loc?.start} ${loc?.source.body}` : null;
+    const cached = key === null ? undefined : this.#cache.get(key);
+    return cached ?? this.#queue.run({ key, work: this.#build(plan, key) }, limits);
   }
 
-  /** Returns null if the queue is full. */
-  #enqueue(plan: OperationPlan): Promise<BuiltData> | null {
-    if (this.#queueLength >= maxQueuedResponses) return null;
-
-    this.#queueLength += 1;
-    const building = this.#queueEnd
-      .then(noteWait('introspection'))
-      .then(() => runInSlices(this.#build(plan)));
-    const leaveQueue = (): void => {
-      this.#queueLength -= 1;
-    };
-    this.#queueEnd = building.then(leaveQueue, leaveQueue);
-    return building;
-  }
-
-  *#build(plan: OperationPlan): SlicedWork<BuiltData> {
+  /** `key` is null if the response is not shared. */
+  *#build(plan: OperationPlan, key: string | null): SlicedWork<BuiltData> {
     yield* buildRootFields(this.#schema);
     const maxSize = this.#getMaxSize();
     const built = yield* buildIntrospectionData(plan, maxSize);
-    if (built.size > maxSize || !this.#options.sharesResponses) return built;
+    if (built.size > maxSize || key === null) return built;
 
     const text = yield* encodeInSlices(splitResult({ data: built.data }));
     sharedTexts.set(built.data, text);
+    this.#cache.set(key, built);
     return built;
   }
 
@@ -178,7 +158,7 @@ function estimateFullIntrospection(schema: GraphQLSchema): number {
   return operation == null ? 0 : createCostEstimator(schema)({ document, operation, variables: null });
 }
 
-function refuseAsQueueFull(): GraphQLError {
+function createOverloadedError(): GraphQLError {
   const queue = 'introspection';
   noteRefusal(queue);
   return new GraphQLError(describeOverload(queue), { extensions: { code: 'OVERLOADED', queue } });

@@ -1,5 +1,5 @@
 import { noteWait } from '../../base/queues.js';
-import { ClusterUnavailableError, OverloadedError } from '../../replicaset/errors.js';
+import { CancelledError, ClusterUnavailableError, OverloadedError } from '../../replicaset/errors.js';
 import { ReadNotRepeatableError, ScanUnfinishedError } from '../model/errors.js';
 import { maxRepeatedRows, readCosts, type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import type { ReadMeter, StoreOperation } from './operation.js';
@@ -15,7 +15,7 @@ import type { DryRunSender } from './writer.js';
 const maxCostInFlight = 200;
 
 /** After such an error, each waiting read would fail in the same way, and add load until then. */
-const overloadErrors = [ClusterUnavailableError, OverloadedError, ScanUnfinishedError];
+const sharedErrors = [CancelledError, ClusterUnavailableError, OverloadedError, ScanUnfinishedError];
 
 interface WaitingRead {
   readonly cost: number;
@@ -51,9 +51,11 @@ export class MeteredReader {
 
     try {
       if (this.#meter.error !== null) throw this.#meter.error;
+      if (mustWait && operation.signal?.aborted === true)
+        throw new CancelledError('The operation was canceled');
       return await this.#reader.read(read, operation);
     } catch (error) {
-      if (overloadErrors.some((errorClass) => error instanceof errorClass)) {
+      if (sharedErrors.some((errorClass) => error instanceof errorClass)) {
         for (const { refuse } of this.#waiting.splice(this.#nextIndex)) refuse(error);
       }
       throw error;

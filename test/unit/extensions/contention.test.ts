@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { OperationDeadlineError } from '../../../src/extensions/call.js';
 import { Contention } from '../../../src/extensions/contention/contention.js';
@@ -5,7 +6,12 @@ import { runSerializable } from '../../../src/extensions/contention/serializable
 import type { ObservedConflict } from '../../../src/observability/operation-observer.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import { leaderMode } from '../../../src/records/query/read-mode.js';
-import { createRowRead, ReadsChangedError, type ReadLog } from '../../../src/records/query/read.js';
+import {
+  createRowRead,
+  ReadsChangedError,
+  toReadRowsKey,
+  type ReadLog,
+} from '../../../src/records/query/read.js';
 import { declare } from '../../support/spaces.js';
 import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
 
@@ -46,12 +52,13 @@ interface Code {
   readonly durationMs: number;
   /** True if the call has already given up on another gateway. */
   readonly isRetry?: boolean;
+  readonly signal?: AbortSignal;
 }
 
 /** Resolves to the latency of a call that arrives after `delayMs`, or to the code of its error. */
 async function call(
   delayMs: number,
-  { name, field, increments, durationMs, isRetry = false }: Code,
+  { name, field, increments, durationMs, isRetry = false, signal }: Code,
 ): Promise<unknown> {
   async function run(log: ReadLog) {
     await log.before(read);
@@ -81,6 +88,7 @@ async function call(
     contention,
     clock,
     deadlineAt,
+    signal,
     onConflict: (conflict) => conflicts.push(conflict),
   }).then(
     () => clock.now() - calledAt,
@@ -120,6 +128,25 @@ test('slow readers and frequent writers do not starve each other', async () => {
   await vi.runAllTimersAsync();
   expect(findSlowest((await calls).flat())).toBeLessThan(1_500);
   expect(row[tax]).toBe(200);
+});
+
+test('a call does not wait for clients that have left the queue', async () => {
+  const leaving = new AbortController();
+  setMaxListeners(0, leaving.signal);
+  const slowWriter = { ...writer, durationMs: 100 };
+  const others = callEvery(0, { ...slowWriter, signal: leaving.signal });
+  const last = call(150, slowWriter);
+  setTimeout(() => leaving.abort(), 250);
+  await vi.runAllTimersAsync();
+  expect(await last).toBeLessThan(500);
+  expect(await others).toContain('CancelledError');
+  expect(contention.turns.isEmpty).toBe(true);
+});
+
+test('a list without a filter does not contend with a row whose id looks like a filter', () => {
+  const notes = findSpace('notes', declare({ notes: { fields: [{ name: 'id', type: 'string' }] } }));
+  const count = { kind: 'count', space: notes, filter: {}, mode: leaderMode } as const;
+  expect(toReadRowsKey(createRowRead(notes, '{}', leaderMode))).not.toBe(toReadRowsKey(count));
 });
 
 test('a queue for one field does not hold up the writers of another', async () => {

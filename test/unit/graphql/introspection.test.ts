@@ -1,5 +1,6 @@
 import { assertObjectType, executeSync, getIntrospectionQuery, getOperationAST, parse } from 'graphql';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { getQueueLength } from '../../../src/base/queues.js';
 import { runAtOnce } from '../../../src/base/slices.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { planOperation, type OperationPlan } from '../../../src/graphql/execution/plan.js';
@@ -9,6 +10,7 @@ import {
   isIntrospection,
   serializeIntrospection,
 } from '../../../src/graphql/introspection/introspector.js';
+import type { WaitLimits } from '../../../src/replicaset/wait-list.js';
 import { declare } from '../../support/spaces.js';
 
 /** Types that lead to each other many times over. */
@@ -84,6 +86,48 @@ describe('an introspection', () => {
     expect(results.flatMap(({ errors = [] }) => errors)).toMatchObject([
       { extensions: { code: 'OVERLOADED' } },
     ]);
+  });
+});
+
+const wholeSchema = (name: string) =>
+  plan(getIntrospectionQuery({ descriptions: false }).replace('IntrospectionQuery', name));
+const smallQuery = plan('{ __type(name: "Query") { name } }');
+
+/** Returns a function that sends a request to a new introspector, and the names of the answered requests. Each step uses up a slice. */
+function startSlowIntrospector() {
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 100));
+  onTestFinished(() => clock.mockRestore());
+  const slow = createIntrospector();
+  const answered: string[] = [];
+  const send = (name: string, planned: OperationPlan, limits: Partial<WaitLimits> = {}) =>
+    slow.execute(planned, () => answered.push(name), { deadlineAt: Infinity, signal: null, ...limits });
+  return { send, answered };
+}
+
+describe('the queue of introspections', () => {
+  test('forgets the clients that have left, but not a client that shares their query', async () => {
+    const { send, answered } = startSlowIntrospector();
+    const leaving = new AbortController();
+    const requests = ['A', 'B', 'C'].map((name) => send(name, wholeSchema(name), { signal: leaving.signal }));
+    requests.push(send('also B', wholeSchema('B')), send('small', smallQuery));
+    leaving.abort();
+
+    await Promise.all(requests);
+    expect(answered).toEqual(['also B', 'small']);
+    expect(getQueueLength('introspection')).toBe(0);
+  });
+
+  test('refuses a request at its deadline, unless its response is being built', async () => {
+    const { send, answered } = startSlowIntrospector();
+    const limits = { deadlineAt: 0 };
+    const building = send('first', wholeSchema('A'), limits);
+
+    const { errors } = await send('small', smallQuery, limits);
+    expect(errors).toMatchObject([{ extensions: { code: 'OVERLOADED', queue: 'introspection' } }]);
+    expect(answered).toEqual([]);
+    await building;
+    expect(answered).toEqual(['first']);
   });
 });
 

@@ -16,3 +16,14 @@ test.each([
   await Promise.allSettled(Array.from({ length: 100 }, () => reader.read(count, { deadlineAt: Infinity })));
   expect(read).toHaveBeenCalledTimes(sentCount);
 });
+
+test('the waiting reads of a client that has left are not sent', async () => {
+  const client = new AbortController();
+  const read = vi.fn<() => Promise<never>>().mockRejectedValue(new TypeError('One invalid read'));
+  const reader = new MeteredReader({ read }, { isEnforced: true, error: null, addExamined: () => {} });
+  const operation = { deadlineAt: Infinity, signal: client.signal };
+  const reads = Array.from({ length: 100 }, () => reader.read(count, operation));
+  client.abort();
+  await Promise.allSettled(reads);
+  expect(read).toHaveBeenCalledTimes(2);
+});

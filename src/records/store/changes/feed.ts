@@ -156,7 +156,8 @@ export class ChangeFeed {
     channel: Channel,
     toEvent: (entry: ChangeLogEntry) => T | null,
   ): ClosableGenerator<T> {
-    while (channel.subscribers.has(subscriber)) {
+    const hasLeft = () => !channel.subscribers.has(subscriber);
+    while (!hasLeft()) {
       const { log, failure } = channel;
       if (failure !== null) throw failure.error;
 
@@ -172,7 +173,8 @@ export class ChangeFeed {
       }
 
       if (entries.length === 0) await wakeUp;
-      else await this.#subscriberQueue.wait(entries.length);
+      else await this.#subscriberQueue.wait(entries.length, hasLeft);
+      if (hasLeft()) return;
 
       const { prepare } = subscriber;
       if (prepare !== undefined) {
@@ -181,7 +183,7 @@ export class ChangeFeed {
       }
 
       for (const entry of entries) {
-        if (!channel.subscribers.has(subscriber)) return;
+        if (hasLeft()) return;
         if (this.#isGap(entry)) throw new CursorExpiredError();
         subscriber.position = entry;
         const event = toEvent(entry);

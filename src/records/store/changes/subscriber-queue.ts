@@ -7,15 +7,16 @@ const entriesPerIteration = 200;
 export class SubscriberQueue {
   readonly #queue = new Set<{
     readonly entryCount: number;
+    readonly hasLeft: () => boolean;
     readonly resolve: () => void;
     readonly noteEndOfWait: () => void;
   }>();
 
-  /** Resolves when a subscriber may handle this many entries. */
-  wait(entryCount: number): Promise<void> {
+  /** Resolves when a subscriber may handle this many entries. A subscriber that has left by then holds up no other. */
+  wait(entryCount: number, hasLeft: () => boolean): Promise<void> {
     if (this.#queue.size === 0) setImmediate(() => this.#releaseBatch());
     return new Promise((resolve) =>
-      this.#queue.add({ entryCount, resolve, noteEndOfWait: noteWait('changes') }),
+      this.#queue.add({ entryCount, hasLeft, resolve, noteEndOfWait: noteWait('changes') }),
     );
   }
 
@@ -26,7 +27,7 @@ export class SubscriberQueue {
       this.#queue.delete(waiter);
       waiter.noteEndOfWait();
       waiter.resolve();
-      releasedEntries += waiter.entryCount;
+      if (!waiter.hasLeft()) releasedEntries += waiter.entryCount;
       if (releasedEntries >= entriesPerIteration) break;
     }
     if (this.#queue.size > 0) setImmediate(() => this.#releaseBatch());
