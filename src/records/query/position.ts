@@ -76,22 +76,33 @@ const isSinglePosition = (position: ChangeLogPosition | ChangeLogPositions): pos
 export function encodeChangesCursor(
   { name }: Space,
   position: ChangeLogPosition | ChangeLogPositions,
-  stamp: RuleStamp | null = null,
+  stamp: RuleStamp = new Map(),
 ): string {
+  const hasRules = stamp.size > 0;
   if (isSinglePosition(position)) {
     const { number, at } = position;
-    return encodeList([name, stamp === null ? [number, at] : [number, at, ownLogName, [...stamp]]]);
+    return encodeList([name, hasRules ? [number, at, ownLogName, [...stamp]] : [number, at]]);
   }
 
   const sortedByName = [...position].toSorted(([nameA], [nameB]) => (nameA < nameB ? -1 : 1));
   const entries = sortedByName.map(([logName, { number, at }]): unknown[] => [number, at, logName]);
-  if (stamp !== null) entries[0]?.push([...stamp]);
+  if (hasRules) entries[0]?.push([...stamp]);
   return encodeList([name, ...entries]);
+}
+
+/**
+ * Takes a cursor that this gateway has made, and adds the empty stamp if it has none. Clients get no empty stamp, because the cursors of a
+ * space without rules are the same in all versions. But an open subscription must notice the first rule of its space.
+ */
+export function withExplicitStamp(cursor: string): string {
+  const [name, firstPosition, ...otherPositions] = decodeList(cursor);
+  const [number, at, logName = ownLogName, stamp = []] = Array.isArray(firstPosition) ? firstPosition : [];
+  return encodeList([name, [number, at, logName, stamp], ...otherPositions]);
 }
 
 const stampEntries = z.array(z.tuple([z.string(), z.array(z.string())]));
 
-/** Returns the stamp of the read rules in a cursor. Null if the cursor has no stamp, like those of versions up to 0.9.0. */
+/** Returns the stamp of the read rules in a cursor. Null if its space had no read rules, or a version up to 0.9.0 has made it. */
 export function decodeRuleStamp(cursor: string): RuleStamp | null {
   const [, firstPosition] = decodeList(cursor);
   const entries = stampEntries.safeParse(Array.isArray(firstPosition) ? firstPosition[3] : null);
@@ -169,7 +180,7 @@ export class SubscriptionMovedError extends Error {
   constructor({ after }: DeclarationReplacedError, space: Space, stamp: RuleStamp) {
     super('The subscription must continue with another declaration');
     const hasPosition = after !== null && (isSinglePosition(after) || after.size > 0);
-    this.cursor = hasPosition ? encodeChangesCursor(space, after, stamp) : null;
+    this.cursor = hasPosition ? withExplicitStamp(encodeChangesCursor(space, after, stamp)) : null;
   }
 }
 

@@ -5,7 +5,7 @@ import { findField, findRulePath, findSpace, type Space, type SpaceField } from 
 import type { CallerCredentials } from './rule-filter.js';
 
 /*
- * A release can change what a subscriber may read, without any entry in a change log. So each cursor of changes has a stamp of the read
+ * A release can change what a subscriber may read, without any entry in a change log. So a cursor of changes has a stamp of the read
  * rules under which it was made, and expires if they have changed for its subscriber.
  *
  * A rule has up to four hashes, and counts as unchanged if it shares one with the cursor:

@@ -63,7 +63,6 @@ async function start(spaces: ReturnType<typeof declare>, ...permissions: readonl
 test.for([
   ['narrows the rule', { read: ownOrShared }, { read: onlyOwn }],
   ['widens the rule', { read: onlyOwn }, { read: ownOrShared }],
-  ['adds the first rule', {}, { read: own }],
 ] as const)('a release that %s ends open subscriptions, and expires cursors', async ([, before, after]) => {
   const { cursor, subscribe, release, addNote } = await start(declareNotes(before));
   const open = subscribe(cursor, 'cursor');
@@ -73,6 +72,14 @@ test.for([
   expect(await addNote(open)).toContain('CURSOR_EXPIRED');
   expect(await addNote(subscribe(cursor))).toContain('CURSOR_EXPIRED');
   expect(await addNote(subscribe(data.noteChanged.cursor))).toContain('CURSOR_EXPIRED');
+});
+
+test('the first rule of a space ends its open subscriptions', async () => {
+  const { cursor, subscribe, release, addNote } = await start(declareNotes({}));
+  const open = subscribe(cursor);
+  await addNote(open);
+  await release(declareNotes({ read: own }));
+  expect(await addNote(open)).toContain('CURSOR_EXPIRED');
 });
 
 test('a subscription continues if a release changes only the parts of a rule for other callers', async () => {
@@ -89,8 +96,8 @@ test('a subscription continues if a release changes only the parts of a rule for
 });
 
 test('a new rule of a field ends only the subscriptions that select the field', async () => {
-  const { cursor, subscribe, release, addNote } = await start(declareNotes({}));
-  await release(declareNotes({}, { read: own }));
+  const { cursor, subscribe, release, addNote } = await start(declareNotes({ read: ownOrShared }));
+  await release(declareNotes({ read: ownOrShared }, { read: own }));
 
   expect(await addNote(subscribe(cursor, 'id note { text }'))).toContain('CURSOR_EXPIRED');
   expect(await addNote(subscribe(cursor, 'id note { owner }'))).toContain('"id":"2"');

@@ -6,6 +6,7 @@ import {
   decodeChangesCursor,
   decodeRuleStamp,
   encodeChangesCursor,
+  withExplicitStamp,
 } from '../../../src/records/query/position.js';
 import { createRuleStamp, haveRulesChanged } from '../../../src/records/query/rule-stamps.js';
 import { declare } from '../../support/spaces.js';
@@ -94,7 +95,9 @@ test('a cursor keeps its positions and its stamp, and is base64url', () => {
     const cursor = encodeChangesCursor(space, given, stamp);
     expect(cursor).toMatch(/^[\w-]+$/);
     expect(decodeChangesCursor(space, cursor)).toEqual(given);
-    expect(decodeRuleStamp(cursor)).toEqual(stamp);
+    expect(decodeRuleStamp(cursor)).toEqual(stamp.size > 0 ? stamp : null);
+    expect(decodeRuleStamp(withExplicitStamp(cursor))).toEqual(stamp);
+    expect(decodeChangesCursor(space, withExplicitStamp(cursor))).toEqual(given);
     expect(decodeRuleStamp(encodeChangesCursor(space, given))).toBeNull();
   });
   fc.assert(property);
