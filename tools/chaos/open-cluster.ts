@@ -23,8 +23,8 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
 
 /** By default, one burst of large writes would displace the changes that a reconnecting subscriber needs. */
 const changeLogBytes = 64 * 2 ** 20;
-/** Less than the default, so that automatic snapshots meet the faults too. */
-const logBytes = 32 * 2 ** 20;
+/** The large rows shrink a thousandfold in the log. With this size, automatic snapshots still come about every minute. */
+const logBytes = 2 ** 20;
 
 /** An indexed field of `employees` that no client uses. */
 export const spareField = 'badge';
