@@ -66,6 +66,43 @@ test(
   },
 );
 
+test(
+  'bursts of the largest writes meet a resignation and a snapshot: every check passes',
+  needs('Tarantool 3'),
+  async () => {
+    const kinds = ['down-frozen', 'burst-snapshot'] as const;
+    const run = await runFaults({
+      plan: {
+        mode: 'chaos',
+        seed: 1,
+        durationMs: 25_000,
+        kinds,
+        busyProcesses: 0,
+        hasArchive: false,
+        hasRebuild: false,
+        hasLargeWrites: true,
+        hasTasks: false,
+        stepsClocks: false,
+      },
+      target: await startPrivateCluster({
+        tarantool: await findTestTarantool(),
+        directory,
+        links: 'proxied',
+      }),
+      directory,
+      signal: new AbortController().signal,
+    });
+    const checks = evaluate(run);
+    const report = renderReport(run, summarize(run, checks), checks, paintWithoutColors);
+    expect(
+      checks.filter(({ problems }) => problems.length > 0),
+      report,
+    ).toEqual([]);
+    expect(new Set(run.faults.map(({ planned }) => planned.kind))).toEqual(new Set(kinds));
+    expect(report).toMatch(/[2-9] bursts, [1-9] crates/);
+  },
+);
+
 const launch = (...args: readonly string[]): Launched =>
   new Launched([process.execPath, join(packageRoot, 'dist/tools/chaos/main.js'), ...args], {
     ...process.env,

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { checkReceipts } from '../../../../tools/chaos/checks/check-receipts.js';
 import type { NodeStatus } from '../../../../src/tarantool/node-status.js';
 import { type Batch, type BatchRead, checkBatches } from '../../../../tools/chaos/checks/check-batches.js';
 import { type Increment, checkCounters } from '../../../../tools/chaos/checks/check-counters.js';
@@ -12,6 +13,13 @@ const otherStep = (kind: 'refused' | 'failed' | 'unknown'): Increment => ({
 });
 
 const counterIs = (value: number) => new Map([['one', new Map([['c', value]])]]);
+
+test('a lost receipt and a doubled receipt are found, and a receipt of unknown outcome is no problem', () => {
+  expect(checkReceipts(['a', 'b', 'c'], ['a', 'c', 'c', 'd'])).toEqual([
+    'b is lost',
+    'c was applied 2 times',
+  ]);
+});
 
 describe('The check of counters', () => {
   const steps = [step(1), otherStep('refused'), step(2), otherStep('unknown'), otherStep('failed')];

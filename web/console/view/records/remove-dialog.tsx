@@ -68,7 +68,7 @@ export function RemoveDialog(props: Props) {
 function useRemoval({ space, rows, onFinish }: Props) {
   const { operation, input, name, details } = planRemoval(space, rows);
   // `useMutation` stores its idempotency key under this name, so that a retry after a reload of the page is safe.
-  const draftName = `${space.many} remove ${rows.map(({ id }) => id).join()}`;
+  const draftName = `${space.many} remove ${rows.map(({ id }) => encodeURIComponent(id)).join()}`;
   // `submit` resolves to null if the mutation fails, and sets `error`.
   const { isPending, error, submit } = useMutation<WritePayload>(draftName);
   // The number of rows that were removed one by one. Null as long as one transaction is tried.
