@@ -38,10 +38,11 @@ test.for([
   expect(await readTerm()).toBe(term);
 });
 
+const buildData = (name: string) => ({
+  items: Array.from({ length: 55_000 }, (_, index) => ({ [name]: `v${index}` })),
+});
+
 test('1 MB of JSON is written, published and read without an election', async () => {
-  const buildData = (name: string) => ({
-    items: Array.from({ length: 55_000 }, (_, index) => ({ [name]: `v${index}` })),
-  });
   const term = await readTerm();
   await write('Add', { id: 1, data: buildData('a') });
   const { changesCursor } = Object(

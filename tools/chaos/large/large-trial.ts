@@ -43,7 +43,7 @@ export class LargeWriteTrial {
   readonly #problems: string[] = [];
   #loops: Promise<unknown> = Promise.resolve();
   /** Null between two bursts. */
-  #burst: Promise<void> | null = null;
+  #burst: Promise<unknown> | null = null;
   #burstCount = 0;
   #lastBurstAt = 0;
   #crateCount = 0;
@@ -72,7 +72,7 @@ export class LargeWriteTrial {
       const steps = freeIds.splice(0, rowCount).map((id) => replaceBlob(id, receipt));
       await this.#noteFailure(this.#client.write(receipt, steps));
     });
-    this.#burst = Promise.all(writes).then(() => {
+    this.#burst = Promise.all(writes).finally(() => {
       this.#burst = null;
       this.#lastBurstAt = performance.now();
     });

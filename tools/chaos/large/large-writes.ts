@@ -55,10 +55,11 @@ export function addParts(crateId: number): readonly Step[] {
 export const buildPartsFile = (crateId: number): string =>
   `title,crate_id\n${`Part,${crateId}\n`.repeat(partsOfImport)}`;
 
+const toInputType = (mutation: string) => `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input!`;
+
 /** The name of the receipt is also the idempotency key. */
 export function buildTransaction(receipt: string, given: readonly Step[]) {
   const steps = [...given, { mutation: 'addReceipt', input: { name: receipt } }];
-  const toInputType = (mutation: string) => `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input!`;
   const parameters = steps.map(({ mutation }, index) => `$input${index}: ${toInputType(mutation)}`);
   const fields = steps.map(
     ({ mutation }, index) => `step${index}: ${mutation}(input: $input${index}) { bookmark }`,

@@ -55,14 +55,13 @@ async function fileOf(name: string, content: string, mode: number): Promise<stri
 const findWarning = async (more: Environment) =>
   (await problemsOf({ ...production(), ...more }))['write-only'];
 
-describe('options with which the nodes can differ', () => {
-  async function findRisk(from: string, to: string): Promise<string | undefined> {
-    await writeFile(own, (await readFile(own, 'utf8')).replace(from, to));
-    return (await problemsOf(production()))['unsafe-options'];
-  }
-  const withOption = (option: string) =>
-    findRisk('  failover: election', `  failover: election\n  ${option}`);
+async function findRisk(from: string, to: string): Promise<string | undefined> {
+  await writeFile(own, (await readFile(own, 'utf8')).replace(from, to));
+  return (await problemsOf(production()))['unsafe-options'];
+}
+const withOption = (option: string) => findRisk('  failover: election', `  failover: election\n  ${option}`);
 
+describe('options with which the nodes can differ', () => {
   test.for(['', 'replication_synchro_timeout: old'])(
     'a rollback after a timeout gets a warning: %j',
     async (line) => {
