@@ -141,6 +141,37 @@ test.each([
   expect(result).toBe(outcome);
 });
 
+/** Lua that reads 500 items under a rule that needs all 40 items of each owner: more rows than a write may read for its rules. */
+const readUnderLargeRule = `
+  local has_marked_item = {['$related'] = {{space = 'items', by = 'owner_id', is_list = true, filter = {code = {contains = 'x'}}}}}
+  local access = {['$related'] = {{space = 'owners', by = 'owner_id', filter = {is_open = {eq = true}, ['$not'] = has_marked_item}}}}
+  local reply = records.pages({{kind = 'page', space = 'items', access = access, order = 'id', limit = 500}}, {timeout = 30})`;
+
+test.each([
+  ['is repeated if the access to its last row is lost', 'false', 'TRY_AGAIN'],
+  ['is sent if its rows are still visible', 'true', 'ok'],
+])('a page under a rule that needs many related rows %s', async (_, isOpen, outcome) => {
+  const action = `
+    owner_id = args[2][#args[2]].owner_id
+    box.space.owners:replace({owner_id, ${isOpen}, 'm'})`;
+  const result = await lua(`
+    local owner_id
+    ${beforeCall('rules.confirm', { condition: 'true', action })}
+    ${readUnderLargeRule}
+    box.space.owners:replace({owner_id, true, 'm'})
+    return reply.code or (#reply.answers[1].results[1] > 0 and reply.status)`);
+  expect(result).toBe(outcome);
+});
+
+test('a page is not sent if the second check of its rule fails', async () => {
+  const action = 'box.error(box.error.TRANSACTION_CONFLICT)';
+  const code = await lua(`
+    ${beforeCall('rules.hold', { condition: 'true', action })}
+    ${readUnderLargeRule}
+    return reply.code or reply.status`);
+  expect(code).toBe('TRY_AGAIN');
+});
+
 test('rows count although their related row moves in an index while the relation is listed', async () => {
   const action = `box.space.owners:replace({${ownerCount}, true, 'c'})`;
   const isLongRead = `args[2].space.name == 'owners' and args[3].kind == 'long'`;

@@ -4,6 +4,7 @@
 -- A relation is a clause of a filter that a related row in another space must match; `filters[1]` is the filter for that row.
 -- A meter (read/meters.lua) counts the rows that an evaluation reads, and caches the result of each relation by the joined value.
 local bit = require('bit')
+local fibers = require('replicaset.fibers')
 local filter = require('records.read.filter')
 local log = require('records.changes.log')
 local meters = require('records.read.meters')
@@ -44,12 +45,15 @@ function rules.list_if_cheaper(relation, rows_read, meter)
     return sources.find_related_values(relation, max, meter) ~= nil
 end
 
--- Returns a meter that raises {exceeded} after MAX_ROWS rows.
-function rules.new_meter()
-    local meter = meters.bounded({rows = rules.MAX_ROWS, seconds = math.huge})
+local function use_for_single_rows(meter)
     meter.list_if_cheaper = rules.list_if_cheaper
     meter.has_no_planner = true
     return meter
+end
+
+-- Returns a meter that raises {exceeded} after MAX_ROWS rows.
+function rules.new_meter()
+    return use_for_single_rows(meters.bounded({rows = rules.MAX_ROWS, seconds = math.huge}))
 end
 
 -- True if a filter has a relation, at any depth, to a space of the given engine: vinyl if `is_vinyl`, otherwise memtx.
@@ -92,10 +96,7 @@ function rules.prepare(compiled_filter, meter)
     end)
 end
 
--- True if all rows match the filter now. Raises {exceeded} if that needs more than MAX_ROWS related rows.
-function rules.hold(compiled_filter, rows)
-    local meter = rules.new_meter()
-    rules.prepare(compiled_filter, meter)
+local function all_match(compiled_filter, rows, meter)
     for _, row in ipairs(rows) do
         if not filter.matches(compiled_filter, row, meter) then
             return false
@@ -104,15 +105,43 @@ function rules.hold(compiled_filter, rows)
     return true
 end
 
+-- True if all rows match the filter now. Raises {exceeded} if that needs more than MAX_ROWS related rows.
+function rules.hold(compiled_filter, rows)
+    local meter = rules.new_meter()
+    rules.prepare(compiled_filter, meter)
+    return all_match(compiled_filter, rows, meter)
+end
+
+-- Like hold(), with the limits of a long read. Its yields reveal nothing: the rows were read before each related row that it caches.
+---@param read_meter Meter
+local function hold_with_yields(compiled_filter, rows, read_meter)
+    local meter = use_for_single_rows(meters.long({deadline_at = read_meter.deadline_at, steps = read_meter.max_steps}))
+    local function close_meter()
+        meter:close()
+    end
+    return fibers.finally(close_meter, all_match, compiled_filter, rows, meter)
+end
+
+---@param read_meter Meter
+local function hold_after_read(compiled_filter, rows, read_meter)
+    local is_evaluated, result = pcall(rules.hold, compiled_filter, rows)
+    if is_evaluated then
+        return result
+    elseif type(result) == 'table' and result.exceeded ~= nil then
+        return hold_with_yields(compiled_filter, rows, read_meter)
+    end
+    error(result, 0)
+end
+
 -- Raises a reply unless the caller can still see the rows of a read. A read keeps its cached results of relations across yields.
 -- During a yield, the caller can lose access, and a row can be written after that. The outdated cache would reveal that row.
+-- Can yield.
 function rules.confirm(compiled_filter, rows, meter)
     local rule = meter.yield_count > 0 and #rows > 0 and filter.get_rule(compiled_filter)
     if not rule or not rule.has_relations then
         return
     end
-    local is_evaluated, holds = pcall(rules.hold, rule, rows)
-    if is_evaluated and not holds then
+    if not hold_after_read(rule, rows, meter) then
         error({status = 'not_applied', code = 'TRY_AGAIN', message = 'The rows of a rule have changed during the read'}, 0)
     end
 end
