@@ -17,7 +17,8 @@ export const waitForIndex = (cluster: TestCluster, node: string, space = 'articl
         node,
         `local name, word_indexes = ..., require('records.catalog.word_indexes')
         local index = #(word_indexes.all()[name] or {}) == 1 and word_indexes.find({name = name}, {})
-        return index and not word_indexes.is_truncated(index) and not word_indexes.has_pending(index) and index.name`,
+        local has_work = index and (word_indexes.has_pending(index) or word_indexes.has_stale(index))
+        return index and not word_indexes.is_truncated(index) and not has_work and index.name`,
         space,
       ),
     { timeoutMs: 280_000 },

@@ -59,3 +59,37 @@ test('the index takes a key of any type', async () => {
   await waitForIndex(cluster().nodes, 'a1', 'labels');
   expect(await cluster().evaluate('shard-a', 'return box.space[...]:count()', name)).toBe(0);
 });
+
+test.each([
+  ['is removed', 'labels:delete(key)', []],
+  ['gets a short text', `labels:update(key, {{'=', 7, 'kept fourth'}})`, ['fourth', 'kept']],
+])('no former word stays if a row %s while its former texts exceed a tuple', async (_, write, words) => {
+  const name = await waitForIndex(cluster().nodes, 'a1', 'labels');
+  const key = `name: "b", code: "${crypto.randomUUID()}", bytes: "AP8=", price: "1.50", at: "2026-01-31T12:00:00Z", ratio: 2`;
+  await gateway().ask(`mutation { addLabel(input: { ${key}, text: "first" }) { bookmark } }`);
+  const onShard = (chunk: string) =>
+    cluster().evaluate(
+      'shard-a',
+      `local labels, entries = box.space.labels, box.space[...]
+      local row = labels:select()[1]
+      local key = row and require('records.catalog.indexes').definition_of(labels.index[0]):extract_key(row)
+      local function pad(text) return text .. (' '):rep(600000) end
+      ${chunk}`,
+      name,
+    );
+  // These take more than one transaction to remove.
+  const manyWords = Array.from({ length: 1_200 }, (__, at) => `secret${at}`).join(' ');
+  await onShard(`labels:update(key, {{'=', 7, pad('kept ${manyWords}')}})`);
+  await waitForIndex(cluster().nodes, 'a1', 'labels');
+
+  await onShard(`box.atomic(function()
+    labels:update(key, {{'=', 7, pad('second')}})
+    labels:update(key, {{'=', 7, pad('third')}})
+    ${write}
+  end)`);
+
+  await waitForIndex(cluster().nodes, 'a1', 'labels');
+  expect(
+    await onShard('return entries:pairs():map(function(entry) return entry[1] end):take(5):totable()'),
+  ).toEqual(words);
+});

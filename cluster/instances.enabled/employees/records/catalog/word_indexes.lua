@@ -1,6 +1,7 @@
 -- Describes the word indexes, which serve full-text search. Each is a separate space, because MVCC allows no multikey index.
 -- An entry is a word (values/words.lua), followed by the primary key of a row. Entries only find candidates, so a stale entry is
 -- harmless. A row whose words are not indexed yet has one entry with the word PENDING, which makes it a candidate of every search.
+-- A row that can have entries of unknown former words has one entry with the word STALE, which no search reads.
 --
 -- Every leader keeps all stored word indexes current (storage/word_entries.lua), whatever its config.yaml says. A leader of an older
 -- version does not. So each leader that keeps them current stores its election term. If a term has had a leader, but was not stored,
@@ -43,6 +44,9 @@ local word_indexes = {
     TERM = 'records_words_term',
     -- The word that marks a row as not indexed yet. Such an entry can have one more field, with the former text of its row.
     PENDING = '',
+    -- The word that marks a row whose former text was lost. It sorts before all real words. Such an entry has one more field, which
+    -- counts the losses.
+    STALE = '\1',
     -- The plain types of primary keys: a conversion to Lua does not change them, and equal values have equal hashes.
     IS_PLAIN = {unsigned = true, integer = true, string = true, uuid = true},
 }
@@ -141,8 +145,8 @@ function word_indexes.split_entry(index, entry)
     end
 
     -- transform(position, 1) returns a tuple without the field at that position.
-    local ends_in_former_text = #entry > index.width
-    if ends_in_former_text then
+    local has_extra_field = #entry > index.width
+    if has_extra_field then
         entry = entry:transform(-1, 1)
     end
     return entry:transform(1, 1), word
@@ -208,6 +212,11 @@ end
 -- True if the index has a PENDING entry.
 function word_indexes.has_pending(index)
     return index.handle:select(word_indexes.PENDING, {limit = 1})[1] ~= nil
+end
+
+-- True if the index has a STALE entry.
+function word_indexes.has_stale(index)
+    return index.handle:select(word_indexes.STALE, {limit = 1})[1] ~= nil
 end
 
 -- True if the indexed space was truncated. That runs no trigger, so the index still has the entries of the removed rows.

@@ -1,8 +1,9 @@
 -- Completes the word indexes for full-text search (catalog/word_indexes.lua) in the background, on the leader. An entry of such an
--- index is a word and the primary key of a row. There are two kinds of work:
+-- index is a word and the primary key of a row. There are three kinds of work:
 --
 -- 1. Pending rows. A write with too much text adds only one entry with the word PENDING, which also has the former text of the row.
 -- 2. Rows that are older than their index. The index is incomplete until all of these rows are indexed.
+-- 3. Stale rows. If the former text of a row had no room, an entry with the word STALE says so. Each word of the index is then tried.
 local fiber = require('fiber')
 local fun = require('fun')
 local garbage = require('records.storage.garbage')
@@ -36,9 +37,18 @@ local MEMORY_PAUSE = 10
 ---@field changes table<string, boolean> True for each word to add, and false for each word to remove.
 ---@field last_word string? The last key of `changes` that is done.
 
+--- The removal of the former words of one stale row.
+---@class StaleRowTask
+---@field entry table The STALE entry, as it was when the task began.
+---@field last_word string The last word of the index that is done.
+---@field text string? The text of the row in the last transaction.
+---@field kept_words table<string, true>? The words of that text.
+
 ---@class WordIndexProgress
 ---@field last_key any The primary key of the last older row that was indexed.
 ---@field unfinished_task PendingRowTask?
+---@field stale_task StaleRowTask?
+---@field last_stale_key any The primary key of the last stale row that was done.
 
 ---@type table<string, WordIndexProgress> The progress of the committed transactions, by the name of the index.
 local progress_by_index = {}
@@ -159,6 +169,62 @@ local function index_older_rows(index, indexed_space, progress)
     end
 end
 
+-- Returns the task for the next stale row, or nil. The rows take turns, because a row that keeps changing can stay stale.
+local function create_stale_task(index, last_key)
+    local entry
+    if last_key ~= nil then
+        entry = index.space:select(word_indexes.build_entry(index, word_indexes.STALE, last_key), {iterator = 'GT', limit = 1})[1]
+    end
+    if entry == nil or entry[1] ~= word_indexes.STALE then
+        entry = index.space:select(word_indexes.STALE, {limit = 1})[1]
+    end
+    return entry and {entry = entry, last_word = word_indexes.STALE}
+end
+
+-- Removes the STALE entry of a finished task, unless the row has lost another text since the task began.
+local function unmark_stale_row(index, task, key)
+    local entry = word_indexes.build_entry(index, word_indexes.STALE, key)
+    local stored_entry = index.space:get(entry)
+    if stored_entry ~= nil and stored_entry[index.width + 1] == task.entry[index.width + 1] then
+        index.space:delete(entry)
+    end
+end
+
+-- Removes the entries of a stale row for the next words of the index, except for the words that the row has now.
+local function remove_stale_words(index, indexed_space, progress)
+    local task = table.copy(progress.stale_task) or create_stale_task(index, progress.last_stale_key)
+    if task == nil then
+        return
+    end
+    progress.stale_task = task
+
+    local key = word_indexes.split_entry(index, task.entry)
+    local row = indexed_space:get(key)
+    local text = row and words.text_of(index.definition.fields, row) or ''
+    if text ~= task.text then
+        task.text = text
+        task.kept_words = words.collect_keys(text)
+    end
+
+    local slice = slices.start()
+    for _ = 1, MAX_ENTRIES do
+        local next_entry = index.space:select(task.last_word, {iterator = 'GT', limit = 1})[1]
+        if next_entry == nil then
+            unmark_stale_row(index, task, key)
+            progress.stale_task = nil
+            progress.last_stale_key = key
+            return
+        end
+        task.last_word = next_entry[1]
+        if not task.kept_words[task.last_word] then
+            index.space:delete(word_indexes.build_entry(index, task.last_word, key))
+        end
+        if slice:is_over() then
+            return
+        end
+    end
+end
+
 local function find_index(is_wanted)
     for _, space_indexes in pairs(word_indexes.all()) do
         for _, index in ipairs(space_indexes) do
@@ -211,7 +277,12 @@ function backlog.sweep()
         run_in_transaction(incomplete_index, index_older_rows)
         return true
     end
-    return false
+
+    local stale_index = find_index(word_indexes.has_stale)
+    if stale_index ~= nil then
+        run_in_transaction(stale_index, remove_stale_words)
+    end
+    return stale_index ~= nil
 end
 
 return backlog

@@ -26,20 +26,34 @@ local function add_transaction_bytes(bytes)
     return counted_bytes
 end
 
+local function replace_with_extra_field(index, entry, value)
+    -- An update operation of Tarantool: '!' inserts a field, and -1 means at the end.
+    index.space:replace(box.tuple.new(entry):update({{'!', -1, value}}))
+end
+
+local function mark_stale(index, key)
+    local entry = word_indexes.build_entry(index, word_indexes.STALE, key)
+    local stored_entry = index.handle:get(entry)
+    local earlier_losses = stored_entry and stored_entry[index.width + 1] or 0
+    replace_with_extra_field(index, entry, earlier_losses + 1)
+end
+
 -- Gives a row a PENDING entry. An extra field at its end collects the former texts of the row, whose words must be removed later.
 -- `row` is nil if the row was removed.
 local function mark_pending(index, key, old_text, row)
     local entry = word_indexes.build_entry(index, word_indexes.PENDING, key)
     local stored_entry = index.handle:get(entry)
     local earlier_texts = stored_entry and stored_entry[index.width + 1] or ''
-    -- An update operation of Tarantool: '!' inserts a field, and -1 means at the end.
-    local append_texts = {'!', -1, earlier_texts .. old_text}
-    local entry_with_texts = box.tuple.new(entry):update({append_texts})
+    if pcall(replace_with_extra_field, index, entry, earlier_texts .. old_text) then
+        return
+    end
 
-    -- If there is no room for the former texts, they are left out. Their words then stay in the index, which is harmless, because a
-    -- search checks each row that it finds. Without former texts, a removed row needs no entry at all, so a removal never fails here.
-    local is_stored = pcall(index.space.replace, index.space, entry_with_texts)
-    if not is_stored and row ~= nil then
+    -- There is no room for the former texts, so storage/word_backlog.lua must search the index for their words.
+    if row == nil then
+        -- A removal must succeed even if the memory is full.
+        pcall(mark_stale, index, key)
+    else
+        mark_stale(index, key)
         index.space:replace(entry)
     end
 end
