@@ -214,6 +214,11 @@ test('erase leaves no copy in a space of any node: a retry adds nothing, and onl
   const add = mutation('addCustomer', 'id: 30, name: "Forget me", idempotencyKey: "add-30"');
   const other = mutation('addOrder', 'id: 30, customerId: 1, idempotencyKey: "order-30"');
   const [, first] = [await send('ann', add), await send('ann', other)];
+  const transaction = `mutation @transaction {
+    addSpare(input: { id: 30, text: "Same id", idempotencyKey: "spare-30" }) { spare { id } }
+    updateOrder(input: { id: 30, total: "1", idempotencyKey: "spare-30" }) { order { id } }
+  }`;
+  const firstOfTransaction = await send('ann', transaction);
   await lua(`box.space.customers:update(30, {{'=', 'note', ('Forget me'):rep(70000)}})`);
   expect(await command('erase customers 30')).toEqual({
     code: 1,
@@ -238,6 +243,7 @@ test('erase leaves no copy in a space of any node: a retry adds nothing, and onl
     { extensions: { code: 'RESULT_ERASED', applied: true } },
   ]);
   expect([await customer(30), await send('ann', other)]).toEqual([null, first]);
+  expect(await send('ann', transaction)).toEqual(firstOfTransaction);
 
   await write('ann', 'addCustomer', 'id: 31, name: "Next"');
   expect(await waitFor('the subscriber goes on', () => current.events[3], patience)).toEqual({

@@ -2,7 +2,6 @@
 -- An outcome is the reply to a write, kept so that a retry gets the same reply. In all functions, `is_erased` is the set of the rows
 -- to erase, keyed by history.encode_id().
 --
--- Outcomes are matched by id alone, so the retry of a write to another space with the same id can get RESULT_ERASED too.
 -- Waiting is no substitute for an erasure: outcomes do not age while all nodes are down.
 local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
@@ -58,13 +57,23 @@ local function contains_erased_row(space, list, is_erased)
     return false
 end
 
+-- True if the rows of a stored reply include an erased row. An outcome of version 0.5 does not say which space each row is from, so
+-- its rows are matched by id alone.
+local function has_erased_row(space, outcome, rows, is_erased)
+    local row_spaces = outcomes.row_spaces(outcome)
+    if row_spaces ~= nil then
+        rows = outcomes.collect_rows(rows, row_spaces, space.name, {})
+    end
+    return contains_erased_row(space, rows, is_erased)
+end
+
 -- Replaces the stored replies that have an erased row, and removes an erased id from other replies. Returns the number of the
 -- replies that were changed in either way.
 local function erase_outcomes(space, is_erased)
     local quotes_erased_row = quoted_rows.new_matcher(space, is_erased)
     local function erase_outcome(outcome)
         local reply = outcomes.reply_about(outcome, space.name) or {}
-        if quotes_erased_row(reply) or (reply.rows ~= nil and contains_erased_row(space, reply.rows, is_erased)) then
+        if quotes_erased_row(reply) or (reply.rows ~= nil and has_erased_row(space, outcome, reply.rows, is_erased)) then
             return outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
         elseif reply.id ~= nil and is_erased[history.encode_id(space, reply.id)] then
             reply.id = nil

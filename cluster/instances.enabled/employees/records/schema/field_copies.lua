@@ -30,27 +30,6 @@ local function find_column(space, number)
     return number
 end
 
---- Appends to `found` the rows of a reply that are from one space, and returns `found`.
----@param rows table[] `rows` of the reply, or one of its nested lists.
----@param row_spaces RowSpaces Where the rows are from: one space name for all, {rows} with a name for each row, or {lists} with a
---- RowSpaces for each nested list.
----@param name string The stored name of the space.
----@param found table[]
-local function collect_rows(rows, row_spaces, name, found)
-    for i, item in ipairs(rows) do
-        if type(row_spaces) == 'string' then
-            if row_spaces == name then
-                table.insert(found, item)
-            end
-        elseif row_spaces.lists ~= nil then
-            collect_rows(item, row_spaces.lists[i], name, found)
-        elseif row_spaces.rows[i] == name then
-            table.insert(found, item)
-        end
-    end
-    return found
-end
-
 -- True if `list`, or a list at any depth in it, looks like a row of the space that has a value in the column.
 local function can_have_value(list, column, field_count)
     local can_be_row = #list <= field_count
@@ -87,7 +66,7 @@ local function erase_in_outcome(space, column, outcome, options)
     end
 
     local has_changed = false
-    for _, row in ipairs(collect_rows(reply.rows, row_spaces, space.name, {})) do
+    for _, row in ipairs(outcomes.collect_rows(reply.rows, row_spaces, space.name, {})) do
         if row[column] ~= nil then
             row[column] = box.NULL
             has_changed = true

@@ -203,6 +203,27 @@ function outcomes.row_spaces(row)
     return row[8]
 end
 
+--- Appends to `found` the rows of a reply that are from one space, and returns `found`.
+---@param rows table[] `rows` of the reply, or one of its nested lists.
+---@param row_spaces RowSpaces Where the rows are from: one space name for all, {rows} with a name for each row, or {lists} with a
+--- RowSpaces for each nested list.
+---@param name string The stored name of the space.
+---@param found table[]
+function outcomes.collect_rows(rows, row_spaces, name, found)
+    for i, item in ipairs(rows) do
+        if type(row_spaces) == 'string' then
+            if row_spaces == name then
+                table.insert(found, item)
+            end
+        elseif row_spaces.lists ~= nil then
+            outcomes.collect_rows(item, row_spaces.lists[i], name, found)
+        elseif row_spaces.rows[i] == name then
+            table.insert(found, item)
+        end
+    end
+    return found
+end
+
 -- Stores a reply in the row that the open transaction has reserved. A large reply is split into parts, because tuples
 -- have a maximum size. Returns false if its rows exceed MAX_BYTES. Raises an error for a large reply above the soft
 -- limit: large outcomes must not use up the memory that all writes need.
