@@ -87,6 +87,18 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     expect(await lua('return box.space.books.index.weight:count(1)')).toBe(rowCount);
   });
 
+  test('keeps an update of a program that has turned the triggers of the space off', async () => {
+    const { complete } = await beginRelease(
+      books({ weight: { default: 1, index: true }, code: { index: true } }, 'note:string? weight:double'),
+    );
+    await lua(`local books = box.space.books
+      books:run_triggers(false)
+      books:update(1, {{'=', 'code', 'Unobserved'}})
+      books:run_triggers(true)`);
+    await complete();
+    expect(await lua('return box.space.books:get(1).code')).toBe('Unobserved');
+  });
+
   test('gives an empty field another type', async () => {
     const formerId = await readId();
     await release(books({ code: { unique: true } }, 'note:boolean?'));
@@ -144,11 +156,11 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     await lua(`local write_gate, id = require('records.storage.write_gate'), box.space.books.id
       local pass = write_gate.pass
       function write_gate.pass(options)
-        if box.session.type() ~= 'binary' or options ~= nil then return pass(options) end
+        if box.session.type() ~= 'binary' or (options ~= nil and options.is_bulk) then return pass(options) end
         write_gate.pass = pass
         rawset(_G, 'is_write_waiting', true)
         while box.space.books.id == id do require('fiber').sleep(0.01) end
-        return pass()
+        return pass(options)
       end`);
     const updated = update('id: 1, code: "Late"');
     await waitFor('the write waits', () => lua(`return rawget(_G, 'is_write_waiting')`));

@@ -22,7 +22,7 @@ end
 local function swap(order)
     local source = box.space[order.space_name]
     local space = box.space[copy.NAME]
-    -- Another program can write with space:run_triggers(false), or beside an error in a trigger of its own.
+    -- The mirror can miss a write beside an error in a trigger of another program.
     if source:len() ~= space:len() then
         error(('the space has %d rows, but its copy has %d'):format(source:len(), space:len()), 0)
     end
