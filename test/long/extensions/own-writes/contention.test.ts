@@ -273,6 +273,17 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
     expect(await run(({ shops }) => shops.add({ ...newShop, tax: {} }))).toMatch(/must be of type Decimal/);
   });
 
+  test('a number for a decimal is stored with all its digits, or refused', async () => {
+    const inexact = 0.1 + 0.2;
+    const refusal = /a computed number can be inexact/;
+    const id = await run(({ shops }) => shops.add({ ...newShop, tax: 0.123456789012345 }));
+
+    expect(await run(({ shops }) => shops.add({ ...newShop, tax: inexact }))).toMatch(refusal);
+    expect(await run(({ shops }) => shops.update(id, { tax: inexact }))).toMatch(refusal);
+    expect(await run(({ shops }) => shops.update(id, {}, { increment: { tax: inexact } }))).toMatch(refusal);
+    expect(await run(async ({ shops }) => (await shops.get(id))?.['tax'])).toBe('0.123456789012345');
+  });
+
   test('a retry that misses its deadline gets the stored result, and other users do not', async () => {
     const key = crypto.randomUUID();
     const id = await run((db) => db.shops.add(newShop), { key });
