@@ -276,7 +276,7 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
   test('a number for a decimal is stored with all its digits, or refused', async () => {
     const inexact = 0.1 + 0.2;
     const refusal = /a computed number can be inexact/;
-    const id = await run(({ shops }) => shops.add({ ...newShop, tax: 0.123456789012345 }));
+    const id = Number(await run(({ shops }) => shops.add({ ...newShop, tax: 0.123456789012345 })));
 
     expect(await run(({ shops }) => shops.add({ ...newShop, tax: inexact }))).toMatch(refusal);
     expect(await run(({ shops }) => shops.update(id, { tax: inexact }))).toMatch(refusal);
