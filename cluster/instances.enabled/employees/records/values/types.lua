@@ -302,7 +302,7 @@ local function significant_digits(number)
     return (number:gsub('[eE].*', ''):gsub('%D', ''):gsub('^0+', ''):gsub('0+$', ''))
 end
 
--- Rounds a fraction to the 15 digits that a double guarantees: custom mutations send computed numbers.
+-- Rounds a fraction to the 15 digits that a double guarantees. The gateway refuses a number that has more.
 local function number_text(value)
     if type(value) == 'cdata' then
         return tostring(value):match('^-?%d+')
