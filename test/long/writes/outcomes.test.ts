@@ -2,6 +2,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, useCluster, withSettings } from '../../support/cluster.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { countOutcomes, write, writeRequest } from '../../support/writes.js';
 
 /** Replaces the default of ten minutes. */
@@ -62,6 +63,43 @@ test('a record keeps its age through a restart, and expires although no other fo
   await cluster.restart(name);
   await cluster.waitForLeader();
   expect([await after(0), await after(100), await after(110)]).toEqual([1, 1, 0]);
+});
+
+test('large writes go on when old records are being removed for room, and then leave room for small writes', async () => {
+  const name = 'instance001';
+  const notes = {
+    fields: [
+      { name: 'id', type: 'unsigned' },
+      { name: 'text', type: 'text', max: 1_000_000 },
+    ],
+    rows: [[1, '']],
+  };
+  const memoryBytes = 192 * 2 ** 20;
+  const cluster = await TestCluster.start({
+    names: [name],
+    adjust: (config) => {
+      withSettings({ spaces: { notes }, changes: false })(config);
+      config['memtx'] = { memory: memoryBytes };
+    },
+  });
+  onTestFinished(() => cluster.stop());
+  await waitForSchema(cluster);
+  const update = (length: number) =>
+    cluster.evaluate(
+      name,
+      `collectgarbage()
+       local reply = records.write({
+           space = 'notes', operation = 'update', arguments = {id = 1, changes = {text = ('x'):rep(...)}},
+           request_id = require('uuid').str(), deadline = 1000 * (os.time() + 10),
+       })
+       return reply.code or reply.status`,
+      length,
+    );
+
+  let storedBytes = 0;
+  while ((await update(1_000_000)) === 'ok') storedBytes += 1_000_000;
+  expect(storedBytes / memoryBytes).toBeCloseTo(3 / 8, 1);
+  expect([await update(1_000_000), await update(10)]).toEqual(['OUT_OF_MEMORY', 'ok']);
 });
 
 test('the role rejects invalid settings', async () => {

@@ -39,6 +39,9 @@ local GRACE = 60
 -- Limits of the size of all outcomes, as fractions of memtx.memory; indexes and allocation add 25 to 50 %. Above the
 -- soft limit, the oldest are removed early. If they are too recent for that, new writes are refused at the hard limit.
 local SOFT_LIMIT, HARD_LIMIT = 1 / 4, 1 / 2
+-- Large outcomes are refused earlier, so that they leave room for all other writes. This limit must exceed the soft limit, at
+-- which the outcomes of a busy cluster stay.
+local LARGE_LIMIT = 3 / 8
 
 -- {ttl, max_records}; `ttl` is in seconds.
 local settings
@@ -225,8 +228,7 @@ function outcomes.collect_rows(rows, row_spaces, name, found)
 end
 
 -- Stores a reply in the row that the open transaction has reserved. A large reply is split into parts, because tuples
--- have a maximum size. Returns false if its rows exceed MAX_BYTES. Raises an error for a large reply above the soft
--- limit: large outcomes must not use up the memory that all writes need.
+-- have a maximum size. Returns false if its rows exceed MAX_BYTES. Raises an error for a large reply above LARGE_LIMIT.
 function outcomes.store(write, reply)
     local requests, key = space_for(write.bucket), key_of(write.id, write.bucket)
     if write.bucket ~= nil then
@@ -241,7 +243,7 @@ function outcomes.store(write, reply)
         return true
     elseif #rows > outcomes.MAX_BYTES then
         return false
-    elseif exceeds(SOFT_LIMIT) then
+    elseif exceeds(LARGE_LIMIT) then
         error(outcomes.NO_ROOM, 0)
     end
     local head = table.copy(reply)
