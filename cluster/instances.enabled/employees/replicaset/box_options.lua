@@ -16,12 +16,25 @@ function box_options.intercept(name, replace)
     end
 end
 
---- Like intercept(), but also replaces the present value. Can yield.
+--- Makes Tarantool work with the value `hidden` from now on, while box.cfg still takes, checks and shows the values that it is given.
+--- Must be called after the first box.cfg(), and can yield.
 ---@param name string
----@param replace fun(given: any): any
-function box_options.override(name, replace)
-    box_options.intercept(name, replace)
-    box.cfg({[name] = box.cfg[name]})
+---@param hidden any
+function box_options.take_over(name, hidden)
+    local metatable = getmetatable(box.cfg)
+    local configure = metatable.__call
+    local function hide()
+        local given = box.cfg[name]
+        configure(box.cfg, {[name] = hidden})
+        rawset(box.cfg, name, given)
+    end
+    metatable.__call = function(cfg, options)
+        configure(cfg, options)
+        if options ~= nil and options[name] ~= nil then
+            hide()
+        end
+    end
+    hide()
 end
 
 return box_options

@@ -21,8 +21,6 @@ local FULL_QUEUE_POLL_SECONDS = 0.001
 
 local are_calls_guarded = false
 local is_started = false
--- The value of `snapshot.by.wal_size`. Nil until start().
-local max_log_bytes
 -- The position of the log at the last check that found no snapshot due.
 local checked_signature
 
@@ -56,6 +54,7 @@ end
 
 local function take_snapshot_if_due()
     local signature = box.info.signature
+    local max_log_bytes = tonumber(box.cfg.checkpoint_wal_threshold)
     if signature == checked_signature or max_log_bytes >= NEVER_BYTES then
         return
     end
@@ -72,12 +71,6 @@ local function take_snapshot_if_due()
     end
 end
 
---- Returns the value of `snapshot.by.wal_size`.
----@return number
-function safe_snapshots.get_max_log_bytes()
-    return max_log_bytes or tonumber(box.cfg.checkpoint_wal_threshold)
-end
-
 --- Makes box.snapshot() safe for all callers. Idempotent. Must be called after box.cfg().
 function safe_snapshots.guard_calls()
     if are_calls_guarded then
@@ -92,7 +85,7 @@ function safe_snapshots.guard_calls()
     end
 end
 
---- Makes all snapshots of a node safe. Idempotent. Must be called after box.cfg(), and can yield.
+--- Makes all snapshots of a node safe. Idempotent. Must be called by a role, and can yield.
 function safe_snapshots.start()
     if is_started then
         return
@@ -101,11 +94,7 @@ function safe_snapshots.start()
     synchronous_queue.start()
     safe_snapshots.guard_calls()
 
-    box_options.override('checkpoint_wal_threshold', function(bytes)
-        max_log_bytes = tonumber(bytes)
-        checked_signature = nil
-        return NEVER_BYTES
-    end)
+    box_options.take_over('checkpoint_wal_threshold', NEVER_BYTES)
     fibers.loop('snapshots', function()
         fiber.sleep(CHECK_INTERVAL_SECONDS)
         take_snapshot_if_due()

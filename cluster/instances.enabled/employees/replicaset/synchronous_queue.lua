@@ -26,14 +26,13 @@ local POLL_SECONDS = 0.01
 
 local is_started = false
 
----@return boolean
-local function is_limit_in_file()
-    -- config:get() would return the default for a missing key.
-    return require('config')._configdata:get('replication.synchro_queue_max_size') ~= nil
-end
-
 local function lift_default_limit(bytes)
-    if bytes == DEFAULT_LIMIT_BYTES and not is_limit_in_file() then
+    local config = require('config')
+    -- config:get() would return the default for a missing key.
+    local is_in_file = config._configdata:get('replication.synchro_queue_max_size') ~= nil
+    -- At any other time, a program has chosen the value.
+    local is_reading_file = config:info().status:endswith('_in_progress')
+    if bytes == DEFAULT_LIMIT_BYTES and is_reading_file and not is_in_file then
         return NO_LIMIT
     end
     return bytes
@@ -97,14 +96,15 @@ local function on_election()
     end
 end
 
---- Lifts Tarantool's default limit. Idempotent. Must be called after box.cfg(), and can yield.
+--- Lifts Tarantool's default limit. Idempotent. Must be called by a role, and can yield.
 function synchronous_queue.start()
     if is_started or not IS_SUPPORTED then
         return
     end
     is_started = true
     require('trigger').set('box.ctl.on_election', 'replicaset.synchronous_queue', on_election)
-    box_options.override(OPTION, lift_default_limit)
+    box_options.intercept(OPTION, lift_default_limit)
+    box.cfg({[OPTION] = box.cfg[OPTION]})
 end
 
 return synchronous_queue

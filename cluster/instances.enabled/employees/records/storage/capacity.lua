@@ -3,7 +3,6 @@ local ffi = require('ffi')
 local fiber = require('fiber')
 local memory_limit = require('replicaset.memory_limit')
 local outcomes = require('records.storage.outcomes')
-local safe_snapshots = require('replicaset.safe_snapshots')
 
 -- statvfs(3) on 64-bit Linux, under names that no other application declares.
 ffi.cdef([[
@@ -43,9 +42,9 @@ end
 -- Estimates the disk space for the next snapshot and the write-ahead logs until then. Old files are removed only after that snapshot.
 local function estimate_needed_bytes()
     local snapshot_bytes = box.slab.info().items_used
-    -- Logs of `snapshot.by.wal_size` bytes trigger a snapshot. Its default is practically unlimited, so the size of the memory caps
+    -- Logs of `checkpoint_wal_threshold` bytes trigger a snapshot. Its default is practically unlimited, so the size of the memory caps
     -- the estimate.
-    local log_bytes = math.min(safe_snapshots.get_max_log_bytes(), box.cfg.memtx_memory)
+    local log_bytes = math.min(tonumber(box.cfg.checkpoint_wal_threshold), box.cfg.memtx_memory)
     return snapshot_bytes + log_bytes
 end
 
