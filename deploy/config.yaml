@@ -48,7 +48,7 @@ iproto:
       login: replicator
       uri: '{{ instance_name }}:3301'
   # Requests in progress. Each write that waits for a quorum counts; at the limit, not even a returning follower can connect to
-  # confirm them. So this must exceed the requests of all gateways (MAX_WAITING_REQUESTS).
+  # confirm them. So this must exceed the writes of all gateways, 256 each, and MAX_WAITING_REQUESTS.
   net_msg_max: 16384
 
 replication:

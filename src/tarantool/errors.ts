@@ -89,6 +89,7 @@ const errorClasses: ReadonlyMap<number, ErrorClass> = new Map<number, ErrorClass
   [109, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // WRONG_SCHEMA_VERSION
   [116, { code: 'NOT_READY', outcome: 'not-applied' }], // LOADING
   [134, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // CASCADE_ROLLBACK: after another write that failed with WAL_IO
+  [135, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // VY_QUOTA_TIMEOUT
   [214, { code: 'READ_ONLY', outcome: 'not-applied' }], // UNCOMMITTED_FOREIGN_SYNC_TXNS
   [216, { code: 'QUORUM_UNCONFIRMED', outcome: 'unknown' }], // SYNC_QUORUM_TIMEOUT
   [217, { code: 'QUORUM_UNCONFIRMED', outcome: 'unknown' }], // SYNC_ROLLBACK: can be final, or a consequence of error 216

@@ -25,13 +25,9 @@ const transientCodes = new Set(['READ_ONLY', 'TRY_AGAIN', 'QUORUM_UNCONFIRMED'])
 test('the nodes take the same errors for transient as the gateway', () => {
   // A rebuild must stop for lack of memory, and only a request over the network has a schema version.
   const onlyForGateway = ['MEMORY_ISSUE', 'WRONG_SCHEMA_VERSION'];
-  // Only the code of a node writes to vinyl.
-  const onlyForNodes = ['VY_QUOTA_TIMEOUT'];
   const ofGateway = [...codesOfGateway].filter(([, code]) => transientCodes.has(code)).map(([name]) => name);
 
-  expect([...codesOfNodes.keys(), ...onlyForGateway].toSorted()).toEqual(
-    [...ofGateway, ...onlyForNodes].toSorted(),
-  );
+  expect([...codesOfNodes.keys(), ...onlyForGateway].toSorted()).toEqual(ofGateway.toSorted());
 });
 
 test('where a node says that nothing was applied, the gateway has the same code', () => {

@@ -6,19 +6,32 @@ local fio = require('fio')
 package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
 
 local archive_mark = require('records.storage.archive_mark')
+local ffi = require('ffi')
 local fibers = require('replicaset.fibers')
 local json = require('json')
 local safe_snapshots = require('replicaset.safe_snapshots')
 local scratch = require('backup.scratch')
 local socket = require('socket')
+local unanswered_copy = require('replicaset.joins.unanswered_copy')
 
 -- The command reads a whole log file into its memory.
 local MAX_LOG_BYTES = 32 * 2 ^ 20
 -- How long the start waits for a node that is down.
 local CONNECT_TIMEOUT_SECONDS = 3
+-- Includes the time to connect, and the default of `replication.synchro_timeout`.
+local COPY_TIMEOUT_SECONDS = 15
 local STANDARD_INPUT = 0
 
+ffi.cdef('void _exit(int status);')
+
 local requests = {}
+
+-- The command then starts another replica.
+local function exit_without_copy()
+    io.stderr:write(unanswered_copy.CAUSE, '\n')
+    -- os.exit() would wait for the start to end.
+    ffi.C._exit(1)
+end
 
 -- Loads the files of the working directory, or copies the data from the nodes. Then follows the nodes.
 ---@param settings {nodes: table[], hasData: boolean, memory: integer, replicationTimeout: number}
@@ -46,6 +59,7 @@ function requests.start(settings)
     -- If Tarantool knows the nodes while it loads its files, and they no longer have the next logs, it silently starts over.
     if not settings.hasData then
         options.replication = settings.nodes
+        unanswered_copy.watch(COPY_TIMEOUT_SECONDS, exit_without_copy)
     end
     box.cfg(options)
     safe_snapshots.guard_calls()

@@ -20,6 +20,7 @@ local hash = require('records.declaration.hash')
 local leadership = require('replicaset.leadership')
 local log = require('log')
 local log_order = require('replicaset.log_order')
+local lua_memory = require('records.write.lua_memory')
 local older_leaders = require('records.compat.older_leaders')
 local outcomes = require('records.storage.outcomes')
 local own_file = require('records.releases.own_file')
@@ -83,7 +84,7 @@ local function write_or_serve_queue(request, ...)
     elseif failed_keys.is_request(request) then
         return failed_keys.serve(request)
     end
-    return pending_reasons.complete(write.write(request, ...))
+    return pending_reasons.complete(lua_memory.admit(write.write, request, ...))
 end
 
 -- The comparison of nodes has no function of its own, because an existing config.yaml would not grant it.
@@ -250,6 +251,7 @@ local function configure(config)
     shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = function() running.ensure_again() end})
     samples.take(declared)
     outcomes.configure(config)
+    lua_memory.configure()
     own_file.configure(config.spaces, config.access, config.removed_spaces)
     spaces.configure(declared, problems.sorted(mistakes, unpublished))
     attempts.forget()

@@ -3,6 +3,9 @@
 -- (replication.bootstrap_strategy: auto). That can leave the data behind on an absent node: docs/decisions/0026.
 local extras = {}
 
+-- The time that a leader gets to begin the copy for a new node, beyond Tarantool's own timeouts.
+local COPY_MARGIN_SECONDS = 2
+
 -- Returns an absolute path, because box.cfg() changes the working directory.
 local function resolve_directory(options, directory)
     local fio = require('fio')
@@ -50,6 +53,14 @@ local function join_or_found(options, nodes, has_leader)
     configure_vshard_before_joins()
 end
 
+local function restart_unless_copy_begins(options)
+    local unanswered_copy = require('replicaset.joins.unanswered_copy')
+    local seconds = options.replication_connect_timeout + options.replication_synchro_timeout + COPY_MARGIN_SECONDS
+    unanswered_copy.watch(seconds, function()
+        require('replicaset.process').restart('join again: ' .. unanswered_copy.CAUSE)
+    end)
+end
+
 ---@param node_start NodeStart
 local function start_empty(node_start)
     local learner = require('replicaset.joins.learner')
@@ -59,7 +70,11 @@ local function start_empty(node_start)
     if options.replication == nil then
         return box.cfg(options)
     end
-    if leader ~= nil and learner.is_needed(node_start, leader) then
+    local is_learner = leader ~= nil and learner.is_needed(node_start, leader)
+    if leader ~= nil then
+        restart_unless_copy_begins(options)
+    end
+    if is_learner then
         return learner.join(node_start, leader)
     end
     local stop_watching = require('replicaset.joins.stuck_join').watch()

@@ -79,7 +79,8 @@ function copier.attempt(space_name, transaction)
         return true
     end
     box.rollback()
-    local is_transient = type(err) == 'cdata' and transient_errors[err.code] ~= nil
+    -- A batch takes milliseconds, so it exceeds the fiber slice only if the whole process has stalled.
+    local is_transient = type(err) == 'cdata' and (transient_errors[err.code] ~= nil or err.type == 'FiberSliceIsExceeded')
     if not is_transient and leadership.may_write() then
         fail(space_name, err)
     end

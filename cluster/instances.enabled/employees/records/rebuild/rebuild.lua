@@ -23,6 +23,7 @@ local obstacles = require('records.rebuild.obstacles')
 local orders = require('records.rebuild.orders')
 local swap = require('records.rebuild.swap')
 local target = require('records.rebuild.target')
+local write_pause = require('records.storage.write_pause')
 
 local rebuild = {}
 
@@ -39,6 +40,7 @@ end
 
 ---@param order RebuildOrder
 local function finish(order)
+    write_pause.drain(order.space_name)
     -- Another program can have set a trigger since the start.
     local obstacle = obstacles.find_loss(box.space[order.space_name])
     if obstacle ~= nil then

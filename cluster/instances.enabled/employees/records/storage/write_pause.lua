@@ -16,6 +16,8 @@ local FIRST_BACKOFF, MAX_BACKOFF = 60, 3600
 -- Seconds until paused writes are released to the next leader, if this node is deposed.
 local POLL_INTERVAL = 0.02
 local SHORT_PAUSE = 0.001
+-- Seconds. As long as a commit waits by default.
+local QUORUM_TIMEOUT = 5
 -- Followers change a space with fewer rows in less than 0.1 s, so their acknowledgements are not delayed for long.
 local MANY_ROWS = 20000
 local TOO_LONG = 'its index or format takes longer than writes can wait (%d s), and can be completed only while no client writes'
@@ -56,6 +58,27 @@ local function begin(space_name)
     fibers.start('write_pause', fibers.finally, finish, watch)
 end
 
+-- Returns when each transaction that waits for its quorum now is confirmed or rolled back. Raises a transient error otherwise.
+--
+-- A change of a space makes MVCC forget which of its rows are unconfirmed. Reads would then return rows that a failover can roll back.
+-- And a rollback of such a row does not abort the build of a further index, which keeps the row (tarantool/tarantool#12261).
+local function wait_for_earlier_writes()
+    local started_at = fiber.clock()
+    while box.cfg.memtx_use_mvcc_engine do
+        local queue = box.info.synchro.queue
+        local waited = fiber.clock() - started_at
+        -- `age` is that of the oldest transaction. The margin covers its rounding.
+        if queue.len == 0 or queue.age + SHORT_PAUSE < waited then
+            return
+        elseif not leadership.may_write() then
+            box.error({code = box.error.READONLY, reason = leadership.NOT_LEADER})
+        elseif waited > QUORUM_TIMEOUT then
+            box.error(box.error.SYNC_QUORUM_TIMEOUT)
+        end
+        fiber.sleep(SHORT_PAUSE)
+    end
+end
+
 local function is_conflict(err)
     return type(err) == 'cdata' and err.code == box.error.TRANSACTION_CONFLICT
 end
@@ -93,6 +116,7 @@ end
 -- Otherwise a leader change before the followers have finished would stop replication permanently, with ER_SPLIT_BRAIN.
 function write_pause.alter(space_name, change)
     run(space_name, leadership.has_synchronous_spaces() and function()
+        wait_for_earlier_writes()
         local commit = box.space[space_name]:len() < MANY_ROWS and box.commit or busy_followers.prepare_commit()
         box.begin({is_sync = true})
         change()
@@ -105,6 +129,14 @@ function write_pause.alter(space_name, change)
         finish()
         commit()
     end or change)
+end
+
+--- Pauses writes to a space until none waits for its quorum. They resume at the next yield, so the caller must change the space at once.
+--- Raises a transient error if the quorum is late. Needs Tarantool 3.
+---@param space_name string
+function write_pause.drain(space_name)
+    begin(space_name)
+    fibers.finally(finish, wait_for_earlier_writes)
 end
 
 -- Runs an idempotent function that can change any space. Pauses all writes only if a write aborts the first attempt.

@@ -48,6 +48,15 @@ local function copy(entry, timeout)
     end
 end
 
+-- Returns false if the entry exceeds `vinyl.max_tuple_size`.
+local function insert_entry(journal, entry)
+    local is_inserted, err = pcall(journal.insert, journal, entry)
+    if not is_inserted and (type(err) ~= 'cdata' or err.code ~= box.error.VINYL_MAX_TUPLE_SIZE) then
+        error(err, 0)
+    end
+    return is_inserted
+end
+
 -- Returns the entry. That of a rejection needs no journal, because no row has changed.
 local function commit_rows(journal, write)
     box.begin()
@@ -60,7 +69,11 @@ local function commit_rows(journal, write)
         box.rollback()
         return entry
     end
-    journal:insert(entry)
+    if not insert_entry(journal, entry) then
+        box.rollback()
+        entry[3] = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = box.cfg.vinyl_max_tuple_size}
+        return entry
+    end
     write.stage = 'commit'
     leadership.commit(write.time_left)
     return entry
