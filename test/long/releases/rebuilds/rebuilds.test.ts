@@ -144,11 +144,11 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     await lua(`local write_gate, id = require('records.storage.write_gate'), box.space.books.id
       local pass = write_gate.pass
       function write_gate.pass(options)
-        if box.session.type() ~= 'binary' or options ~= nil then return pass(options) end
+        if box.session.type() ~= 'binary' or (options or {}).deadline == nil then return pass(options) end
         write_gate.pass = pass
         rawset(_G, 'is_write_waiting', true)
         while box.space.books.id == id do require('fiber').sleep(0.01) end
-        return pass()
+        return pass(options)
       end`);
     const updated = update('id: 1, code: "Late"');
     await waitFor('the write waits', () => lua(`return rawget(_G, 'is_write_waiting')`));

@@ -12,7 +12,7 @@ const withText = fieldsOf('id:unsigned text:text', { text: { max: mebibyte } });
 const loseQuorum = "box.cfg({election_fencing_mode = 'off'}) box.cfg({replication_synchro_quorum = 2})";
 const regainQuorum = 'box.cfg({replication_synchro_quorum = 1})';
 
-const declare = (indexed: object) => (config: Record<string, unknown>) => {
+const declare = (indexed: Record<string, object>) => (config: Record<string, unknown>) => {
   const spaces = {
     notes: { fields: withText },
     papers: existing(withText),
