@@ -156,7 +156,7 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     await lua(`local write_gate, id = require('records.storage.write_gate'), box.space.books.id
       local pass = write_gate.pass
       function write_gate.pass(options)
-        if box.session.type() ~= 'binary' or (options ~= nil and options.is_bulk) then return pass(options) end
+        if box.session.type() ~= 'binary' or (options or {}).deadline == nil then return pass(options) end
         write_gate.pass = pass
         rawset(_G, 'is_write_waiting', true)
         while box.space.books.id == id do require('fiber').sleep(0.01) end
