@@ -23,10 +23,12 @@ end
 function box_options.take_over(name, hidden)
     local metatable = getmetatable(box.cfg)
     local configure = metatable.__call
+    -- On Tarantool 3, box.cfg is only a view of this table.
+    local shown = type(metatable.__index) == 'table' and metatable.__index or box.cfg
     local function hide()
         local given = box.cfg[name]
         configure(box.cfg, {[name] = hidden})
-        rawset(box.cfg, name, given)
+        rawset(shown, name, given)
     end
     metatable.__call = function(cfg, options)
         configure(cfg, options)
