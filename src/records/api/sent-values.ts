@@ -5,6 +5,7 @@ import { readOutputValue, Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { dateScalar } from '../values/date.js';
 import { getFieldType } from '../values/field-types.js';
+import { isCustomRow } from './custom-rows.js';
 
 /*
  * Tarantool enforces the type of a field, but some of its types have more values than their GraphQL scalars: integers beyond 32 bits,
@@ -36,7 +37,10 @@ export function readSentValue(row: Row, field: SpaceField): unknown {
     getFieldType(field).scalar.serialize(value);
     return value;
   } catch {
-    throw new InvalidStoredValueError(field, describeMisfit(value, field));
+    const misfit = describeMisfit(value, field);
+    // Custom code has put a value of another type into the row. The scalar reports that as a mistake of the code.
+    if (misfit === undefined && isCustomRow(row)) return value;
+    throw new InvalidStoredValueError(field, misfit);
   }
 }
 

@@ -13,7 +13,9 @@ test('timeoutSignal aborts after its timeout, also when garbage is collected bef
   const collectGarbage: unknown = runInNewContext('gc');
   const reason = reasonOf(createTimeoutSignal(50, new AbortController().signal));
   if (typeof collectGarbage !== 'function') throw new Error('No access to garbage collection');
-  const keepAlive = setInterval(() => collectGarbage(), 5);
+  // One collection is enough, and can take a second in a process that has run many tests.
+  setImmediate(() => collectGarbage());
+  const keepAlive = setInterval(() => {}, 5);
   expect(await reason).toMatchObject({ name: 'TimeoutError' });
   clearInterval(keepAlive);
 });
