@@ -10,7 +10,9 @@ const fields = [
   { name: 'text', type: 'text', max: 1_000_000, is_nullable: true },
   { name: 'data', type: 'map', is_nullable: true },
 ];
-const cluster = useCluster({ adjust: withSettings({ spaces: { notes: { fields } } }) });
+const cluster = useCluster({
+  adjust: withSettings({ spaces: { notes: { fields }, books: { fields, search: ['text'] } } }),
+});
 
 let gateway: TestGateway;
 beforeAll(async () => {
@@ -63,5 +65,25 @@ test('1 MB of JSON is written, published and read without an election', async ()
   expect(
     [...events, ...(await Promise.all(reads))].map((result) => JSON.stringify(result) === expected),
   ).toEqual([true, true, true]);
+  expect(await readTerm()).toBe(term);
+});
+
+test('1 MB of Chinese is indexed and searched without an election', async () => {
+  const term = await readTerm();
+  const text = `${'春眠不觉晓处处闻啼鸟'.repeat(32_000)}夜来风雨`;
+  await gateway.ask('mutation ($input: AddBookInput!) { addBook(input: $input) { bookmark } }', {
+    input: { id: 1, text },
+  });
+  const isIndexed = `
+    local word_indexes = require('records.catalog.word_indexes')
+    return not word_indexes.has_pending(word_indexes.all().books[1])`;
+  await waitFor('the text is indexed', async () =>
+    cluster().evaluate(await cluster().waitForLeader(), isIndexed),
+  );
+
+  const searches = ['鸟春眠', '鸟夜来风', '不觉晓处', '雨春'].map((words) =>
+    gateway.ask(`{ books(filter: { search: "${words}" }) { totalCount } }`),
+  );
+  expect(await Promise.all(searches)).toEqual([1, 1, 1, 0].map((totalCount) => ({ books: { totalCount } })));
   expect(await readTerm()).toBe(term);
 });

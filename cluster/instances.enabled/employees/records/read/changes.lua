@@ -58,18 +58,6 @@ local function to_wire(space, entries)
     end
 end
 
-local function yield()
-    fiber.sleep(0)
-end
-
--- An entry can have two rows with 1 MiB of JSON each.
-local function convert_with_yields(space, entries)
-    local has_succeeded, err = yield_points.pcall(yield, to_wire, space, entries)
-    if not has_succeeded then
-        error(err, 0)
-    end
-end
-
 -- Returns the reply, whose entries are as they are stored, and their space.
 local function read_entries(request, hash)
     local space, refusal = validation.parse(parse, request, hash)
@@ -125,7 +113,8 @@ local function read(request, _, hash)
         return stored_reply
     end, {consistency = 'leader'})
     if reply.entries ~= nil then
-        convert_with_yields(space, reply.entries)
+        -- An entry can have two rows with 1 MiB of JSON each.
+        yield_points.run_with_yields(to_wire, space, reply.entries)
     end
     return reply
 end

@@ -15,6 +15,7 @@ local triggers = require('records.catalog.triggers')
 local word_entries = require('records.storage.word_entries')
 local word_indexes = require('records.catalog.word_indexes')
 local words = require('records.values.words')
+local yield_points = require('records.values.yield_points')
 
 -- A job of storage/sweeper.lua, which calls sweep(), and waits `idle_pause` seconds when nothing is left to do.
 local MIN_IDLE_PAUSE = 0.1
@@ -34,7 +35,8 @@ local MEMORY_PAUSE = 10
 --- The work on one pending row. A long text takes several transactions.
 ---@class PendingRowTask
 ---@field id string Changes if the text of the row or its PENDING entry changes.
----@field changes table<string, boolean> True for each word to add, and false for each word to remove.
+---@field changes table<string, boolean>? True for each word to add, and false for each word to remove.
+---@field texts {former: string, present: string}? Until `changes` is computed.
 ---@field last_word string? The last key of `changes` that is done.
 
 --- The removal of the former words of one stale row.
@@ -42,7 +44,7 @@ local MEMORY_PAUSE = 10
 ---@field entry table The STALE entry, as it was when the task began.
 ---@field last_word string The last word of the index that is done.
 ---@field text string? The text of the row in the last transaction.
----@field kept_words table<string, true>? The words of that text.
+---@field kept_words table<string, true>? The words of that text. Nil until they are computed.
 
 ---@class WordIndexProgress
 ---@field last_key any The primary key of the last older row that was indexed.
@@ -74,6 +76,32 @@ function backlog.lacks_memory()
     return slab.arena_used > MAX_MEMORY_SHARE * slab.quota_size or fiber.clock() < lacks_memory_until
 end
 
+-- Returns {word -> true} for the words of `text`, and {word -> false} for the words that only `former_text` has, in one table.
+local function compute_word_changes(former_text, text)
+    local changes = words.collect_keys(text)
+    for word in pairs(words.collect_keys(former_text)) do
+        yield_points.pass()
+        if changes[word] == nil then
+            changes[word] = false
+        end
+    end
+    return changes
+end
+
+-- Splits the long texts for which the tasks of an index are waiting. A transaction of this job may not yield, so it cannot do that.
+---@param progress WordIndexProgress
+local function split_long_texts(progress)
+    local task = progress.unfinished_task
+    if task ~= nil and task.changes == nil then
+        task.changes = compute_word_changes(task.texts.former, task.texts.present)
+        task.texts = nil
+    end
+    local stale_task = progress.stale_task
+    if stale_task ~= nil and stale_task.kept_words == nil then
+        stale_task.kept_words = words.collect_keys(stale_task.text)
+    end
+end
+
 -- Runs step(index, indexed_space, progress) in a transaction. The changes that it makes to `progress` are kept only after the commit.
 local function run_in_transaction(index, step)
     -- If start_over() replaces the table during the commit, the outdated progress goes into the discarded table.
@@ -93,19 +121,9 @@ local function run_in_transaction(index, step)
     end
     leadership.commit()
 
+    yield_points.run_with_yields(split_long_texts, progress)
     progress_table[index.name] = progress
     garbage.collect_after(MAX_ENTRIES)
-end
-
--- Returns {word -> true} for the words of `text`, and {word -> false} for the words that only `former_text` has, in one table.
-local function compute_word_changes(former_text, text)
-    local changes = words.collect_keys(text)
-    for word in pairs(words.collect_keys(former_text)) do
-        if changes[word] == nil then
-            changes[word] = false
-        end
-    end
-    return changes
 end
 
 -- Returns the task for a PENDING entry and its row, which is nil if it was removed. The unfinished task is resumed only if neither
@@ -117,6 +135,9 @@ local function resume_or_create_task(index, entry, row, unfinished_task)
         return unfinished_task
     end
     local former_text = entry[index.width + 1] or ''
+    if #former_text + #text > words.LONG_BYTES then
+        return {id = id, texts = {former = former_text, present = text}}
+    end
     return {id = id, changes = compute_word_changes(former_text, text)}
 end
 
@@ -128,6 +149,10 @@ local function index_pending_rows(index, indexed_space, progress)
         local key = word_indexes.split_entry(index, pending_entry)
         local row = indexed_space:get(key)
         local task = resume_or_create_task(index, pending_entry, row, progress.unfinished_task)
+        if task.changes == nil then
+            progress.unfinished_task = task
+            return
+        end
 
         -- Iterates like pairs(), but begins after `last_word`.
         for word, is_added in next, task.changes, task.last_word do
@@ -203,7 +228,8 @@ local function remove_stale_words(index, indexed_space, progress)
     local text = row and words.text_of(index.definition.fields, row) or ''
     if text ~= task.text then
         task.text = text
-        task.kept_words = words.collect_keys(text)
+        task.kept_words = nil
+        return
     end
 
     local slice = slices.start()

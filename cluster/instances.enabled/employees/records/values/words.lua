@@ -6,8 +6,12 @@
 --   gram  up to three consecutive characters of a run. The index has the grams instead of the run
 local texts = require('records.values.texts')
 local utf8 = require('utf8')
+local yield_points = require('records.values.yield_points')
 
-local words = {}
+local words = {
+    -- The work on a longer string has yield points. 1 MiB of Chinese takes half a second.
+    LONG_BYTES = 16 * 1024,
+}
 
 ---@class SearchTerm One word of a search.
 ---@field word string folded
@@ -120,18 +124,49 @@ local function contains(text, part)
     return text:find(part, 1, true) ~= nil
 end
 
+local function pass_yield_point_if_long(text)
+    if #text > words.LONG_BYTES then
+        yield_points.pass()
+    end
+end
+
+local function fold_piece(piece)
+    local folded = piece:lower():gsub(SPECIAL_CHAR, folded_chars)
+    -- Each character of a run was enclosed by itself, so neighbors must be joined.
+    if contains(folded, BETWEEN_RUNS) then
+        folded = folded:gsub(BETWEEN_RUNS, '')
+    end
+    return folded
+end
+
+local function fold_in_pieces(text)
+    local pieces = {}
+    local first = 1
+    while first <= #text do
+        yield_points.pass()
+        -- A piece ends between two characters.
+        local next_first = text:find('[^\128-\191]', first + words.LONG_BYTES) or #text + 1
+        local piece = fold_piece(text:sub(first, next_first - 1))
+        local continues_run = #pieces > 0 and pieces[#pieces]:endswith(RUN_END) and piece:startswith(RUN_START)
+        if continues_run then
+            pieces[#pieces] = pieces[#pieces]:sub(1, -2)
+            piece = piece:sub(2)
+        end
+        if piece ~= '' then
+            table.insert(pieces, piece)
+        end
+        first = next_first
+    end
+    return table.concat(pieces)
+end
+
 -- Returns a string without case and accents, with each run between RUN_START and RUN_END.
 function words.fold(text)
     local is_ascii = utf8.len(text) == #text
     if is_ascii then
         return text:lower()
     end
-    local folded = text:lower():gsub(SPECIAL_CHAR, folded_chars)
-    -- Each character of a run was enclosed by itself, so neighbors must be joined.
-    if contains(folded, BETWEEN_RUNS) then
-        folded = folded:gsub(BETWEEN_RUNS, '')
-    end
-    return folded
+    return #text > words.LONG_BYTES and fold_in_pieces(text) or fold_piece(text)
 end
 
 -- Folds a stored string. Appends a copy without apostrophes, so that a search for "obrien" finds "O'Brien".
@@ -174,11 +209,13 @@ end
 local function split_into_grams(run)
     local chars = {}
     for char in run:gmatch(SPECIAL_CHAR) do
+        pass_yield_point_if_long(run)
         table.insert(chars, char)
     end
 
     local grams = {}
     for first = 1, #chars do
+        pass_yield_point_if_long(run)
         local last = math.min(#chars, first + GRAM_LENGTH - 1)
         grams[first] = table.concat(chars, '', first, last)
     end
@@ -189,8 +226,10 @@ end
 function words.collect_keys(text)
     local keys = {}
     for word in fold_stored_text(text):gmatch(WORD) do
+        pass_yield_point_if_long(text)
         if is_run(word) then
             for _, gram in ipairs(split_into_grams(word)) do
+                pass_yield_point_if_long(word)
                 keys[gram] = true
             end
         else

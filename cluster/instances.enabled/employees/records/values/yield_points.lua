@@ -104,4 +104,17 @@ function yield_points.pcall_in_write(handler, fn, ...)
     return remove_handler(pcall(fn, ...))
 end
 
+local function yield()
+    fiber.sleep(0)
+end
+
+-- Calls `fn` outside of a transaction, and yields after each slice. Raises its error.
+---@param fn function
+function yield_points.run_with_yields(fn, ...)
+    local has_succeeded, err = yield_points.pcall(yield, fn, ...)
+    if not has_succeeded then
+        error(err, 0)
+    end
+end
+
 return yield_points
