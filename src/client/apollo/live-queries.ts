@@ -13,17 +13,17 @@ export function isLiveQuery(document: DocumentNode): boolean {
   return getMainDefinition(document).directives?.some(({ name }) => name.value === 'live') === true;
 }
 
-/** The open live queries of one `ApolloClient`. */
+/** The open live queries of one `ApolloClient`. `GatewayCache` explains why no member has a `#`. */
 export class LiveQueries {
   /** One for each query that has had its first result. */
   readonly checks = new Set<OverwriteCheck>();
-  readonly #open = new Map<string, Subscription>();
-  /** The result that answers the fetch of a watcher, while `#handOver` runs. */
-  #handedOver: { readonly key: string; readonly result: ApolloLink.Result } | null = null;
+  private readonly open = new Map<string, Subscription>();
+  /** The result that answers the fetch of a watcher, while `handOver` runs. */
+  private handedOver: { readonly key: string; readonly result: ApolloLink.Result } | null = null;
 
   /** True if the gateway sends each further result of this query. */
   isOpen(query: DocumentNode, variables: object): boolean {
-    return isLiveQuery(query) && this.#open.has(identify(query, variables));
+    return isLiveQuery(query) && this.open.has(identify(query, variables));
   }
 
   /**
@@ -33,12 +33,12 @@ export class LiveQueries {
   createLink(): ApolloLink {
     return new ApolloLink((operation, forward) => {
       const key = identify(operation.query, operation.variables);
-      if (this.#handedOver?.key === key) return of(this.#handedOver.result);
-      return this.#follow(key, operation, forward);
+      if (this.handedOver?.key === key) return of(this.handedOver.result);
+      return this.follow(key, operation, forward);
     });
   }
 
-  #follow(
+  private follow(
     key: string,
     operation: ApolloLink.Operation,
     forward: ApolloLink.ForwardFunction,
@@ -52,8 +52,8 @@ export class LiveQueries {
       let previous: ApolloLink.Result | null = null;
       const begin = (result: ApolloLink.Result): void => {
         previous = result;
-        this.#open.get(key)?.unsubscribe();
-        this.#open.set(key, subscription);
+        this.open.get(key)?.unsubscribe();
+        this.open.set(key, subscription);
         this.checks.add(check);
         observer.next(result);
         observer.complete();
@@ -62,8 +62,7 @@ export class LiveQueries {
       const update = (watcher: ObservableQuery, result: ApolloLink.Result): void => {
         // The cache holds no errors, so only a fetch can set or clear them.
         const concernsErrors = previous?.errors !== undefined || result.errors !== undefined;
-        if (concernsErrors || watcher.options.fetchPolicy === 'no-cache')
-          this.#handOver(watcher, key, result);
+        if (concernsErrors || watcher.options.fetchPolicy === 'no-cache') this.handOver(watcher, key, result);
         else watcher.updateQuery(() => result.data);
       };
       function closeIfUnused(): void {
@@ -86,19 +85,19 @@ export class LiveQueries {
         clearInterval(timer);
         check.stop();
         this.checks.delete(check);
-        if (this.#open.get(key) === subscription) this.#open.delete(key);
+        if (this.open.get(key) === subscription) this.open.delete(key);
       });
       return () => previous === null && subscription.unsubscribe();
     });
   }
 
   /** Lets a watcher fetch a result that has already arrived. A fetch that reaches the link only later starts the query again. */
-  #handOver(watcher: ObservableQuery, key: string, result: ApolloLink.Result): void {
-    this.#handedOver = { key, result };
+  private handOver(watcher: ObservableQuery, key: string, result: ApolloLink.Result): void {
+    this.handedOver = { key, result };
     try {
       refetch(watcher);
     } finally {
-      this.#handedOver = null;
+      this.handedOver = null;
     }
   }
 }

@@ -7,49 +7,66 @@ import {
 } from '@apollo/client';
 import { isSubscriptionOperation } from '@apollo/client/utilities';
 import { type DocumentNode, type FieldNode, Kind, type SelectionSetNode, visit } from 'graphql';
+import { isObject } from '../json.js';
 
 /*
  * A former version of a row has the type and the id of the current row, and all history entries of a row have one id. A normalized
  * cache would store them as one object. So they get no id in the cache, and are stored inside their parents.
  *
- * Names alone do not identify them, because a space or a relation can have any name. Their place in the document does.
+ * Names alone do not identify them, because a space or a relation can have any name. Their place in the document does,
+ * together with the types of the result.
  */
 
 type IdentifyObject = NonNullable<InMemoryCacheConfig['dataIdFromObject']>;
 
 /** The gateway appends `_` to a generated name that is taken. */
-const historyQuery = /History_*$/;
+const historyQueryOrType = /History_*$/;
 const historyEntryType = /HistoryEntry_*$/;
 const liveSubscription = /^live_*$/;
 
-const notedDocuments = new WeakSet<DocumentNode>();
 const selectionsOfEntries = new WeakSet<SelectionSetNode>();
 const selectionsOfVersions = new WeakSet<SelectionSetNode>();
 
-/** Finds the versions and the history entries that a document selects. Must be called before the cache writes its result. */
-export function noteVersions(document: DocumentNode): void {
-  if (notedDocuments.has(document)) return;
-  notedDocuments.add(document);
-
-  const operations = document.definitions.filter((each) => each.kind === Kind.OPERATION_DEFINITION);
-  const select = (parents: readonly SelectionSetNode[], isWanted: (name: string) => boolean) =>
-    parents
+/** Finds the versions and the history entries that a document selects. Must be called before the cache writes the result. */
+export function noteVersions(document: DocumentNode, result: unknown): void {
+  const select = (parents: readonly FieldNode[], names: readonly string[]) =>
+    listSelectionSets(parents)
       .flatMap((parent) => listFields(parent, document))
-      .filter(({ name }) => isWanted(name.value))
-      .flatMap(({ selectionSet }) => selectionSet ?? []);
+      .filter(({ name }) => names.includes(name.value));
 
-  const roots = operations.map(({ selectionSet }) => selectionSet);
-  const histories = select(roots, (name) => historyQuery.test(name));
-  const entries = select(histories, (name) => name === 'nodes');
+  const roots = document.definitions
+    .filter((each) => each.kind === Kind.OPERATION_DEFINITION)
+    .flatMap(({ selectionSet }) => listFields(selectionSet, document));
+  const entries = roots
+    .filter(({ name }) => historyQueryOrType.test(name.value))
+    .flatMap((root) =>
+      select([root], ['nodes']).filter((nodes) => hasEntries(readField(result, root), nodes)),
+    );
   const changes = isSubscriptionOperation(document)
-    ? select(roots, (name) => !liveSubscription.test(name))
+    ? roots.filter(({ name }) => !liveSubscription.test(name.value))
     : [];
-  const versions = [
-    ...select(entries, (name) => name === 'before' || name === 'after'),
-    ...select(changes, (name) => name === 'previous'),
-  ];
-  for (const selection of entries) selectionsOfEntries.add(selection);
-  for (const selection of versions) selectionsOfVersions.add(selection);
+  const versions = [...select(entries, ['before', 'after']), ...select(changes, ['previous'])];
+
+  for (const selection of listSelectionSets(entries)) selectionsOfEntries.add(selection);
+  for (const selection of listSelectionSets(versions)) selectionsOfVersions.add(selection);
+}
+
+/** False for the list of a space with a name like `price_history`, and for a custom query that has current rows as its `nodes`. */
+function hasEntries(page: unknown, nodesField: FieldNode): boolean {
+  const nodes = readField(page, nodesField);
+  return hasType(page, historyQueryOrType) && Array.isArray(nodes) && hasType(nodes[0], historyEntryType);
+}
+
+function readField(parent: unknown, { alias, name }: FieldNode): unknown {
+  return isObject(parent) ? parent[(alias ?? name).value] : undefined;
+}
+
+function hasType(value: unknown, pattern: RegExp): boolean {
+  return isObject(value) && pattern.test(String(value['__typename']));
+}
+
+function listSelectionSets(fields: readonly FieldNode[]): SelectionSetNode[] {
+  return fields.flatMap(({ selectionSet }) => selectionSet ?? []);
 }
 
 /** Lists the fields of a selection set, with those of its fragments. */
@@ -64,16 +81,17 @@ function listFields({ selections }: SelectionSetNode, document: DocumentNode): F
   });
 }
 
-function isVersionOrEntry({ selectionSet, typename = '' }: Parameters<IdentifyObject>[1]): boolean {
-  if (selectionSet === undefined) return false;
-  // A custom query with a name like `orderHistory` can have current rows as its `nodes`.
-  const isEntry = selectionsOfEntries.has(selectionSet) && historyEntryType.test(typename);
-  return isEntry || selectionsOfVersions.has(selectionSet);
+function isVersion({ selectionSet }: Parameters<IdentifyObject>[1]): boolean {
+  return selectionSet !== undefined && selectionsOfVersions.has(selectionSet);
+}
+
+function isEntry({ selectionSet }: Parameters<IdentifyObject>[1]): boolean {
+  return selectionSet !== undefined && selectionsOfEntries.has(selectionSet);
 }
 
 /** For `InMemoryCache`. */
 export const dataIdFromObject: IdentifyObject = (object, context) =>
-  isVersionOrEntry(context) ? false : defaultDataIdFromObject(object, context);
+  isVersion(context) || isEntry(context) ? false : defaultDataIdFromObject(object, context);
 
 /** Returns type policies whose `keyFields`, which take precedence over `dataIdFromObject`, give no id to a version either. */
 export function exemptVersions(typePolicies: TypePolicies): TypePolicies {
@@ -86,11 +104,20 @@ export function exemptVersions(typePolicies: TypePolicies): TypePolicies {
 function exemptFromKeyFields(policy: TypePolicy): TypePolicy {
   const { keyFields } = policy;
   if (keyFields === undefined || keyFields === false) return policy;
+  if (Array.isArray(keyFields) && tellsVersionsApart(keyFields)) return policy;
   const identify: IdentifyObject = (object, context) => {
-    if (isVersionOrEntry(context)) return false;
+    if (isVersion(context)) return false;
     return typeof keyFields === 'function' ? keyFields(object, context) : keyFields;
   };
   return { ...policy, keyFields: identify };
+}
+
+const isIdentity = (field: unknown): boolean => field === 'id' || field === 'nodeId';
+
+/** The id alone identifies a row, so a further field beside it, as in `['id', 'version']`, is there for the versions. */
+function tellsVersionsApart(keyFields: readonly unknown[]): boolean {
+  const fields = keyFields.filter((field) => field !== '__typename');
+  return fields.some(isIdentity) && !fields.every(isIdentity);
 }
 
 const marker: FieldNode = {
