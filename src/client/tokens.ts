@@ -40,7 +40,7 @@ const getNoToken: GetToken = () => null;
 export class Tokens {
   readonly #getToken: GetToken;
   readonly #userClaims: readonly string[];
-  readonly #deadline: { readonly subject: string; readonly timeoutMs: number; readonly advice: string };
+  readonly #timeoutMs: number;
   /** The calls of `getToken` that have begun the request which needs these tokens. */
   #enclosing: readonly TokenCall[] = [];
 
@@ -51,7 +51,7 @@ export class Tokens {
       throw new TypeError('userClaims must be a list of claim names, such as ["tenant"]');
     this.#getToken = getToken;
     this.#userClaims = userClaims;
-    this.#deadline = { subject: 'getToken', timeoutMs, advice: nestingAdvice };
+    this.#timeoutMs = timeoutMs;
   }
 
   /** True if `getToken` has begun the request, and has not returned yet. */
@@ -64,12 +64,18 @@ export class Tokens {
       .length;
   }
 
+  /** `getToken` may wait for a nested request. That request fails first, so that `getToken` has the time to fall back. */
+  get #deadline(): { readonly subject: string; readonly timeoutMs: number; readonly advice: string } {
+    const timeoutMs = this.isNested ? Math.ceil(this.#timeoutMs / 2) : this.#timeoutMs;
+    return { subject: 'getToken', timeoutMs, advice: nestingAdvice };
+  }
+
   /** Returns the tokens for a request that begins now. They reject at once if `getToken` and its requests would call each other without end. */
   forRequest(): Tokens {
     const enclosing = listEnclosingCalls();
     if (enclosing.length === 0) return this;
     const options = { getToken: this.#getToken, userClaims: this.#userClaims };
-    const nested = new Tokens(options, this.#deadline.timeoutMs);
+    const nested = new Tokens(options, this.#timeoutMs);
     nested.#enclosing = enclosing;
     return nested;
   }

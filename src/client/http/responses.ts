@@ -32,20 +32,24 @@ function listPropertyNames(object: object | null): (string | symbol)[] {
   return [...Reflect.ownKeys(object), ...listPropertyNames(Reflect.getPrototypeOf(object))];
 }
 
-/** Returns a stream that also has readers with `mode: 'byob'`, like the body of the global `fetch`. */
-export function toByteStream(stream: ReadableStream<Uint8Array>): ReadableStream<Uint8Array> {
-  // Safari has no byte streams.
-  if (!('ReadableByteStreamController' in globalThis)) return stream;
+/** True for the body of the global `fetch`, except in Safari. Any other stream can have chunks of any type. */
+export function isByteStream(stream: ReadableStream): boolean {
+  try {
+    stream.getReader({ mode: 'byob' }).releaseLock();
+    return true;
+  } catch {
+    return false;
+  }
+}
 
+/** Returns a stream that also has readers with `mode: 'byob'`. The chunks must come from a byte stream: none is empty or shared. */
+export function toByteStream(stream: ReadableStream<Uint8Array<ArrayBuffer>>): ReadableStream<Uint8Array> {
   const reader = stream.getReader();
   return new ReadableStream({
     type: 'bytes',
     async pull(controller) {
-      let chunk = await reader.read();
-      // A byte stream refuses an empty chunk.
-      while (chunk.value?.byteLength === 0) chunk = await reader.read();
-      // `enqueue` detaches the buffer, which other chunks can share, so it gets a copy.
-      if (!chunk.done) return controller.enqueue(new Uint8Array(chunk.value));
+      const chunk = await reader.read();
+      if (!chunk.done) return controller.enqueue(chunk.value);
 
       controller.close();
       controller.byobRequest?.respond(0);

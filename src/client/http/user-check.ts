@@ -2,7 +2,7 @@ import { raceAbort } from '../time.js';
 import type { Credentials, Tokens } from '../tokens.js';
 import { hasUserChanged } from '../users.js';
 import { hasWebStream } from './attempt.js';
-import { copyResponse, toByteStream } from './responses.js';
+import { copyResponse, isByteStream, toByteStream } from './responses.js';
 
 /*
  * A response belongs to the user who has begun its request. `fetch` keeps no current user, because a server calls it for many users
@@ -33,8 +33,9 @@ export function guardBody(response: Response, check: UserCheck): Response {
   const isEmpty = [204, 205, 304].includes(response.status);
   if (check.credentials.authorization === null || isEmpty || !hasWebStream(response)) return response;
 
+  const hasBytes = isByteStream(response.body);
   const reader = response.body.getReader();
-  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array<ArrayBuffer>>();
   const writer = writable.getWriter();
   // The application cancels the body, or `forward` aborts it.
   writer.closed.catch((reason: unknown) => reader.cancel(reason)).catch(() => {});
@@ -50,5 +51,5 @@ export function guardBody(response: Response, check: UserCheck): Response {
   forward()
     .catch((error: unknown) => writer.abort(error))
     .catch(() => {});
-  return copyResponse(response, toByteStream(readable));
+  return copyResponse(response, hasBytes ? toByteStream(readable) : readable);
 }

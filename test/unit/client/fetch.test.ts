@@ -24,6 +24,7 @@ const post = (operation: object): RequestInit => ({
 
 const succeed: Reply = () => Response.json(added);
 const disconnect: Reply = () => Promise.reject(new TypeError('Failed to fetch'));
+const fallBack = (): Promise<string> => sleep(1_000).then(() => 'new');
 const hang = (): Promise<never> => new Promise(() => {});
 const refuse =
   (status: number, extensions: object): Reply =>
@@ -521,10 +522,18 @@ describe('a getToken that renews through the same fetch', () => {
     ['after a refusal', renewWhenRefused],
     ['after a refusal and a wait', (renew) => renewWhenRefused(() => sleep(10).then(renew))],
     ['once for all calls', shareOneRenewal],
-  ])('%s fails with the cause after one timeout', async (_, createGetToken) => {
+  ])('%s fails with the cause before the timeout', async (_, createGetToken) => {
     const { outcome, elapsedMs } = await askWith(createGetToken);
     expect(outcome).toContain(cause);
-    expect(elapsedMs).toBe(15_000);
+    expect(elapsedMs).toBeLessThanOrEqual(7_510);
+  });
+
+  test.each([
+    ['after a refusal', renewWhenRefused],
+    ['once for all calls', shareOneRenewal],
+  ])('%s has the time to fall back', async (_, createGetToken) => {
+    const { outcome } = await askWith((renew) => createGetToken(() => renew().catch(fallBack)));
+    expect(outcome).toBe(200);
   });
 
   test('on each call fails with the cause at once', async () => {
@@ -582,13 +591,37 @@ describe('the response to a signed-in user', () => {
   const options = { getToken: () => annToken };
 
   test('can be read into the buffers of the application, up to its end', async () => {
-    const shared = Uint8Array.of(1, 2, 3, 4, 5);
-    const chunks = [shared.subarray(0, 3), shared.subarray(3, 3), shared.subarray(3)];
-    const { fetch } = connect([() => new Response(ReadableStream.from(chunks))], options);
+    const body = new ReadableStream({
+      type: 'bytes',
+      start(controller) {
+        controller.enqueue(Uint8Array.of(1, 2, 3));
+        controller.enqueue(Uint8Array.of(4, 5));
+        controller.close();
+      },
+    });
+    const { fetch } = connect([() => new Response(body)], options);
     const reader = (await fetch(new URL('/export/a.csv', url))).body?.getReader({ mode: 'byob' });
     const read = async () => [...((await reader?.read(new Uint8Array(2)))?.value ?? [])];
     expect([await read(), await read(), await read(), await read()]).toEqual([[1, 2], [3], [4, 5], []]);
-    expect(shared).toHaveLength(5);
+  });
+
+  test.each([
+    ['buffers', [Buffer.from('a,b'), Buffer.alloc(0)]],
+    ['strings', ['a,b', '1,2']],
+  ])('keeps the %s that the fetch of an application has as chunks', async (_, chunks) => {
+    const stream: ReadableStream = ReadableStream.from<unknown>(chunks);
+    const { fetch } = connect([() => new Response(stream)], options);
+    const { body } = await fetch(new URL('/export/a.csv', url));
+    const received: unknown[] = [];
+    for await (const chunk of body ?? []) received.push(chunk);
+    expect(received).toStrictEqual(chunks);
+  });
+
+  test('cancels a byte stream when the application cancels the body', async () => {
+    const cancel = vi.fn<(reason: unknown) => void>();
+    const { fetch } = connect([() => new Response(new ReadableStream({ type: 'bytes', cancel }))], options);
+    await (await fetch(new URL('/export/a.csv', url))).body?.cancel('Enough');
+    await vi.waitFor(() => expect(cancel).toHaveBeenCalledWith('Enough'));
   });
 
   class TracedResponse extends Response {
