@@ -1,5 +1,5 @@
 import type { SpaceField } from '../../records/model/space.js';
-import { toEqualityKey } from '../../records/model/values.js';
+import { normalizeFieldValue, toEqualityKey } from '../../records/model/values.js';
 import { everyRow } from '../../records/query/filter.js';
 import { listFieldRulePaths } from '../../records/query/write.js';
 import type { FileJob } from '../file-job.js';
@@ -74,10 +74,19 @@ function withKeptFields(
   const isKept = (field: SpaceField) => {
     if (row.values[field.index] === undefined) return false;
     // An upsert never updates its key, even if a collation has matched another spelling.
-    return plan.lookupKey.includes(field) || !changesStoredValue(row, target, field);
+    if (plan.lookupKey.includes(field)) return true;
+    return !changesStoredValue(row, target, field) && !respellsStoredString(row, target, field);
   };
   const keptFields = guardedFields.filter(isKept);
   return keptFields.length === 0 ? row : { ...row, keptFields };
+}
+
+/** Another program can store a string that is not trimmed or normalized. An equal string from a file then replaces its spelling. */
+function respellsStoredString({ values }: FileRow, target: UpdateTarget, field: SpaceField): boolean {
+  const value = values[field.index];
+  if (field.type !== 'string' || value == null) return false;
+  const stored = readVisibleValue(target, field);
+  return value !== stored && normalizeFieldValue(value, field) !== stored;
 }
 
 function restoreReformattedStrings(

@@ -72,6 +72,16 @@ const spaces = {
     }),
     rows: [[1, 'A', 'ann', 'Hers', 1]],
   },
+  plaques: {
+    fields: fieldsOf('id:unsigned owner:string text:string', {
+      text: { update: { owner: { claim: 'sub' } } },
+    }),
+    rows: [
+      [1, 'bob', 'a'],
+      [2, 'ann', 'a'],
+      [3, 'ann', '\u00e9'],
+    ],
+  },
   rooms: {
     fields: fieldsOf('id:unsigned hotel:string next_id:unsigned? code:string?', {
       hotel: { immutable: true },
@@ -383,6 +393,23 @@ test.each([
     expect(result).toMatchObject({ updated: 0, skipped: 1 });
     if (option === 'dry-run') expect(placesOf(result)).toEqual([expect.stringMatching(`: ${column}$`)]);
   }
+});
+
+test('a string that is stored in another spelling is rewritten if the rule of its field allows that', async () => {
+  await cluster().evaluate(
+    'instance001',
+    `for id = 1, 2 do box.space.plaques:update(id, {{'=', 'text', ' e\u0301 '}}) end`,
+  );
+  const result = await upload(
+    bob,
+    'plaques.csv?upsert&skip-invalid',
+    'id,text\n1,\u00e9\n2,\u00e9\n3,e\u0301',
+  );
+  expect(result).toMatchObject({ updated: 2, skipped: 1, problems: [{ line: 3 }] });
+  const exported = await download(bob, 'plaques.csv');
+  expect(exported).toContain('1,bob,\u00e9');
+  expect(await upload(bob, 'plaques.csv?upsert', exported)).toMatchObject({ updated: 3, problems: [] });
+  expect(await download(bob, 'plaques.csv')).toBe(exported);
 });
 
 test('a repeated request gets its first result, although its values are the stored ones by then', async () => {
