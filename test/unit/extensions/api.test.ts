@@ -127,6 +127,7 @@ route({ method: 'POST', path: '/', writes: ['users'] }, (_request, db) => Respon
 export const args = { id: t.id };
 export let numeric = t.id;
 numeric = t.int;
+export const idName: string = t.id.name;
 export const types = { ...t, person: t.object('Person', args), filter: t.filter('users') };
 export const tracked = task({ args, as: 'caller', tracked: true }, () => {});
 mutation({ returns: t.id, writes: [] }, (_args, db) => tracked.enqueue(db, { id: 1 }));
