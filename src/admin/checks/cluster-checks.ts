@@ -17,6 +17,8 @@ import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './f
 import { findUnreachableLeader } from './health-checks.js';
 import { nodesCheck } from './nodes-check.js';
 
+/** Tarantool reports a lag of 100 years until the first row has arrived. */
+const unknownLagSeconds = 100 * 365 * 24 * 3600;
 /** The tolerated replication lag. A node that lags more serves stale reads, and cannot take over the leadership. */
 const maxLagSeconds = 5;
 
@@ -188,10 +190,9 @@ function findLinkProblem(
   // Tarantool measures the lag with the clocks of both nodes, so a node whose clock is ahead seems to lag by that much more.
   const lagSeconds = (upstream.lagSeconds ?? 0) - computeClockLeadSeconds(node, peer);
   if (lagSeconds <= maxLagSeconds) return null;
-  return warning(
-    `${node.name} lags ${Math.round(lagSeconds)} s behind ${peer.name}`,
-    'see ReplicationLags in docs/runbook.md',
-  );
+  const isUnknown = lagSeconds > unknownLagSeconds / 2;
+  const state = isUnknown ? 'has not caught up with' : `lags ${Math.round(lagSeconds)} s behind`;
+  return warning(`${node.name} ${state} ${peer.name}`, 'see ReplicationLags in docs/runbook.md');
 }
 
 function adviseOnBrokenLink(node: ReachableNode, peer: ReachableNode, leader: string | null): string {

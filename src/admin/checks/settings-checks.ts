@@ -177,7 +177,12 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   },
   'unsafe-options': {
     rule: 'No option of `config.yaml` lets the nodes lose rows or differ.',
-    run: ({ cluster }) => cluster.unsafeOptions.map(({ risk, fix }) => warning(risk, fix)),
+    run: ({ cluster: { unsafeOptions } }) => {
+      if (unsafeOptions.length === 0) return ok('config.yaml has none');
+      return unsafeOptions.map(({ risk, fix }) =>
+        warning(risk, `${fix} in config.yaml, and restart the nodes one at a time`),
+      );
+    },
   },
   warnings: {
     rule: 'The gateway starts without a warning.',

@@ -41,7 +41,7 @@ test.for([
 });
 
 const buildData = (name: string) => ({
-  items: Array.from({ length: 55_000 }, (_, index) => ({ [name]: `v${index}` })),
+  items: Array.from({ length: 15_000 }, (_, index) => ({ [name]: `${index}`.padEnd(55) })),
 });
 
 test('1 MB of JSON is written, published and read without an election', async () => {

@@ -66,7 +66,7 @@ describe('options with which the nodes can differ', () => {
     'a rollback after a timeout gets a warning: %j',
     async (line) => {
       expect(await findRisk('replication_synchro_timeout: new', line)).toMatch(
-        /^warning: .* the nodes can then differ: set compat.replication_synchro_timeout: new$/,
+        /^warning: .* the nodes can then differ: set compat.replication_synchro_timeout: new in config.yaml, and restart/,
       );
     },
   );

@@ -37,8 +37,11 @@ local function shown_as_text(value)
         return math.abs(tonumber(value)) >= 2 ^ 53 and 'an integer beyond 2^53' or nil
     elseif type(value) == 'cdata' and value ~= nil then
         return 'a uuid, a decimal, a time or bytes'
+    elseif type(value) ~= 'table' then
+        return nil
     end
-    for key, item in pairs(type(value) == 'table' and value or {}) do
+    for key, item in pairs(value) do
+        yield_points.pass_in_value()
         local found = is_map(value) and type(key) ~= 'string' and 'a key that is no string' or shown_as_text(item)
         if found ~= nil then
             return found
