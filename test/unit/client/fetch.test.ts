@@ -609,8 +609,8 @@ describe('the response to a signed-in user', () => {
     ['buffers', [Buffer.from('a,b'), Buffer.alloc(0)]],
     ['strings', ['a,b', '1,2']],
   ])('keeps the %s that the fetch of an application has as chunks', async (_, chunks) => {
-    const stream: ReadableStream = ReadableStream.from<unknown>(chunks);
-    const { fetch } = connect([() => new Response(stream)], options);
+    const source: ReadableStream = ReadableStream.from<unknown>(chunks);
+    const { fetch } = connect([() => new Response(source)], options);
     const { body } = await fetch(new URL('/export/a.csv', url));
     const received: unknown[] = [];
     for await (const chunk of body ?? []) received.push(chunk);

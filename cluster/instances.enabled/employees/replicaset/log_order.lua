@@ -45,8 +45,8 @@ function log_order.forbid_wait(transaction_id)
 end
 
 local function wait_before_change_of_schema()
-    local is_own_statement = box.info.status ~= 'loading' and box.session.type() ~= 'applier'
-    if not is_own_statement or box.txn_id() == unyielding_id then
+    local is_local_statement = box.info.status ~= 'loading' and box.session.type() ~= 'applier'
+    if not is_local_statement or box.txn_id() == unyielding_id then
         return
     end
     if box.cfg.memtx_use_mvcc_engine and log_order.is_read_view_opening() then

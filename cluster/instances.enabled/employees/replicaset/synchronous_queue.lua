@@ -48,7 +48,7 @@ function synchronous_queue.get_limit()
     return tonumber(bytes)
 end
 
---- True if transactions can be waiting inside Tarantool. Only a limit of config.yaml allows that.
+--- True if transactions can be waiting inside Tarantool. That needs a limit, which only an operator sets.
 ---@return boolean
 function synchronous_queue.is_at_limit()
     local limit = synchronous_queue.get_limit()
