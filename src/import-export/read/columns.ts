@@ -43,7 +43,7 @@ export type ColumnReader = (row: RowDraft, text: string | null, json?: ParsedJso
 
 interface ParsedJson {
   readonly value: unknown;
-  /** The same value with its long numbers as strings. */
+  /** A copy of `value` that has strings in place of long numbers, so that no digit is lost. */
   readonly unrounded: unknown;
 }
 
