@@ -5,6 +5,7 @@ local copier = require('records.rebuild.copier')
 local copy = require('records.rebuild.copy')
 local fiber = require('fiber')
 local slices = require('records.storage.slices')
+local write_pause = require('records.storage.write_pause')
 
 -- Each reload of config.yaml runs this file again.
 if rawget(_G, 'can_hold_rebuild') then
@@ -17,6 +18,7 @@ local KILL_TIMEOUT_SECONDS = 30
 
 local directory = require('config'):get('app.cfg.directory')
 local attempt = copier.attempt
+local drain = write_pause.drain
 local start_slice = slices.start
 
 -- Unlike fio, io does not yield.
@@ -76,6 +78,14 @@ local function stall_if_swapping()
     repeat until clock.monotonic() > deadline
 end
 
+-- A swap yields while it drains the writes, and then not before its commit.
+rawset(write_pause, 'drain', function(space_name)
+    drain(space_name)
+    if read_latch() == 'swapping' then
+        fiber.new(stall_if_swapping)
+    end
+end)
+
 -- Each transaction of a rebuild passes this function, and is repeated if the result is false.
 rawset(copier, 'attempt', function(space_name, transaction)
     local wanted = read_latch()
@@ -90,8 +100,6 @@ rawset(copier, 'attempt', function(space_name, transaction)
         return false
     elseif phase == 'created' and wanted == 'copying' then
         limit_next_batch(box.space[space_name]:len() / 2)
-    elseif phase == 'complete' and wanted == 'swapping' then
-        fiber.new(stall_if_swapping)
     end
     return attempt(space_name, transaction)
 end)
