@@ -22,7 +22,7 @@ end
 local function swap(order)
     local source = box.space[order.space_name]
     local space = box.space[copy.NAME]
-    -- The mirror can miss a write beside an error in a trigger of another program.
+    -- The triggers of another program can make the mirror miss a write: docs/features.md.
     if source:len() ~= space:len() then
         error(('the space has %d rows, but its copy has %d'):format(source:len(), space:len()), 0)
     end
