@@ -41,28 +41,54 @@ describe('idempotency records', () => {
   });
 });
 
+/**
+ * Advances the clock of a single node, and resolves to the number of its records. The jump ends the lease on 2.6; the second pass sees
+ * what the first has stored.
+ */
+const countAfter = (cluster: TestCluster, seconds: number) =>
+  cluster.evaluate(
+    'instance001',
+    `local clock, outcomes, seconds = require('clock'), require('records.storage.outcomes'), ...
+     local monotonic = clock.monotonic
+     clock.monotonic = function() return monotonic() + seconds end
+     while not require('replicaset.leadership').may_write() do require('fiber').sleep(0.01) end
+     outcomes.sweep() outcomes.sweep()
+     ${countOutcomes}`,
+    seconds,
+  );
+
+async function restart(cluster: TestCluster): Promise<void> {
+  await cluster.killAll();
+  await cluster.restart(...cluster.names);
+  await cluster.waitForLeader();
+}
+
 test('a record keeps its age through a restart, and expires although no other follows', async () => {
   const name = 'instance001';
   const cluster = await TestCluster.start({ names: [name] });
   onTestFinished(() => cluster.stop());
-  /** Resolves to the number of records. The jump ends the lease on 2.6; the second pass sees what the first has stored. */
-  const after = (seconds: number) =>
-    cluster.evaluate(
-      name,
-      `local clock, outcomes, seconds = require('clock'), require('records.storage.outcomes'), ...
-       local monotonic = clock.monotonic
-       clock.monotonic = function() return monotonic() + seconds end
-       while not require('replicaset.leadership').may_write() do require('fiber').sleep(0.01) end
-       outcomes.sweep() outcomes.sweep()
-       ${countOutcomes}`,
-      seconds,
-    );
+  const after = (seconds: number) => countAfter(cluster, seconds);
   await write(cluster, name, addition(1, Date.now() + 10_000));
   expect([await after(10), await after(400)]).toEqual([1, 1]);
-  await cluster.kill(name);
-  await cluster.restart(name);
-  await cluster.waitForLeader();
+  await restart(cluster);
   expect([await after(0), await after(100), await after(110)]).toEqual([1, 1, 0]);
+});
+
+test('records above their limit are removed although the node restarts twice a minute', async () => {
+  const name = 'instance001';
+  const adjust = withSettings({ idempotency_max_records: 10 });
+  const cluster = await TestCluster.start({ names: [name], adjust });
+  onTestFinished(() => cluster.stop());
+  for (let index = 0; index < 20; index += 1)
+    await write(cluster, name, addition(index, Date.now() + 10_000));
+  expect(await countAfter(cluster, 10)).toBe(20);
+
+  for (let restarts = 0; restarts < 3; restarts += 1) {
+    await countAfter(cluster, 30);
+    await restart(cluster);
+    await countAfter(cluster, 0);
+  }
+  expect(await countAfter(cluster, 0)).toBeLessThanOrEqual(10);
 });
 
 test('large writes go on when old records are being removed for room, and then leave room for small writes', async () => {

@@ -317,8 +317,22 @@ local function store_ages(id)
     leadership.commit()
 end
 
--- Takes over the stored ages; the leader renews them ten times per TTL, while there are outcomes. Their row is then the
--- newest, so the last outcome expires too.
+local function count_outcomes()
+    return ownership.requests():len() + (of_buckets() and of_buckets():len() or 0)
+end
+
+-- Seconds between two renewals of the stored ages. A restart forgets the time since the last renewal, so nodes that restart more
+-- often never see an outcome age. Near the size limits, that would soon refuse writes.
+local function renewal_interval()
+    local is_near_limit = count_outcomes() > settings.max_records / 2 or exceeds(SOFT_LIMIT / 2)
+    if is_near_limit then
+        return math.min(settings.ttl, GRACE) / 10
+    end
+    return settings.ttl / 10
+end
+
+-- Takes over the stored ages; the leader renews them while there are outcomes. Their row is then the newest, so the last
+-- outcome expires too.
 local function share_ages()
     -- Another shard can copy the row (sharding/earlier_outcomes.lua), and must ignore it.
     local id = PART_SEPARATOR .. (box.info.replicaset or box.info.cluster).uuid
@@ -326,9 +340,9 @@ local function share_ages()
     if row ~= nil and row.applied_at ~= shared.applied_at then
         ages.merge(row.reply)
         shared.applied_at, shared.seen_at = row.applied_at, now
-    elseif ownership.requests():len() + (of_buckets() and of_buckets():len() or 0) <= (row and 1 or 0) then
+    elseif count_outcomes() <= (row and 1 or 0) then
         shared.seen_at = now
-    elseif now - shared.seen_at >= settings.ttl / 10 and leadership.may_write() and not pcall(store_ages, id) then
+    elseif now - shared.seen_at >= renewal_interval() and leadership.may_write() and not pcall(store_ages, id) then
         -- Without memory or a quorum. The writes of clients report that.
         box.rollback()
         shared.seen_at = now
