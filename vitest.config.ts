@@ -4,11 +4,10 @@ import { SkipReporter } from './test/support/setup/skip-reporter.js';
 // type-graphql is CommonJS and would load a second copy of graphql: one name, one file.
 const alias = [{ find: /^graphql$/, replacement: 'graphql/index.js' }];
 
-// Once per run. They install a missing program as `npm start` does, or build the project with its pages.
+// Once per run. They install a missing program as `npm start` does.
 const tarantool = 'test/support/setup/tarantool-setup.ts';
 const haproxy = 'test/support/setup/haproxy-setup.ts';
 const browser = 'test/support/setup/browser-setup.ts';
-const build = 'test/support/setup/build-setup.ts';
 
 // Tests create many short-lived objects, so a larger young generation needs fewer collections.
 const execArgv = ['--max-semi-space-size=64'];
@@ -71,7 +70,7 @@ const project = (
 });
 
 const main = { stage: 'main', timeoutMs: 120_000 } as const;
-const long = { timeoutMs: 300_000, globalSetup: [tarantool, build, haproxy, browser] };
+const long = { timeoutMs: 300_000, globalSetup: [tarantool, haproxy, browser] };
 
 /** This file tests nothing: test/compatibility/README.md. */
 const releaseRecorder = 'test/compatibility/record.test.ts';
@@ -81,19 +80,19 @@ export default defineConfig({
   test: {
     // Otherwise each project compiles the sources again.
     experimental: { fsModuleCache: true, fsModuleCachePath: 'dist/.test-modules' },
+    globalSetup: ['test/support/setup/build-setup.ts'],
     reporters: ['default', new SkipReporter(process.env['TEST_RESULTS'])],
     projects: [
       project('unit', { stage: 'unit', timeoutMs: 5_000 }),
       project('cluster', {
         ...main,
-        folder: '{browser,cluster,compatibility}',
+        folder: '{cluster,compatibility}',
         exclude: isRecordingRelease ? [] : [releaseRecorder],
-        globalSetup: [tarantool, build, browser],
+        globalSetup: [tarantool, browser],
       }),
-      // Only in `npm run test:all`.
-      project('contract', { ...main, globalSetup: [build] }),
+      project('contract', main),
       project('long', { ...long, stage: 'long' }),
-      project('long-serial', { ...long, stage: 'serial', folder: 'serial' }),
+      project('serial', { ...long, stage: 'serial' }),
     ],
   },
 });

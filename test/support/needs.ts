@@ -5,7 +5,7 @@ import type { Need } from '../../tools/gate/needs.js';
 import { usesVshard } from '../../tools/testkit/sharded-nodes.js';
 import { findFaketime } from '../../tools/testkit/wall-clocks.js';
 import { findChromium, findFirefox } from './browser/find-browser.js';
-import { canBootSystemd } from './hosts/booted-hosts.js';
+import { canBootSystemd } from './hosts/cgroups.js';
 import { canCreateHosts } from './hosts/hosts.js';
 import { hasIPv6 } from './hosts/ipv6.js';
 import { hasGitHistory } from './older-versions.js';

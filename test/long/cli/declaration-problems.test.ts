@@ -1,7 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { type Launched, Place } from '../../support/processes/launched.js';
+import type { Launched } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 /* Rows and spaces that contradict a changed declaration: npm start is ready, and everything that people look at names them. */
 

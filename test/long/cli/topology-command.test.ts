@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { Place } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 let place: Place;
 let pids: ReadonlyMap<string, number>;

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseDocument } from 'yaml';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { Place } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 /** Runs `start` in a project with one migration, and with further nullable fields of the employees. */
 async function startWithMigration(migration: string, fieldNames: readonly string[] = []) {

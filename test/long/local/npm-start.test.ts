@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { Place } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 const isUp = /Ctrl-C stops everything/;
 const names = '{ employees { nodes { name } } }';

@@ -9,7 +9,7 @@ import {
   optionalText,
   spacesPath,
 } from '../../support/processes/edited-project.js';
-import { Place } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 test(
   'start shows a rebuild for a file that was saved while it was stopped',

@@ -15,7 +15,8 @@ import {
   saveConfig,
   spacesPath,
 } from '../../support/processes/edited-project.js';
-import { type Launched, Place } from '../../support/processes/launched.js';
+import type { Launched } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 let place: Place;
 let launched: Launched;

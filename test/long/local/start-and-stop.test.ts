@@ -5,7 +5,7 @@ import { parse, stringify } from 'yaml';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { needs } from '../../support/needs.js';
-import { Place } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 let place: Place;
 beforeEach(async () => {

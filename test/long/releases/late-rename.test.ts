@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { editConfig, outputAfter, spacesPath } from '../../support/processes/edited-project.js';
-import { type Launched, Place } from '../../support/processes/launched.js';
+import type { Launched } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 /* Under `start`, a name is changed first, and `renamed_from` follows. Each test continues the one before. */
 

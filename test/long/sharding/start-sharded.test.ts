@@ -9,7 +9,8 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { withSettings } from '../../support/cluster.js';
 import { alsoOnTarantool2 } from '../../support/needs.js';
 import { editConfig, optionalText, outputAfter, spacesPath } from '../../support/processes/edited-project.js';
-import { type Launched, Place } from '../../support/processes/launched.js';
+import type { Launched } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 const tarantool = await findTestTarantool();

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { needs } from '../../support/needs.js';
-import { Place } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 let place: Place;
 beforeEach(async () => {

@@ -6,7 +6,8 @@ import { packageRoot } from '../../../src/base/package-root.js';
 import { stateOf } from '../../../tools/chaos/faults/processes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster } from '../../support/cluster.js';
-import { Launched, Place } from '../../support/processes/launched.js';
+import { Launched } from '../../support/processes/launched.js';
+import { Place } from '../../support/processes/place.js';
 
 let place: Place;
 beforeAll(async () => {

@@ -1,5 +1,4 @@
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, realpath, rmdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -7,16 +6,12 @@ import { packageRoot } from '../../../src/base/package-root.js';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { Launched } from '../processes/launched.js';
+import { cgroupRoot } from './cgroups.js';
 import { Hosts } from './hosts.js';
 
-const cgroupRoot = ['/sys/fs/cgroup', '/sys/fs/cgroup/unified'].find((path) =>
-  existsSync(join(path, 'cgroup.controllers')),
-);
 const perfectNetwork = { delayMs: 0, jitterMs: 0, lossPercent: 0 };
 /** A host ends by itself after this time, even if its test hangs. */
 const maxLifetimeSeconds = 600;
-
-export const canBootSystemd = (): boolean => existsSync('/lib/systemd/systemd') && cgroupRoot !== undefined;
 
 /** Stands in for ssh: skips the options, and runs the command in the namespaces of the host. */
 const sshScript = `#!/bin/sh

@@ -1,7 +1,8 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { type Document, parseDocument } from 'yaml';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import type { Launched, Place } from './launched.js';
+import type { Launched } from './launched.js';
+import type { Place } from './place.js';
 
 export const spacesPath = ['roles_cfg', 'roles.records', 'spaces'];
 

@@ -6,7 +6,8 @@ import { parse } from 'yaml';
 import { getDefaultClusterConfigPath, packageRoot } from '../../../src/base/package-root.js';
 import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { callerOf, type Caller } from '../callers.js';
-import { Launched, Place } from './launched.js';
+import { Launched } from './launched.js';
+import { Place } from './place.js';
 
 const program = [process.execPath, bundledProgram];
 const startCommand = /^(.*)npx employee-gateway start$/m;

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
 import { DirectConnections } from '../../../../tools/testkit/direct-connections.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import { Place } from '../../../support/processes/launched.js';
+import { Place } from '../../../support/processes/place.js';
 
 /* What goes wrong while `npm start` starts, runs or stops the nodes. */
 

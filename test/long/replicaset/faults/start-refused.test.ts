@@ -6,7 +6,8 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import { bundledProgram } from '../../../../tools/testkit/bundled-program.js';
-import { Launched, Place } from '../../../support/processes/launched.js';
+import { Launched } from '../../../support/processes/launched.js';
+import { Place } from '../../../support/processes/place.js';
 
 let place: Place;
 beforeEach(async () => {

@@ -2,7 +2,8 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../../support/browser/browser.js';
 import { leaderInDrawing } from '../../../support/browser/console-page.js';
-import { type Launched, Place } from '../../../support/processes/launched.js';
+import type { Launched } from '../../../support/processes/launched.js';
+import { Place } from '../../../support/processes/place.js';
 
 let place: Place;
 let launched: Launched;

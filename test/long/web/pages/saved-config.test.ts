@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../../support/browser/browser.js';
 import { seeText } from '../../../support/browser/editor-scenario.js';
 import { declareBooks, optionalText } from '../../../support/processes/edited-project.js';
-import { Place } from '../../../support/processes/launched.js';
+import { Place } from '../../../support/processes/place.js';
 
 const name = '<b>Bücher</b> 100% 図書';
 let place: Place;

@@ -10,7 +10,8 @@ import { employeeRows, showView, untilLoaded } from '../../../support/browser/co
 import { seeText } from '../../../support/browser/editor-scenario.js';
 import { asGraphiql } from '../../../support/browser/graphiql.js';
 import { declareBooks, outputAfter } from '../../../support/processes/edited-project.js';
-import { type Launched, Place } from '../../../support/processes/launched.js';
+import type { Launched } from '../../../support/processes/launched.js';
+import { Place } from '../../../support/processes/place.js';
 
 /* `employee-gateway token` and "View as", with a real `start`. */
 
