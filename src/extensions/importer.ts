@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { createRequire, Module } from 'node:module';
+import { createRequire, type Module } from 'node:module';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Jiti, JitiOptions, TransformOptions } from 'jiti';
@@ -44,7 +44,7 @@ let runJitiModule: ReturnType<typeof compileFunction> | undefined;
 function loadFreshJiti(): JitiFactory {
   const filename = resolveJitiFile('jiti.cjs');
   runJitiModule ??= compileFunction(readFileSync(filename, 'utf8'), ['module', 'require'], { filename });
-  const module = new Module(filename);
+  const module: Pick<Module, 'exports'> = { exports: {} };
   runJitiModule(module, createRequire(filename));
   return module.exports;
 }
