@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { readdir, readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
@@ -52,3 +53,35 @@ test(
     await expectNothingLost(cluster(), load.ledger);
   },
 );
+
+/** Resolves to the directory of the leader in /proc. */
+async function findProcessDirectory(): Promise<string> {
+  const { pid } = cluster().process(await cluster().waitForLeader());
+  return `/proc/${pid}`;
+}
+
+test(
+  'Tarantool has the error texts that decide how a failure is recovered',
+  needs('Tarantool 3'),
+  async () => {
+    const texts = [
+      // replicaset/replication_recovery.lua
+      'Split-Brain',
+      'already processed range',
+      // src/admin/backup/archive/replica-health.ts
+      'Failed to write to disk',
+      // src/tarantool/errors.ts
+      'fiber slice is exceeded',
+    ];
+    const executable = await readFile(`${await findProcessDirectory()}/exe`);
+    expect(texts.filter((text) => !executable.includes(text))).toEqual([]);
+  },
+);
+
+test('Tarantool has the thread whose work is not blamed on the disk', needs('Tarantool 3'), async () => {
+  const threads = `${await findProcessDirectory()}/task`;
+  // An idle thread can end meanwhile.
+  const readName = (id: string) => readFile(`${threads}/${id}/comm`, 'utf8').catch(() => '');
+  const names = await Promise.all((await readdir(threads)).map(readName));
+  expect(names).toContain('wal\n');
+});

@@ -1,8 +1,13 @@
 // @module-tag before-release: the gate tests shards with one release of vshard.
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { releaseEnvironment } from '../../../tools/testkit/sharded-nodes.js';
 import { run } from '../../support/adopted.js';
 import { startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 import { bucketCount, ShardedCluster } from '../../support/sharded-cluster.js';
 
 /* Two shards go through the releases of vshard. The tests are steps of one story. */
@@ -113,3 +118,31 @@ test('no bucket moves while a follower has an older release than its leader', as
   await cluster.moveBucket(3, 'shard-a');
   await expectAllNotes();
 });
+
+// Lua reports neither an assignment that nothing reads, nor the read of a field that is gone.
+test(
+  'the installed vshard uses the private names that catalog/vshard.lua sets and reads',
+  needs('vshard'),
+  () => {
+    const adapter = readFileSync(join(bundledApplicationDir, 'records/catalog/vshard.lua'), 'utf8');
+    const times = adapter.match(/(?<=^ +)[A-Z_]+(?= = [\d.]+,$)/gm) ?? [];
+    const fields = adapter.match(/(?<=\binternal\.)\w+/g) ?? [];
+    expect(times).toContain('WAIT_LSN_STEP');
+    expect(fields).toContain('is_bucket_in_sync');
+    const uses = [
+      ...times.map((name) => `consts.${name}`),
+      ...fields.map((name) => `M.${name}`),
+      "'vshard.storage._call'",
+      "'bucket_test_send'",
+      'locate_master = ',
+      'collectgarbage()',
+    ];
+
+    const printPath = "io.write((package.search('vshard'))) os.exit()";
+    const entry = execFileSync(cluster.nodes.tarantool.path, ['-e', printPath], { encoding: 'utf8' });
+    const source = ['storage/init.lua', 'replicaset.lua']
+      .map((file) => readFileSync(join(dirname(entry), file), 'utf8'))
+      .join('\n');
+    expect(uses.filter((use) => !source.includes(use))).toEqual([]);
+  },
+);
