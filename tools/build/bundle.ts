@@ -25,7 +25,6 @@ const external = [
 const alias = {
   // Each use of an export of its CommonJS build calls three getters.
   graphql$: 'graphql/index.mjs',
-  'graphql/utilities/extendSchema.js': 'graphql/utilities/extendSchema.mjs',
   // Outside of production, each failed test of a type also looks for a second copy of graphql. The bundle has one copy.
   '../jsutils/instanceOf.mjs': join(dist, 'tools/build/instance-of.js'),
   // Its default build contains minified copies of six libraries, of unknown versions.
