@@ -100,7 +100,7 @@ function cursors.close_all()
     end
 end
 
-local bless = box.internal.tuple and box.internal.tuple.bless or box.tuple.bless
+local bless = box.internal.tuple.bless
 
 --- Takes a reference to a row that may be borrowed. The returned row stays valid after the read.
 function cursors.retain(row)
