@@ -146,8 +146,11 @@ end
 -- Returns the optional index that has raised an error, or nil.
 ---@param definition CopyDefinition
 local function find_violated_index(definition, err)
+    if type(err) ~= 'cdata' or err.code ~= box.error.TUPLE_FOUND then
+        return nil
+    end
     for _, name in ipairs(definition.optional_indexes) do
-        if tostring(err):startswith(('Duplicate key exists in unique index "%s"'):format(name)) then
+        if err.index == name then
             return box.space[copy.NAME].index[name]
         end
     end
