@@ -6,18 +6,14 @@ test.each([
   ['refusal', 0],
   ['new Error("Another")', 1],
 ])('after an unhandled rejection with %s, the process exits with %i', (reason, status) => {
-  const code = `import { markAsReported } from './src/extensions/database/refused-writes.ts';
+  const code = `import { markAsReported } from './dist/src/extensions/database/refused-writes.js';
     const refusal = new Error('Refused');
     markAsReported(refusal);
     Promise.reject(${reason});`;
-  const child = spawnSync(
-    process.execPath,
-    ['--import=jiti/register', '--input-type=module', '--eval', code],
-    {
-      cwd: packageRoot,
-      encoding: 'utf8',
-      timeout: 30_000,
-    },
-  );
+  const child = spawnSync(process.execPath, ['--input-type=module', '--eval', code], {
+    cwd: packageRoot,
+    encoding: 'utf8',
+    timeout: 30_000,
+  });
   expect([child.status, child.stderr.includes('Another')]).toEqual([status, status === 1]);
 });
