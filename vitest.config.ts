@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { FailureReporter } from './test/support/setup/failure-reporter.js';
 import { SkipReporter } from './test/support/setup/skip-reporter.js';
 
 // type-graphql is CommonJS and would load a second copy of graphql: one name, one file.
@@ -24,8 +25,6 @@ const stages = {
   long: { maxWorkers: 2, sequence: { groupOrder: 3 }, execArgv },
   serial: { maxWorkers: 1, sequence: { groupOrder: 4 } },
 };
-
-const isBeforeRelease = process.env['BEFORE_RELEASE'] === '1';
 
 interface Project {
   readonly stage: keyof typeof stages;
@@ -53,11 +52,6 @@ const project = (
         name: 'tarantool-2',
         description: 'The gate runs this long test on Tarantool 2, even if it has Tarantool 3.',
       },
-      {
-        name: 'before-release',
-        description: "Like needs('BEFORE_RELEASE=1'), for a whole file.",
-        ...(!isBeforeRelease && { skip: true, meta: { missingNeeds: ['BEFORE_RELEASE=1' as const] } }),
-      },
     ],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
@@ -81,7 +75,7 @@ export default defineConfig({
     // Otherwise each project compiles the sources again.
     experimental: { fsModuleCache: true, fsModuleCachePath: 'dist/.test-modules' },
     globalSetup: ['test/support/setup/build-setup.ts'],
-    reporters: ['default', new SkipReporter(process.env['TEST_RESULTS'])],
+    reporters: ['default', new SkipReporter(process.env['TEST_RESULTS']), new FailureReporter()],
     projects: [
       project('unit', { stage: 'unit', timeoutMs: 5_000 }),
       project('cluster', {

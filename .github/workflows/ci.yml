@@ -4,7 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # With the slow scenarios, which the gate of a change leaves out.
+  # With all slow tests, of which the gate of a change has a share.
   schedule:
     - cron: '17 2 * * *'
 
@@ -53,9 +53,14 @@ jobs:
           mkdir -p /usr/local/share/tarantool
           cp -R "$RUNNER_TEMP/vshard/vshard" /usr/local/share/tarantool/
           tarantool3 -e "print(require('vshard.consts').VERSION) os.exit(0)"
-      - run: .ci/run
-        env:
-          BEFORE_RELEASE: ${{ github.event_name == 'schedule' && '1' || '' }}
+      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-failures
+          path: .test-failures
+          include-hidden-files: true
+          retention-days: 14
 
   # The packages of both engines are named tarantool, so one system cannot install both. Tarantool 3 is one static binary.
   tarantool3:

@@ -3,6 +3,7 @@ import { PrivateCluster, type PrivateClusterOptions } from '../../tools/testkit/
 import type { Adjust } from '../../tools/testkit/private-config.js';
 import { expectCleanLogs, expectRequestsToWork } from './final-checks.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
+import { keepLogs } from './keep-logs.js';
 import { waitForLinks } from './replication.js';
 import { findTestTarantool } from './tarantool.js';
 
@@ -19,8 +20,12 @@ const withFinalChecks = async (options: ClusterOptions): Promise<PrivateClusterO
   ...options,
   tarantool: await findTestTarantool(),
   beforeStop: async (cluster) => {
-    await expectCleanLogs(cluster, options.expectedErrors);
-    await expectRequestsToWork(cluster);
+    try {
+      await expectCleanLogs(cluster, options.expectedErrors);
+      await expectRequestsToWork(cluster);
+    } finally {
+      await keepLogs(cluster.directory);
+    }
   },
 });
 

@@ -22,12 +22,12 @@ const succeeds = (program: string, ...args: readonly string[]): boolean =>
 export const isTarantoolAtLeast = (version: string): boolean =>
   tarantool.version.localeCompare(version, 'en', { numeric: true }) >= 0;
 
-/** True in the run before a release, which has time for more tests and for more generated cases. */
-export const isBeforeRelease = process.env['BEFORE_RELEASE'] === '1';
+/** True in a run that has time for more rows and more generated cases. */
+export const isFullSize = process.env['FULL_SIZE'] !== undefined;
 
-/** How many cases a long test generates: all before a release, and `gateCount` otherwise. */
-export const scaleCases = (count: number, gateCount = Math.ceil(count / 2)): number =>
-  isBeforeRelease ? count : gateCount;
+/** How many cases a long test generates. */
+export const scaleCases = (fullCount: number, usualCount = Math.ceil(fullCount / 2)): number =>
+  isFullSize ? fullCount : usualCount;
 
 const probes: Record<Need, () => boolean> = {
   'Tarantool 2': () => !isTarantoolAtLeast('3'),
@@ -46,8 +46,7 @@ const probes: Record<Need, () => boolean> = {
   'user namespaces': () => succeeds('unshare', '-Urm', 'mount', '-t', 'tmpfs', 'disk', tmpdir()),
   'network namespaces': canCreateHosts,
   'systemd with cgroup v2': canBootSystemd,
-  'BEFORE_RELEASE=1': () => isBeforeRelease,
-  'STALL_AT_EVERY_WRITE=1': () => process.env['STALL_AT_EVERY_WRITE'] !== undefined,
+  'FULL_SIZE=1': () => isFullSize,
 };
 
 /** Options for a long test or suite that reaches code of its own on Tarantool 2. The gate runs it with both versions. */

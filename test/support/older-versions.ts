@@ -2,17 +2,12 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { packageRoot } from '../../src/base/package-root.js';
 import { bundledApplicationDir } from '../../src/node-setup/node-command.js';
+import { releasedCommits } from '../../tools/gate/released-commits.js';
 
 const commits = {
-  '0.3.0': 'd20669e',
+  ...releasedCommits,
   '0.4.0 before search': '7dab9339',
   '0.4.0 before live queries': '0e0f0142',
-  '0.4.0': '7051bdf',
-  '0.5.0': '5d3cca4',
-  '0.6.0': '7221a68',
-  '0.7.0': 'a67f6db',
-  '0.8.0': '6db896c',
-  '0.9.0': '53f79d4',
 };
 
 export type OlderVersion = keyof typeof commits;

@@ -14,8 +14,7 @@ export const optionalNeeds = [
   'user namespaces',
   'network namespaces',
   'systemd with cgroup v2',
-  'BEFORE_RELEASE=1',
-  'STALL_AT_EVERY_WRITE=1',
+  'FULL_SIZE=1',
 ] as const;
 
 export type Need = SuppliedNeed | VersionNeed | (typeof optionalNeeds)[number];

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests joins.
 // @module-tag tarantool-2: there, our own code applies config.yaml and counts the quorum.
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests transfers, and stopped leaders under load.
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { Writers } from '../../support/load/writers.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests subscriptions under faults.
 import { once } from 'node:events';
 import { createClient } from 'graphql-ws';
 import { pino } from 'pino';

@@ -4,7 +4,6 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { useCluster } from '../../support/cluster.js';
-import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { waitForReplication } from '../../support/replication.js';
 
@@ -133,7 +132,7 @@ test.each([
     0,
     /^ok: running, 0.0 ms behind$/,
   ],
-])('it reports an archive that %s', needs('BEFORE_RELEASE=1'), async (_, ages, exitCode, line) => {
+])('it reports an archive that %s', async (_, ages, exitCode, line) => {
   await writeArchiveMark(ages);
   const { code, of } = await findings();
   expect(of('archive')).toEqual([expect.stringMatching(line)]);

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the start and the stop of one replica set.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { Place } from '../../support/processes/place.js';

@@ -4,7 +4,6 @@ import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type Alert, expectAlerts, type Samples, scrape } from '../../support/hosts/prometheus.js';
-import { needs } from '../../support/needs.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { Launched } from '../../support/processes/launched.js';
 import { waitForLinks } from '../../support/replication.js';
@@ -62,74 +61,54 @@ test.each([
   ['kill', 'follower'],
   ['freeze', 'follower'],
   ['kill', 'leader'],
-] as const)(
-  'after a %s of a %s, only that node is reported',
-  needs('BEFORE_RELEASE=1'),
-  async (fault, role) => {
-    const node = { leader, follower }[role];
-    await cluster()[fault](node);
-    await expectAlerts([await scrapeWhen({ nodes: 2, links: 2 })], [{ alertname: 'NodeUnreachable', node }]);
-    expect(await blamedByCheck()).toEqual([node]);
-  },
-);
+] as const)('after a %s of a %s, only that node is reported', async (fault, role) => {
+  const node = { leader, follower }[role];
+  await cluster()[fault](node);
+  await expectAlerts([await scrapeWhen({ nodes: 2, links: 2 })], [{ alertname: 'NodeUnreachable', node }]);
+  expect(await blamedByCheck()).toEqual([node]);
+});
 
-test(
-  'a follower that is cut off from its peers is reported, and they are not',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    await Promise.all([leader, other].map((peer) => cluster().links.partition(follower, peer)));
-    await expectAlerts(
-      [await scrapeWhen({ nodes: 3, links: 2 })],
-      [{ alertname: 'ReplicationStopped', node: follower, peer: leader }],
-    );
-    expect(await blamedByCheck()).toEqual([follower]);
-  },
-);
+test('a follower that is cut off from its peers is reported, and they are not', async () => {
+  await Promise.all([leader, other].map((peer) => cluster().links.partition(follower, peer)));
+  await expectAlerts(
+    [await scrapeWhen({ nodes: 3, links: 2 })],
+    [{ alertname: 'ReplicationStopped', node: follower, peer: leader }],
+  );
+  expect(await blamedByCheck()).toEqual([follower]);
+});
 
-test(
-  'a partition between followers is reported as a fault of the links',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    await cluster().links.partition(follower, other);
-    await expectAlerts(
-      [await scrapeWhen({ nodes: 3, links: 4 })],
-      [
-        { alertname: 'ReplicationLinkDown', node: follower, peer: other },
-        { alertname: 'ReplicationLinkDown', node: other, peer: follower },
-      ],
-    );
-  },
-);
+test('a partition between followers is reported as a fault of the links', async () => {
+  await cluster().links.partition(follower, other);
+  await expectAlerts(
+    [await scrapeWhen({ nodes: 3, links: 4 })],
+    [
+      { alertname: 'ReplicationLinkDown', node: follower, peer: other },
+      { alertname: 'ReplicationLinkDown', node: other, peer: follower },
+    ],
+  );
+});
 
-test(
-  'a node that only one gateway cannot reach is reported as a fault of that gateway',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    await cluster().links.partition('gateway', follower);
-    await expectAlerts(
-      [healthy, await scrapeWhen({ nodes: 2, links: 4 })],
-      [{ alertname: 'GatewayCannotReachNode', node: follower }],
-    );
-  },
-);
+test('a node that only one gateway cannot reach is reported as a fault of that gateway', async () => {
+  await cluster().links.partition('gateway', follower);
+  await expectAlerts(
+    [healthy, await scrapeWhen({ nodes: 2, links: 4 })],
+    [{ alertname: 'GatewayCannotReachNode', node: follower }],
+  );
+});
 
-test(
-  'a gateway that reconnects to the same leader counts no failover',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    // From all nodes, or the gateway would take a detour.
-    await Promise.all(cluster().names.map((name) => cluster().links.partition('gateway', name)));
-    await waitFor(
-      'the leader is lost',
-      async () => (await scrape(metricsAddress))[`node_is_leader{node="${leader}"}`] === 0,
-    );
-    cluster().links.healAll();
-    const after = await scrapeWhen({ nodes: 3, links: 6 });
-    const increase = (name: string) => Number(after[name]) - Number(healthy[name]);
-    // A busy machine can cause an election.
-    expect(increase('failovers_total')).toBeLessThanOrEqual(increase('term'));
-  },
-);
+test('a gateway that reconnects to the same leader counts no failover', async () => {
+  // From all nodes, or the gateway would take a detour.
+  await Promise.all(cluster().names.map((name) => cluster().links.partition('gateway', name)));
+  await waitFor(
+    'the leader is lost',
+    async () => (await scrape(metricsAddress))[`node_is_leader{node="${leader}"}`] === 0,
+  );
+  cluster().links.healAll();
+  const after = await scrapeWhen({ nodes: 3, links: 6 });
+  const increase = (name: string) => Number(after[name]) - Number(healthy[name]);
+  // A busy machine can cause an election.
+  expect(increase('failovers_total')).toBeLessThanOrEqual(increase('term'));
+});
 
 test('a lag is reported, unless the clock of the leader explains it', async () => {
   const lagging = { ...healthy, [`replication_lag_seconds{node="${follower}",peer="${leader}"}`]: 60 };

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests gateways behind HAProxy.
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { useCluster } from '../../support/cluster.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the files that setup writes, the units, and a cluster on several hosts.
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests a deployment on three hosts.
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests tokens and their keys.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

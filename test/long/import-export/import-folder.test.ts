@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests imports of single files.
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';

@@ -7,7 +7,6 @@ import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
-import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { csvOf, holdReplies } from '../../cluster/import-export/imports.js';
 
@@ -69,31 +68,27 @@ test('after Ctrl-C the same command goes on, and once it is complete it adds not
   expect(await textsIn('notes')).toBe(texts);
 });
 
-test(
-  'after a kill it goes on too, but asks about a batch that the nodes can have forgotten',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const { path, leader, texts } = await prepare('memos', 1_600);
-    const state = `${path}.memos.import`;
-    for (const replies of [1, 1]) {
-      const gate = await holdReplies(cluster(), leader, replies);
-      const command = launch('memos', path);
-      await gate.isHolding();
-      command.signal('SIGKILL');
-      await command.exit();
-      await gate.allow(100);
-    }
-    expect((await run('memos', path, '--decimal', 'comma')).output).toContain(
-      'other contents, options or nodes',
-    );
-    await writeFile(state, (await readFile(state, 'utf8')).replaceAll(/"at":\d+/g, '"at":0'));
-    expect((await run('memos', path)).output).toContain(
-      'no longer know whether lines 1002 to 1501 were written',
-    );
-    expect((await run('memos', path, '--resume-at', '1502')).code).toBe(0);
-    expect(await textsIn('memos')).toBe(texts);
-  },
-);
+test('after a kill it goes on too, but asks about a batch that the nodes can have forgotten', async () => {
+  const { path, leader, texts } = await prepare('memos', 1_600);
+  const state = `${path}.memos.import`;
+  for (const replies of [1, 1]) {
+    const gate = await holdReplies(cluster(), leader, replies);
+    const command = launch('memos', path);
+    await gate.isHolding();
+    command.signal('SIGKILL');
+    await command.exit();
+    await gate.allow(100);
+  }
+  expect((await run('memos', path, '--decimal', 'comma')).output).toContain(
+    'other contents, options or nodes',
+  );
+  await writeFile(state, (await readFile(state, 'utf8')).replaceAll(/"at":\d+/g, '"at":0'));
+  expect((await run('memos', path)).output).toContain(
+    'no longer know whether lines 1002 to 1501 were written',
+  );
+  expect((await run('memos', path, '--resume-at', '1502')).code).toBe(0);
+  expect(await textsIn('memos')).toBe(texts);
+});
 
 test('problems are printed by line and column, and a file that is too large is not read', async () => {
   const path = join(cluster().directory, 'bad.csv');
@@ -106,58 +101,46 @@ test('problems are printed by line and column, and a file that is too large is n
   expect((await run('posts', path)).output).toContain('256 MiB at most');
 });
 
-test(
-  'a line whose label is found only after the interruption stays skipped, until the next import',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const { path, leader } = await prepare('cards', 0);
-    await writeFile(
-      path,
-      csvOf('text,kind.text', 1_100, (at) => `${at},${at === 1 ? 'B' : 'A'}`),
-    );
-    const gate = await holdReplies(cluster(), leader, 0);
-    const command = launch('cards', path, '--skip-invalid');
-    await gate.isHolding();
-    command.signal('SIGKILL');
-    await command.exit();
-    await gate.allow(100);
-    await cluster().evaluate(leader, `box.space.kinds:insert({ 2, 'B' })`);
+test('a line whose label is found only after the interruption stays skipped, until the next import', async () => {
+  const { path, leader } = await prepare('cards', 0);
+  await writeFile(
+    path,
+    csvOf('text,kind.text', 1_100, (at) => `${at},${at === 1 ? 'B' : 'A'}`),
+  );
+  const gate = await holdReplies(cluster(), leader, 0);
+  const command = launch('cards', path, '--skip-invalid');
+  await gate.isHolding();
+  command.signal('SIGKILL');
+  await command.exit();
+  await gate.allow(100);
+  await cluster().evaluate(leader, `box.space.kinds:insert({ 2, 'B' })`);
 
-    const { output } = await run('cards', path, '--skip-invalid');
-    expect(output).toContain(':2: kind.text: "B" was missing in kinds when the import began');
-    expect(output).toContain('1,099 added, 0 updated, 1 skipped');
-    expect((await run('cards', path, '--skip-invalid')).output).toContain(' 1 added');
-    expect(String(await textsIn('cards')).split(',')).toHaveLength(1_100);
-  },
-);
+  const { output } = await run('cards', path, '--skip-invalid');
+  expect(output).toContain(':2: kind.text: "B" was missing in kinds when the import began');
+  expect(output).toContain('1,099 added, 0 updated, 1 skipped');
+  expect((await run('cards', path, '--skip-invalid')).output).toContain(' 1 added');
+  expect(String(await textsIn('cards')).split(',')).toHaveLength(1_100);
+});
 
-test(
-  'a label means the row that has it after the folder is imported',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const folder = join(cluster().directory, 'renamed');
-    await mkdir(folder);
-    await writeFile(join(folder, 'kinds.csv'), 'id,text\n1,Old\n3,A');
-    await writeFile(join(folder, 'cards.csv'), 'id,text,kind.text\n9000,x,A');
-    // The full check would refuse the second A, because its rows do not see each other.
-    const { code, output } = await run(folder, '--upsert', '--skip-invalid');
-    expect(code, output).toBe(0);
-    const leader = await cluster().waitForLeader();
-    expect(await cluster().evaluate(leader, 'return box.space.cards:get(9000).kind_id')).toBe(3);
-  },
-);
+test('a label means the row that has it after the folder is imported', async () => {
+  const folder = join(cluster().directory, 'renamed');
+  await mkdir(folder);
+  await writeFile(join(folder, 'kinds.csv'), 'id,text\n1,Old\n3,A');
+  await writeFile(join(folder, 'cards.csv'), 'id,text,kind.text\n9000,x,A');
+  // The full check would refuse the second A, because its rows do not see each other.
+  const { code, output } = await run(folder, '--upsert', '--skip-invalid');
+  expect(code, output).toBe(0);
+  const leader = await cluster().waitForLeader();
+  expect(await cluster().evaluate(leader, 'return box.space.cards:get(9000).kind_id')).toBe(3);
+});
 
-test(
-  'rows without ids that refer to each other are recognized as repeated',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const { path } = await prepare('people', 0);
-    await writeFile(path, 'text,boss.text\na,b\nb,a');
-    await run('people', path);
-    await writeFile(path, 'text,boss.text\na,b\nb,a\nc,a');
-    expect((await run('people', path, '--repeated', 'skip')).output).toContain('Imported 1 row: 1 added');
-  },
-);
+test('rows without ids that refer to each other are recognized as repeated', async () => {
+  const { path } = await prepare('people', 0);
+  await writeFile(path, 'text,boss.text\na,b\nb,a');
+  await run('people', path);
+  await writeFile(path, 'text,boss.text\na,b\nb,a\nc,a');
+  expect((await run('people', path, '--repeated', 'skip')).output).toContain('Imported 1 row: 1 added');
+});
 
 test('a leader that is killed before its reply doubles nothing', async () => {
   const { path, leader, texts } = await prepare('posts', 1_600);

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests interrupted imports.
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests imports and restores separately.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';

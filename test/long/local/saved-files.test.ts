@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests a saved config.yaml in a browser.
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';

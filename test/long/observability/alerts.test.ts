@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the rules of the alerts with given samples.
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

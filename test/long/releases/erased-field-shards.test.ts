@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests generated releases.
 import { expect, test } from 'vitest';
 import { groupByShard, withSharding } from '../../../tools/testkit/sharded-nodes.js';
 import { withSettings } from '../../support/cluster.js';

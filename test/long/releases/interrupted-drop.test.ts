@@ -1,4 +1,3 @@
-// @module-tag before-release
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { evaluateInArchive } from '../../../tools/testkit/archive/read-restored.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests generated releases, and rebuilds.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';

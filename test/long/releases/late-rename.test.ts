@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests generated releases.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { editConfig, outputAfter, spacesPath } from '../../support/processes/edited-project.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests generated releases.
 import { beforeAll, describe, expect, test } from 'vitest';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

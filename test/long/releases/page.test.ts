@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests generated releases.
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';

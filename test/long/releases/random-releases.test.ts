@@ -8,7 +8,7 @@ import { run } from '../../support/adopted.js';
 import { configWith } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
-import { needs, scaleCases } from '../../support/needs.js';
+import { scaleCases } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
 import { seed } from '../../support/setup/seed.js';
 import { bucketCount, ShardedCluster } from '../../support/sharded-cluster.js';
@@ -223,18 +223,14 @@ test('what plan passes is released and rolled back under writing clients, also w
     return { nodes, during: (round) => (round % 3 === 1 ? killLeader() : Promise.resolve()) };
   }));
 
-test(
-  'so it is with shards, also with one that is added later, and buckets then move',
-  needs('BEFORE_RELEASE=1'),
-  () =>
-    releaseAtRandom(true, async (adjust) => {
-      const cluster = await ShardedCluster.prepare({ spaces: {}, adjust });
-      await cluster.start();
-      const after = async (round: number) => {
-        if (round === Math.floor(rounds / 2)) await cluster.addShard('shard-c');
-        for (const [at, shard] of cluster.shards.entries())
-          await cluster.moveBucket(2 + ((round * 7 + at * 11) % (bucketCount - 1)), shard);
-      };
-      return { nodes: cluster.nodes, after };
-    }),
-);
+test('so it is with shards, also with one that is added later, and buckets then move', () =>
+  releaseAtRandom(true, async (adjust) => {
+    const cluster = await ShardedCluster.prepare({ spaces: {}, adjust });
+    await cluster.start();
+    const after = async (round: number) => {
+      if (round === Math.floor(rounds / 2)) await cluster.addShard('shard-c');
+      for (const [at, shard] of cluster.shards.entries())
+        await cluster.moveBucket(2 + ((round * 7 + at * 11) % (bucketCount - 1)), shard);
+    };
+    return { nodes: cluster.nodes, after };
+  }));

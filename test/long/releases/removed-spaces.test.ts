@@ -5,7 +5,6 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { commandFor, expectExit } from '../../support/backups.js';
 import { callerOf } from '../../support/callers.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
-import { needs } from '../../support/needs.js';
 import { patience, useProject } from './project.js';
 
 /* `removed_spaces` leaves no copy of a row. The values to erase contain SECRET. Each test continues the one before. */
@@ -125,7 +124,7 @@ test('a later space with the name is new, and continues no earlier write or curs
   await subscription.stop();
 });
 
-test('backup and restore call a renamed space by its declared name', needs('BEFORE_RELEASE=1'), async () => {
+test('backup and restore call a renamed space by its declared name', async () => {
   await release({ faxes: undefined, letters: { ...faxes, renamed_from: 'faxes' } });
   const folder = join(cluster().directory, 'backup');
   expect(await expectExit(commandFor(cluster(), ['backup', folder]), 0)).toMatch(

@@ -1,7 +1,7 @@
 -- Preloaded on a node of Tarantool 3: freezes the leader just before it logs a write, to force a failover at that point.
 --
 -- Only the first write of each transaction counts. By default, a replica set freezes once for each system space that is written. With
--- STALL_AT_EVERY_WRITE, it freezes once for each row that is written, in any space.
+-- FULL_SIZE, it freezes once for each row that is written, in any space.
 --
 -- STALL_MARKS is a folder that all nodes share. Each freeze leaves a mark there: a symbolic link that is named after the write, and
 -- points to the name of the node. Without that folder, no node freezes.
@@ -15,7 +15,7 @@ local SIGSTOP = 19
 -- The term of the first leader of a replica set.
 local FIRST_TERM = 2
 local MARKS_FOLDER = os.getenv('STALL_MARKS')
-local STALLS_AT_EVERY_WRITE = os.getenv('STALL_AT_EVERY_WRITE') ~= nil
+local STALLS_AT_EVERY_WRITE = os.getenv('FULL_SIZE') ~= nil
 
 -- fio.symlink() would yield, which a commit trigger must not do.
 ffi.cdef([[

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests generated releases.
 import { mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -10,18 +9,17 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
-import { needs } from '../../support/needs.js';
+import { isFullSize, needs } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
 import { firstSpaces, secondSpaces } from './library.js';
 
 /*
  * Each leader freezes just before it logs a write, until another is elected: once for each system space that is written.
- * STALL_AT_EVERY_WRITE=1 freezes it at every write, also with shards, which takes minutes.
+ * FULL_SIZE=1 freezes it at every write, also with shards, which takes minutes.
  */
 
-const isEveryWrite = process.env['STALL_AT_EVERY_WRITE'] !== undefined;
-const patience = { timeoutMs: isEveryWrite ? 900_000 : 120_000 };
+const patience = { timeoutMs: isFullSize ? 900_000 : 120_000 };
 
 const marksIn = (cluster: TestCluster) => join(cluster.directory, 'stalls');
 
@@ -78,7 +76,7 @@ async function withStalls(cluster: TestCluster, work: () => Promise<unknown>): P
     for (const name of cluster.running) cluster.thaw(name);
   }
   const writes = await readdir(`${marks}.ended`);
-  if (isEveryWrite) process.stdout.write(`Leaders have stalled at ${writes.length} writes\n`);
+  if (isFullSize) process.stdout.write(`Leaders have stalled at ${writes.length} writes\n`);
   return writes.map((write) => write.split(' ')[1] ?? '');
 }
 
@@ -109,7 +107,7 @@ describe('a stalled leader rejoins', { ...needs('Tarantool 3'), timeout: 3 * pat
     expect(stalls).toEqual(expect.arrayContaining(['_index', '_schema', '_space']));
   });
 
-  test('at any write of the first start of shards', needs('vshard', 'STALL_AT_EVERY_WRITE=1'), async () => {
+  test('at any write of the first start of shards', needs('vshard', 'FULL_SIZE=1'), async () => {
     const spaces = { clients: { sharding_key: ['id'], fields: fieldsOf('id:unsigned name:string') } };
     const { nodes: cluster } = await ShardedCluster.prepare({ spaces, nodesPerShard: 3 });
     onTestFinished(() => cluster.stop());

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests generated releases.
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: it needs an S3 server.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

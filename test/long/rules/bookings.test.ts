@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { needs } from '../../support/needs.js';
 import { callerOf } from '../../support/callers.js';
 import { ExampleProject, readCodeBlocks } from '../../support/processes/example-project.js';
 
@@ -59,13 +58,9 @@ test('check finds nothing in the rules', async () => {
   expect(check.output).toMatch(/ok +rules/);
 });
 
-test(
-  'its own tests pass, with eight generated mutations for each of the ten spaces',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const run = project.launchTests(['--test-concurrency=2']);
-    expect(await run.exit(), run.output).toBe(0);
-    expect(run.output.match(/^ *ok .* stays within one organization$/gm)).toHaveLength(8 * 10);
-    expect(run.output).toContain('# pass 102');
-  },
-);
+test('its own tests pass, with eight generated mutations for each of the ten spaces', async () => {
+  const run = project.launchTests(['--test-concurrency=2']);
+  expect(await run.exit(), run.output).toBe(0);
+  expect(run.output.match(/^ *ok .* stays within one organization$/gm)).toHaveLength(8 * 10);
+  expect(run.output).toContain('# pass 102');
+});

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the results of rules.
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests reads and writes on a fixed number of shards.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ChangeSubscriber, loadList } from '../../../tools/testkit/change-subscriber.js';
 import { checkChangesByRow, type List } from '../../../tools/testkit/check-changes.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the start and the stop of one replica set.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests shards with one release of vshard.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests reads, writes and releases on shards.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

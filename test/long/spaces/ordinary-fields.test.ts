@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests each type of field.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the kinds of spaces on one replica set.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findSpace } from '../../../src/records/model/space.js';
 import { startShardNodes } from '../../../tools/testkit/sharded-nodes.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests tasks, imports and undo separately.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests how tasks run.
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { z } from 'zod';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests tasks with this gateway.
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the contents of the package.
 import { execFile } from 'node:child_process';
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the contents of the package.
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, writeFile, copyFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,7 +7,7 @@ import { packageRoot } from '../../../src/base/package-root.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { readDeployed } from '../../support/hosts/deploy.js';
-import { needs } from '../../support/needs.js';
+import { keepLogs } from '../../support/keep-logs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { packOnce } from '../../support/processes/packed.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -74,9 +73,7 @@ async function waitForMigration(gateway: Launched): Promise<void> {
 }
 
 describe('A CommonJS project, with the package from a tarball', () => testProject(fromTarball, 'commonjs'));
-describe('A project of ES modules, with the package from a git URL', needs('BEFORE_RELEASE=1'), () =>
-  testProject(fromGit, 'module'),
-);
+describe('A project of ES modules, with the package from a git URL', () => testProject(fromGit, 'module'));
 
 function testProject(install: string, type: 'commonjs' | 'module'): void {
   beforeAll(async () => {
@@ -85,7 +82,10 @@ function testProject(install: string, type: 'commonjs' | 'module'): void {
     await mkdir(inProject('.'));
     await writeFile(inProject('package.json'), JSON.stringify({ name: 'shop', type }));
   });
-  afterAll(() => rm(root, { recursive: true }));
+  afterAll(async () => {
+    await keepLogs(root);
+    await rm(root, { recursive: true });
+  });
 
   test('installs the package and the 13 that it includes, without other warnings than the usual ones of npm', async () => {
     const warnings = (await run(install)).match(/^npm warn .*/gim) ?? [];

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests an index under load, with fewer rows.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';

@@ -9,7 +9,8 @@ import { startPrivateCluster } from '../../../tools/chaos/open-cluster.js';
 import { renderReport } from '../../../tools/chaos/report.js';
 import { summarize } from '../../../tools/chaos/results.js';
 import { runFaults } from '../../../tools/chaos/run.js';
-import { alsoOnTarantool2, isBeforeRelease, needs } from '../../support/needs.js';
+import { keepLogs } from '../../support/keep-logs.js';
+import { alsoOnTarantool2, needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
@@ -17,12 +18,14 @@ let directory: string;
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'chaos-test-'));
 });
-afterEach(() => rm(directory, { recursive: true, force: true }));
+afterEach(async () => {
+  await keepLogs(directory);
+  await rm(directory, { recursive: true, force: true });
+});
 
 test(
   '30 s of kills, freezes, partitions, lost replies and snapshots, and kills in a rebuild: every check passes',
-  // In the gate, kills-under-load and stale-leader test the election of Tarantool 2.
-  isBeforeRelease ? alsoOnTarantool2 : {},
+  alsoOnTarantool2,
   async () => {
     const kinds = ['kill', 'freeze', 'partition', 'reset', 'snapshot'] as const;
     const tarantool = await findTestTarantool();
@@ -109,37 +112,33 @@ const launch = (...args: readonly string[]): Launched =>
     TMPDIR: directory,
   });
 
-test(
-  'tasks write once and call at least once while leaders and gateways are killed',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const run = await runFaults({
-      plan: {
-        mode: 'chaos',
-        seed: 5,
-        durationMs: 15_000,
-        kinds: ['kill'],
-        busyProcesses: 0,
-        hasArchive: false,
-        hasRebuild: false,
-        hasLargeWrites: false,
-        hasTasks: true,
-        stepsClocks: false,
-      },
-      target: await startPrivateCluster({
-        tarantool: await findTestTarantool(),
-        directory,
-        links: 'proxied',
-      }),
+test('tasks write once and call at least once while leaders and gateways are killed', async () => {
+  const run = await runFaults({
+    plan: {
+      mode: 'chaos',
+      seed: 5,
+      durationMs: 15_000,
+      kinds: ['kill'],
+      busyProcesses: 0,
+      hasArchive: false,
+      hasRebuild: false,
+      hasLargeWrites: false,
+      hasTasks: true,
+      stepsClocks: false,
+    },
+    target: await startPrivateCluster({
+      tarantool: await findTestTarantool(),
       directory,
-      signal: new AbortController().signal,
-    });
-    expect(run.taskChecks).toEqual([
-      { name: 'task writes', basis: expect.stringMatching(/^[1-9]\d* tasks/), problems: [] },
-      { name: 'task calls', basis: expect.any(String), problems: [] },
-    ]);
-  },
-);
+      links: 'proxied',
+    }),
+    directory,
+    signal: new AbortController().signal,
+  });
+  expect(run.taskChecks).toEqual([
+    { name: 'task writes', basis: expect.stringMatching(/^[1-9]\d* tasks/), problems: [] },
+    { name: 'task calls', basis: expect.any(String), problems: [] },
+  ]);
+});
 
 describe('npm run chaos', () => {
   test('reports all invalid arguments, starts nothing, and exits with 2', async () => {
@@ -157,18 +156,14 @@ describe('npm run chaos', () => {
     expect(await readdir(directory)).toEqual([]);
   });
 
-  test(
-    'runs the checks when it is interrupted, and removes its files',
-    needs('BEFORE_RELEASE=1'),
-    async () => {
-      const launched = launch('--minutes', '10', '--seed', '1', '--faults', 'reset');
-      await launched.waitForOutput(/[1-9]\d* operations/);
-      launched.signal('SIGINT');
-      expect(await launched.exit(), launched.output).toBe(0);
-      expect(launched.output).toMatch(
-        /^Passed: \d+ faults?, .+; \d+ writes acknowledged, 0 lost, 0 duplicated, 0 requests failed$/m,
-      );
-      expect(await readdir(directory)).toEqual([]);
-    },
-  );
+  test('runs the checks when it is interrupted, and removes its files', async () => {
+    const launched = launch('--minutes', '10', '--seed', '1', '--faults', 'reset');
+    await launched.waitForOutput(/[1-9]\d* operations/);
+    launched.signal('SIGINT');
+    expect(await launched.exit(), launched.output).toBe(0);
+    expect(launched.output).toMatch(
+      /^Passed: \d+ faults?, .+; \d+ writes acknowledged, 0 lost, 0 duplicated, 0 requests failed$/m,
+    );
+    expect(await readdir(directory)).toEqual([]);
+  });
 });

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests killed leaders under load.
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

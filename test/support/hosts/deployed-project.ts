@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
 import { z } from 'zod';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { keepLogs } from '../keep-logs.js';
 import { Launched } from '../processes/launched.js';
 import { findTestTarantool } from '../tarantool.js';
 import { BootedHosts } from './booted-hosts.js';
@@ -33,6 +34,7 @@ export function useDeployedProject(hostNames: readonly string[]): DeployedProjec
   });
   afterAll(async () => {
     await hosts.stop();
+    await keepLogs(root);
     await rm(root, { recursive: true });
   });
 

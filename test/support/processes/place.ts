@@ -7,6 +7,7 @@ import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { findLogErrors } from '../../../tools/testkit/log-errors.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { keepLogs } from '../keep-logs.js';
 import { findTestTarantool } from '../tarantool.js';
 import { Launched } from './launched.js';
 
@@ -141,6 +142,7 @@ export class Place {
     await waitFor('no node is left', async () => (await this.nodeProcesses()).length === 0);
     const names = await readdir(this.dataDir).catch(() => []);
     const { lines } = await findLogErrors(this.directory, names);
+    await keepLogs(this.directory);
     await rm(this.directory, { recursive: true, force: true });
     const unexpected = lines.filter((line) => expectedErrors?.test(line) !== true);
     if (unexpected.length > 0) throw new Error(`The nodes have logged errors:\n${unexpected.join('\n')}`);

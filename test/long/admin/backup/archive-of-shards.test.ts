@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the archive of one replica set.
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the archive, and its full disk.
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';

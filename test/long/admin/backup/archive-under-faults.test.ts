@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startPrivateCluster } from '../../../../tools/chaos/open-cluster.js';
 import { runFaults } from '../../../../tools/chaos/run.js';
+import { keepLogs } from '../../../support/keep-logs.js';
 import { needs } from '../../../support/needs.js';
 import { findTestTarantool } from '../../../support/tarantool.js';
 
@@ -13,10 +14,13 @@ const tarantool = await findTestTarantool();
 
 test(
   'an archive restores 20 random moments of a run with faults and the destroyed cluster, and then exits as the archive of another cluster',
-  needs('Tarantool 3', 'BEFORE_RELEASE=1'),
+  needs('Tarantool 3'),
   async ({ annotate }) => {
     const directory = await mkdtemp(join(tmpdir(), 'archive-test-'));
-    onTestFinished(() => rm(directory, { recursive: true, force: true }));
+    onTestFinished(async () => {
+      await keepLogs(directory);
+      await rm(directory, { recursive: true, force: true });
+    });
     const { archive, faults, logErrors } = await runFaults({
       plan: {
         mode: 'chaos',

@@ -90,39 +90,35 @@ describe('an archive', needs('Tarantool 3'), () => {
     );
   });
 
-  test(
-    'refuses a time outside of it, and a damaged or missing file, with the nearest time that works',
-    needs('BEFORE_RELEASE=1'),
-    async () => {
-      const restore = (name: string, ...args: string[]) =>
-        commandFor(cluster(), ['restore', folder(name), ...args], { DATA_DIR: folder('unused') });
-      const [generation] = await readGenerations();
-      const baseTime = new Date(generation?.bases[0]?.timeMs ?? 0).toISOString();
-      expect(await expectExit(restore('archive', '--at', '1d'), 1)).toContain(
-        `the nearest time that works is --at ${baseTime}`,
-      );
-      expect(await expectExit(restore('archive', '--at', '2999-01-01T00:00Z'), 1)).toContain(
-        'the newest time that works is',
-      );
-      expect(await expectExit(restore('archive', '--at', 'noon'), 2)).toContain(
-        '--at must be a time with its zone',
-      );
+  test('refuses a time outside of it, and a damaged or missing file, with the nearest time that works', async () => {
+    const restore = (name: string, ...args: string[]) =>
+      commandFor(cluster(), ['restore', folder(name), ...args], { DATA_DIR: folder('unused') });
+    const [generation] = await readGenerations();
+    const baseTime = new Date(generation?.bases[0]?.timeMs ?? 0).toISOString();
+    expect(await expectExit(restore('archive', '--at', '1d'), 1)).toContain(
+      `the nearest time that works is --at ${baseTime}`,
+    );
+    expect(await expectExit(restore('archive', '--at', '2999-01-01T00:00Z'), 1)).toContain(
+      'the newest time that works is',
+    );
+    expect(await expectExit(restore('archive', '--at', 'noon'), 2)).toContain(
+      '--at must be a time with its zone',
+    );
 
-      await cp(folder(), folder('copy'), { recursive: true, filter: (path) => !path.endsWith('.work') });
-      expect(await expectExit(run('backup', '--verify', folder('copy')), 0)).toContain(`  ${baseTime} to `);
+    await cp(folder(), folder('copy'), { recursive: true, filter: (path) => !path.endsWith('.work') });
+    expect(await expectExit(run('backup', '--verify', folder('copy')), 0)).toContain(`  ${baseTime} to `);
 
-      const segments = (await readGenerations('copy'))[0]?.segments ?? [];
-      const damaged = segments.at(-2)?.path ?? '';
-      const lastGoodTime = new Date(segments.at(-3)?.untilMs ?? 0).toISOString();
-      await writeFile(damaged, 'damage', { flag: 'a' });
-      const refusal = await expectExit(restore('copy'), 1);
-      expect(refusal).toContain(`${damaged} is damaged`);
-      expect(refusal).toContain(`--at ${lastGoodTime}`);
-      await rm(damaged);
-      expect(await expectExit(run('backup', '--verify', folder('copy')), 1)).toContain('lacks segment');
-      await expectExit(restore('copy', '--at', lastGoodTime), 0);
-    },
-  );
+    const segments = (await readGenerations('copy'))[0]?.segments ?? [];
+    const damaged = segments.at(-2)?.path ?? '';
+    const lastGoodTime = new Date(segments.at(-3)?.untilMs ?? 0).toISOString();
+    await writeFile(damaged, 'damage', { flag: 'a' });
+    const refusal = await expectExit(restore('copy'), 1);
+    expect(refusal).toContain(`${damaged} is damaged`);
+    expect(refusal).toContain(`--at ${lastGoodTime}`);
+    await rm(damaged);
+    expect(await expectExit(run('backup', '--verify', folder('copy')), 1)).toContain('lacks segment');
+    await expectExit(restore('copy', '--at', lastGoodTime), 0);
+  });
 
   test(
     'that rclone has copied while it runs can be restored from the copy',
@@ -161,22 +157,18 @@ describe('an archive', needs('Tarantool 3'), () => {
     },
   );
 
-  test(
-    'refuses a restored cluster that has the UUID of the original',
-    needs('BEFORE_RELEASE=1'),
-    async () => {
-      const uuid = await lua('return box.info.replicaset.uuid');
-      const copy = await TestCluster.prepare({
-        names: ['c1'],
-        adjust: (config) => Object.assign((config['database'] ??= {}), { replicaset_uuid: uuid }),
-      });
-      onTestFinished(() => copy.stop());
-      await expectExit(commandFor(copy, ['restore', folder()]), 0);
-      await copy.restart('c1');
-      expect(await copy.evaluate('c1', 'return box.info.replicaset.uuid')).toBe(uuid);
-      expect(await expectExit(commandFor(copy, ['archive', folder()]), 1)).toContain('of another cluster');
-    },
-  );
+  test('refuses a restored cluster that has the UUID of the original', async () => {
+    const uuid = await lua('return box.info.replicaset.uuid');
+    const copy = await TestCluster.prepare({
+      names: ['c1'],
+      adjust: (config) => Object.assign((config['database'] ??= {}), { replicaset_uuid: uuid }),
+    });
+    onTestFinished(() => copy.stop());
+    await expectExit(commandFor(copy, ['restore', folder()]), 0);
+    await copy.restart('c1');
+    expect(await copy.evaluate('c1', 'return box.info.replicaset.uuid')).toBe(uuid);
+    expect(await expectExit(commandFor(copy, ['archive', folder()]), 1)).toContain('of another cluster');
+  });
 
   test('begins a new base and reports the gap if the nodes have removed their logs', async () => {
     await lua(`box.cfg({replication_anon_ttl = 0.1, checkpoint_count = 1})`);
@@ -196,7 +188,7 @@ describe('an archive', needs('Tarantool 3'), () => {
     );
   });
 
-  test('with --keep removes what no moment of that time needs', needs('BEFORE_RELEASE=1'), async () => {
+  test('with --keep removes what no moment of that time needs', async () => {
     const archive = startArchive(cluster(), folder(), '--keep', '1s');
     await archive.waitForOutput(/(New base[^]*){3}/, 60_000);
     await stopArchive(archive);

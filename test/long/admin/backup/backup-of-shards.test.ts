@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests backups of one replica set.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { findBucketProblems, readManifest } from '../../../../src/admin/backup/manifest.js';

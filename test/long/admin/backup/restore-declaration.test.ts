@@ -1,4 +1,3 @@
-// @module-tag before-release: the generated lives of the gate restore backups after releases, and have tasks.
 import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';

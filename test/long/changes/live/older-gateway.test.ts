@@ -1,4 +1,3 @@
-// @module-tag before-release: it compiles the older gateway, and the gate tests that a client takes whole results.
 import { createClient } from 'graphql-ws';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the protocols that these tools use.
 import { execFile } from 'node:child_process';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the protocols that these tools use.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, readFile, rm, symlink, writeFile } from 'node:fs/promises';

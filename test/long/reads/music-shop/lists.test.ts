@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests generated queries against an oracle.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../../tools/testkit/random.js';
 import { type Keep, kinds } from '../../../cluster/cases/kinds.js';

@@ -24,7 +24,7 @@ describe.each(variants)('nested queries on $storage', ({ storage, worlds, querie
 
   test.each(seeds)(
     'equal the oracle: seed %d',
-    storage === 'shards' ? needs('Tarantool 3', 'BEFORE_RELEASE=1') : {},
+    storage === 'shards' ? needs('Tarantool 3') : {},
     async (seed) => {
       const world = generateWorld(new Dice(seed), storage, { hasDerived: true });
       const gateway = await startWithTokens(await startWorld(world), {

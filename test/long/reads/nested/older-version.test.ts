@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests nested reads on this version, and releases beside older nodes.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

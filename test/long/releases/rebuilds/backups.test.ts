@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests rebuilds, backups and the archive separately.
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { evaluateInArchive } from '../../../../tools/testkit/archive/read-restored.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: in the gate, the generated lives and chaos read and write during rebuilds.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate has interruptions.test.ts.
 import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { WallClocks } from '../../../../tools/testkit/wall-clocks.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate simulates a leader that has not mirrored its writes.
 import { describe, expect, test } from 'vitest';
 import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';

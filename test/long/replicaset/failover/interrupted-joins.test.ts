@@ -1,4 +1,3 @@
-// @module-tag before-release
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';

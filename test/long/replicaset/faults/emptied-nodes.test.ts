@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests a single empty node.
 // @module-tag tarantool-2: there, our own code elects leaders and confirms writes.
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the start and the stop of one replica set.
 import { rm } from 'node:fs/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';

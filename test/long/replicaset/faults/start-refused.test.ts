@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the start and the stop of one replica set.
 import { cp, mkdir, readFile, symlink, truncate, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { once } from 'node:events';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate has serial/replicaset/clocks.test.ts.
 // @module-tag tarantool-2: there, our own code connects the peers.
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';

@@ -1,6 +1,6 @@
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { rebuildPhases } from '../../../../tools/testkit/held-rebuild.js';
-import { isBeforeRelease, scaleCases } from '../../../support/needs.js';
+import { scaleCases } from '../../../support/needs.js';
 import { backUp, restore } from './backup-steps.js';
 import { runCardRound } from './cards/card-round.js';
 import {
@@ -28,7 +28,7 @@ import { undo } from './undo-step.js';
  */
 
 /** A life takes minutes. An even seed has three nodes, and an odd seed has one. */
-const fixedSeeds = isBeforeRelease ? [1, 2] : [2];
+const fixedSeeds = [1, 2];
 const stepsPerLife = scaleCases(72);
 
 /** Each with its weight. */

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests these tasks without shards, and other tasks with shards.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests tracked tasks without shards, and other tasks with shards.
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { hashToBucket } from '../../../../src/shards/hash.js';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the routes for import and export.
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the layout of the console with three nodes.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
 import { leaderInDrawing } from '../../../support/browser/console-page.js';

@@ -4,7 +4,6 @@ import { savePicture, useBrowser, type VisitOptions } from '../../../support/bro
 import { badRequest, showView, untilFeed, untilLeader } from '../../../support/browser/console-page.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
-import { needs } from '../../../support/needs.js';
 
 /* The search, the picker, the page of a row, and forms with children, in a shop. */
 
@@ -119,135 +118,115 @@ test('the search finds words in any field and any case, and ids', async () => {
   }
 });
 
-test('a row without a label is found by the row that it refers to', needs('BEFORE_RELEASE=1'), async () => {
+test('a row without a label is found by the row that it refers to', async () => {
   const page = await open('lines&edit=new');
   await page.locator('dialog').getByLabel('Invoice').pressSequentially('McDonald');
   await options(page).toEqual([expect.stringMatching(/^8/)]);
 });
 
-test(
-  'a text that is the id of one row and the label of another must be chosen',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const page = await open('lines&invoiceId-eq=8&edit=new');
-    const form = page.locator('dialog');
-    await form.getByText('8 · invoice 8').waitFor();
-    await form.getByLabel('Quantity').fill('1');
-    await form.getByLabel('Track').fill('21');
-    await options(page).toEqual(['21 · Rolling', '1 · 21']);
-    await page.keyboard.press('Escape');
-    await page.keyboard.press('Enter');
-    await form.getByText('Several tracks have this id or name').waitFor();
-    await options(page).toHaveLength(2);
-    await savePicture(page, 'forms-choose');
-    await page.getByRole('option', { name: '1 · 21' }).click();
-    await form.getByText('Several tracks have this id or name').waitFor({ state: 'detached' });
-    await press(page, 'Save');
-    await form.waitFor({ state: 'detached' });
-    expect(await gateway.ask('{ invoice(id: 8) { lines { nodes { trackId } } } }')).toMatchObject({
-      invoice: { lines: { nodes: [{ trackId: '1' }] } },
-    });
-    await page.getByRole('link', { name: 'was added' }).click();
-    expect(page.url()).toMatch(/&row=\d/);
-  },
-);
+test('a text that is the id of one row and the label of another must be chosen', async () => {
+  const page = await open('lines&invoiceId-eq=8&edit=new');
+  const form = page.locator('dialog');
+  await form.getByText('8 · invoice 8').waitFor();
+  await form.getByLabel('Quantity').fill('1');
+  await form.getByLabel('Track').fill('21');
+  await options(page).toEqual(['21 · Rolling', '1 · 21']);
+  await page.keyboard.press('Escape');
+  await page.keyboard.press('Enter');
+  await form.getByText('Several tracks have this id or name').waitFor();
+  await options(page).toHaveLength(2);
+  await savePicture(page, 'forms-choose');
+  await page.getByRole('option', { name: '1 · 21' }).click();
+  await form.getByText('Several tracks have this id or name').waitFor({ state: 'detached' });
+  await press(page, 'Save');
+  await form.waitFor({ state: 'detached' });
+  expect(await gateway.ask('{ invoice(id: 8) { lines { nodes { trackId } } } }')).toMatchObject({
+    invoice: { lines: { nodes: [{ trackId: '1' }] } },
+  });
+  await page.getByRole('link', { name: 'was added' }).click();
+  expect(page.url()).toMatch(/&row=\d/);
+});
 
-test(
-  'a unique text stands for its row, and Tab takes the only suggestion',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const page = await open('lines&edit=new');
-    const track = page.locator('dialog [name=trackId]');
-    await track.fill('c');
-    await page.locator('.chosen-row', { hasText: '21 · Rolling' }).waitFor();
-    await track.fill('hel');
-    await options(page).toEqual(['2 · Hello']);
-    await page.keyboard.press('Tab');
-    expect(await track.inputValue()).toBe('2 · Hello');
-  },
-);
+test('a unique text stands for its row, and Tab takes the only suggestion', async () => {
+  const page = await open('lines&edit=new');
+  const track = page.locator('dialog [name=trackId]');
+  await track.fill('c');
+  await page.locator('.chosen-row', { hasText: '21 · Rolling' }).waitFor();
+  await track.fill('hel');
+  await options(page).toEqual(['2 · Hello']);
+  await page.keyboard.press('Tab');
+  expect(await track.inputValue()).toBe('2 · Hello');
+});
 
-test(
-  'a search that is too long for the labels of related rows offers to filter by them',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const page = await open(`invoices&search=${'ab '.repeat(20)}`, { forgives: badRequest });
-    await page.getByText('This search cannot look in customer.').waitFor();
-    await page.getByText('not in related rows').waitFor();
-    await savePicture(page, 'forms-related');
-    await press(page, 'Customer › Last name');
-    await page.getByLabel('Last name contains').fill('McDonald');
-    await page.getByText('Side Street').waitFor();
-  },
-);
+test('a search that is too long for the labels of related rows offers to filter by them', async () => {
+  const page = await open(`invoices&search=${'ab '.repeat(20)}`, { forgives: badRequest });
+  await page.getByText('This search cannot look in customer.').waitFor();
+  await page.getByText('not in related rows').waitFor();
+  await savePicture(page, 'forms-related');
+  await press(page, 'Customer › Last name');
+  await page.getByLabel('Last name contains').fill('McDonald');
+  await page.getByText('Side Street').waitFor();
+});
 
-test(
-  'an invalid choice in the address is reported, and is no option of a new row',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const page = await open('customers&status-eq=IN_PROGRESS&edit=new');
-    await page.getByText('Must be one of new, in-progress.').waitFor();
-    await eventually(() => page.locator('dialog [name=status] option').allTextContents()).toEqual([
-      '(default: in-progress)',
-      'new',
-      'in-progress',
-    ]);
-  },
-);
+test('an invalid choice in the address is reported, and is no option of a new row', async () => {
+  const page = await open('customers&status-eq=IN_PROGRESS&edit=new');
+  await page.getByText('Must be one of new, in-progress.').waitFor();
+  await eventually(() => page.locator('dialog [name=status] option').allTextContents()).toEqual([
+    '(default: in-progress)',
+    'new',
+    'in-progress',
+  ]);
+});
 
-test.each(looks)(
-  'an invoice with three lines is saved once, by keyboard ($width px)',
-  needs('BEFORE_RELEASE=1'),
-  async (look) => {
-    const page = await open('invoices&edit=new', { ...look, forgives: badRequest, intercepts: true });
-    const { keyboard } = page;
-    const keys = async (...all: readonly string[]) => {
-      for (const key of all) await keyboard.press(key);
-    };
-    const street = `Street ${look.width}`;
-    await page.locator('[name=customerId]:focus').waitFor();
-    await keyboard.type('example');
-    await options(page).toEqual(['1 · Maria Example', '3 · Tom Example']);
-    await keys('ArrowDown', 'ArrowDown');
-    await savePicture(page, `forms-picker-${look.width}`);
-    await keys('Enter', 'Tab');
-    await keyboard.type(street);
-    await keys('Tab');
-    for (const [at, line] of ['hello\t1', '2\t0', 'Rolling\tmany'].entries()) {
-      await keys('Enter');
-      await child(page, `Line ${at + 1}`)
-        .locator('[role=combobox]:focus')
-        .waitFor();
-      for (const typed of line.split('\t')) {
-        await keyboard.type(typed);
-        await keys('Tab');
-      }
+test.each(looks)('an invoice with three lines is saved once, by keyboard ($width px)', async (look) => {
+  const page = await open('invoices&edit=new', { ...look, forgives: badRequest, intercepts: true });
+  const { keyboard } = page;
+  const keys = async (...all: readonly string[]) => {
+    for (const key of all) await keyboard.press(key);
+  };
+  const street = `Street ${look.width}`;
+  await page.locator('[name=customerId]:focus').waitFor();
+  await keyboard.type('example');
+  await options(page).toEqual(['1 · Maria Example', '3 · Tom Example']);
+  await keys('ArrowDown', 'ArrowDown');
+  await savePicture(page, `forms-picker-${look.width}`);
+  await keys('Enter', 'Tab');
+  await keyboard.type(street);
+  await keys('Tab');
+  for (const [at, line] of ['hello\t1', '2\t0', 'Rolling\tmany'].entries()) {
+    await keys('Enter');
+    await child(page, `Line ${at + 1}`)
+      .locator('[role=combobox]:focus')
+      .waitFor();
+    for (const typed of line.split('\t')) {
+      await keyboard.type(typed);
       await keys('Tab');
     }
-    await keys('Tab', 'Tab', 'Enter');
-    await child(page, 'Line 2').locator('[name$=quantity][aria-invalid=true]:focus').waitFor();
-    await child(page, 'Line 3').getByText('Must be an integer.').waitFor();
-    await savePicture(page, `forms-children-${look.width}`);
-    await child(page, 'Line 2').getByLabel('Quantity').fill('2');
-    await child(page, 'Line 3').getByLabel('Quantity').fill('3');
+    await keys('Tab');
+  }
+  await keys('Tab', 'Tab', 'Enter');
+  await child(page, 'Line 2').locator('[name$=quantity][aria-invalid=true]:focus').waitFor();
+  await child(page, 'Line 3').getByText('Must be an integer.').waitFor();
+  await savePicture(page, `forms-children-${look.width}`);
+  await child(page, 'Line 2').getByLabel('Quantity').fill('2');
+  await child(page, 'Line 3').getByLabel('Quantity').fill('3');
 
-    // The first response is lost.
-    let isLost = false;
-    await page.route('**/graphql', async (route) => {
-      if (isLost || route.request().postDataJSON().operationName !== 'AddInvoice') return route.continue();
-      isLost = true;
-      await route.fetch();
-      return route.fulfill({ body: '' });
-    });
-    await keys('Enter');
-    await page.locator('dialog').waitFor({ state: 'detached' });
-    const saved = `{ invoices(filter: { billingStreet: { eq: "${street}" } }) { nodes { customerId lines { nodes { trackId quantity } } } } }`;
-    const nodes = ['2', '2', '21'].map((trackId, at) => ({ trackId, quantity: at + 1 }));
-    expect(await gateway.ask(saved)).toMatchObject({
-      invoices: { nodes: [{ customerId: '3', lines: { nodes } }] },
-    });
-  },
-);
+  // The first response is lost.
+  let isLost = false;
+  await page.route('**/graphql', async (route) => {
+    if (isLost || route.request().postDataJSON().operationName !== 'AddInvoice') return route.continue();
+    isLost = true;
+    await route.fetch();
+    return route.fulfill({ body: '' });
+  });
+  await keys('Enter');
+  await page.locator('dialog').waitFor({ state: 'detached' });
+  const saved = `{ invoices(filter: { billingStreet: { eq: "${street}" } }) { nodes { customerId lines { nodes { trackId quantity } } } } }`;
+  const nodes = ['2', '2', '21'].map((trackId, at) => ({ trackId, quantity: at + 1 }));
+  expect(await gateway.ask(saved)).toMatchObject({
+    invoices: { nodes: [{ customerId: '3', lines: { nodes } }] },
+  });
+});
 
 test('the page of a row adds children to it, and follows their count', async () => {
   const page = await open('invoices&row=7');
@@ -346,33 +325,27 @@ async function putIn(page: Page, name: string): Promise<void> {
   await page.keyboard.press('Enter');
 }
 
-test(
-  'a player who is taken out of a team is not deleted, and the form names the player that is',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const page = await open('teams&row=1');
-    await press(page, 'Change players');
-    await press(page, 'Take out stored player 1');
-    await press(page, 'Delete stored player 2');
-    await putIn(page, 'Cid');
-    await page.getByText('Saving moves Cid here from Blue.').waitFor();
-    await page.getByText('Saving deletes 1 player (Bob).').waitFor();
-    await save(page);
-    await page
-      .getByText(
-        'Red was changed. Put in: 1 player (Cid). Taken out: 1 player (Ann). Deleted: 1 player (Bob)',
-      )
-      .waitFor();
-    expect(await gateway.ask('{ players(first: 2) { nodes { name teamId } } }')).toEqual({
-      players: {
-        nodes: [
-          { name: 'Ann', teamId: null },
-          { name: 'Cid', teamId: '1' },
-        ],
-      },
-    });
-  },
-);
+test('a player who is taken out of a team is not deleted, and the form names the player that is', async () => {
+  const page = await open('teams&row=1');
+  await press(page, 'Change players');
+  await press(page, 'Take out stored player 1');
+  await press(page, 'Delete stored player 2');
+  await putIn(page, 'Cid');
+  await page.getByText('Saving moves Cid here from Blue.').waitFor();
+  await page.getByText('Saving deletes 1 player (Bob).').waitFor();
+  await save(page);
+  await page
+    .getByText('Red was changed. Put in: 1 player (Cid). Taken out: 1 player (Ann). Deleted: 1 player (Bob)')
+    .waitFor();
+  expect(await gateway.ask('{ players(first: 2) { nodes { name teamId } } }')).toEqual({
+    players: {
+      nodes: [
+        { name: 'Ann', teamId: null },
+        { name: 'Cid', teamId: '1' },
+      ],
+    },
+  });
+});
 
 test('a player whom another user has moved is put in only after the user has seen that', async () => {
   const read = () => gateway.ask('{ team(id: 3) { city } player(id: 4) { teamId } }');
@@ -394,7 +367,7 @@ test('a player whom another user has moved is put in only after the user has see
   expect(await read()).toMatchObject({ player: { teamId: null } });
 });
 
-test('an abandoned version does not return in the next edit', needs('BEFORE_RELEASE=1'), async () => {
+test('an abandoned version does not return in the next edit', async () => {
   await gateway.ask('mutation { updateTeam(input: { id: 2, city: "Rome" }) { bookmark } }');
   const page = await open('teams&row=2');
   for (const abandon of [() => page.goBack(), () => page.keyboard.press('Escape')]) {
@@ -407,7 +380,7 @@ test('an abandoned version does not return in the next edit', needs('BEFORE_RELE
   }
 });
 
-test('a visit of the Cluster view does not move the button Columns', needs('BEFORE_RELEASE=1'), async () => {
+test('a visit of the Cluster view does not move the button Columns', async () => {
   const page = await open('teams');
   await untilLeader(page);
   await untilFeed(page, 'Live');
@@ -420,62 +393,54 @@ test('a visit of the Cluster view does not move the button Columns', needs('BEFO
   expect(await button.boundingBox()).toEqual(before);
 });
 
-test(
-  'the history marks what differs, and puts a version back, also of a removed row',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const update = (values: string) =>
-      gateway.ask(`mutation { updateAlbum(input: { id: 3, ${values} }) { bookmark } }`);
-    const read = () => gateway.ask('{ album(id: 3) { title price } }');
-    await gateway.ask(
-      'mutation { addAlbum(input: { id: 3, title: "Kind of Blue", price: "1.250" }) { bookmark } }',
-    );
-    await update('title: "Kind of Red", price: null');
-    const page = await open('albums&row=3', { timezoneId: 'Asia/Tokyo' });
-    const history = page.getByRole('region', { name: 'History' });
-    const putBackNewest = () =>
-      history
-        .getByRole('button', { name: /^Put back/ })
-        .first()
-        .click();
-    await eventually(() => history.locator('del, ins').allTextContents()).toEqual(['Blue', 'Red', '1.250']);
-    const time = history.locator('time').first();
-    const isoTime = (await time.getAttribute('datetime')) ?? '';
-    expect(await time.textContent()).toBe(`${isoTime.slice(0, 10)} ${isoTime.slice(11, 19)} UTC`);
+test('the history marks what differs, and puts a version back, also of a removed row', async () => {
+  const update = (values: string) =>
+    gateway.ask(`mutation { updateAlbum(input: { id: 3, ${values} }) { bookmark } }`);
+  const read = () => gateway.ask('{ album(id: 3) { title price } }');
+  await gateway.ask(
+    'mutation { addAlbum(input: { id: 3, title: "Kind of Blue", price: "1.250" }) { bookmark } }',
+  );
+  await update('title: "Kind of Red", price: null');
+  const page = await open('albums&row=3', { timezoneId: 'Asia/Tokyo' });
+  const history = page.getByRole('region', { name: 'History' });
+  const putBackNewest = () =>
+    history
+      .getByRole('button', { name: /^Put back/ })
+      .first()
+      .click();
+  await eventually(() => history.locator('del, ins').allTextContents()).toEqual(['Blue', 'Red', '1.250']);
+  const time = history.locator('time').first();
+  const isoTime = (await time.getAttribute('datetime')) ?? '';
+  expect(await time.textContent()).toBe(`${isoTime.slice(0, 10)} ${isoTime.slice(11, 19)} UTC`);
 
-    await putBackNewest();
-    await page.getByText('Saving puts back the values from before').waitFor();
-    await update('title: "Green"');
-    await press(page, 'Save');
-    await press(page, 'Show current values');
-    await page.getByText('Saving replaces the current values. Title: Green.').waitFor();
-    await save(page);
-    expect(await read()).toEqual({ album: { title: 'Kind of Blue', price: '1.250' } });
+  await putBackNewest();
+  await page.getByText('Saving puts back the values from before').waitFor();
+  await update('title: "Green"');
+  await press(page, 'Save');
+  await press(page, 'Show current values');
+  await page.getByText('Saving replaces the current values. Title: Green.').waitFor();
+  await save(page);
+  expect(await read()).toEqual({ album: { title: 'Kind of Blue', price: '1.250' } });
 
-    await update('price: null');
-    await gateway.ask('mutation { removeAlbum(input: { id: 3 }) { bookmark } }');
-    await history.getByText('Removed by').waitFor();
-    await putBackNewest();
-    await page.getByText('The album tracks that were removed with it do not return.').waitFor();
-    await page.getByText(/do not save\. Run the command “undo albums --transaction \S+” instead/).waitFor();
-    await savePicture(page, 'forms-put-back');
-    await save(page);
-    await page.getByRole('heading', { name: 'Kind of Blue' }).waitFor();
-    expect(await read()).toEqual({ album: { title: 'Kind of Blue', price: null } });
-  },
-);
+  await update('price: null');
+  await gateway.ask('mutation { removeAlbum(input: { id: 3 }) { bookmark } }');
+  await history.getByText('Removed by').waitFor();
+  await putBackNewest();
+  await page.getByText('The album tracks that were removed with it do not return.').waitFor();
+  await page.getByText(/do not save\. Run the command “undo albums --transaction \S+” instead/).waitFor();
+  await savePicture(page, 'forms-put-back');
+  await save(page);
+  await page.getByRole('heading', { name: 'Kind of Blue' }).waitFor();
+  expect(await read()).toEqual({ album: { title: 'Kind of Blue', price: null } });
+});
 
-test.each(looks)(
-  'a row with 15 fields shows whole texts within the page ($width px)',
-  needs('BEFORE_RELEASE=1'),
-  async (look) => {
-    const page = await open('customers&row=1', look);
-    await page.getByRole('heading', { name: 'Maria Example' }).waitFor();
-    await page.locator('dl').getByText('The end').waitFor();
-    await page.locator('dl').getByText('in-progress', { exact: true }).waitFor();
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(look.width);
-    await savePicture(page, `forms-page-${look.width}`);
-    await press(page, 'Edit');
-    expect(await page.locator('dialog [name=status] option:checked').textContent()).toBe('in-progress');
-  },
-);
+test.each(looks)('a row with 15 fields shows whole texts within the page ($width px)', async (look) => {
+  const page = await open('customers&row=1', look);
+  await page.getByRole('heading', { name: 'Maria Example' }).waitFor();
+  await page.locator('dl').getByText('The end').waitFor();
+  await page.locator('dl').getByText('in-progress', { exact: true }).waitFor();
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(look.width);
+  await savePicture(page, `forms-page-${look.width}`);
+  await press(page, 'Edit');
+  expect(await page.locator('dialog [name=status] option:checked').textContent()).toBe('in-progress');
+});

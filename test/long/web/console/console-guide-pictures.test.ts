@@ -1,4 +1,3 @@
-// @module-tag before-release: it makes the pictures of docs/console.md. SCREENSHOTS names a folder for them.
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Page } from 'playwright-core';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the query of the link, and follows the link behind a proxy.
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the forms of the console, and its scenarios.
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate has console-values.test.ts.
 import type { Page } from 'playwright-core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startGateway, type GatewayUnderTest } from '../../../contract/http/gateway-under-test.js';

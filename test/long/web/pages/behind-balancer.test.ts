@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests Playground, GraphiQL and the README in browsers.
 import type { IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests Playground, GraphiQL and the README in browsers.
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests tracked tasks without a browser.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate runs the examples of Playground and GraphiQL for the shipped spaces.
 import { onTestFinished, test } from 'vitest';
 import { useBrowser } from '../../../support/browser/browser.js';
 import { seeText } from '../../../support/browser/editor-scenario.js';

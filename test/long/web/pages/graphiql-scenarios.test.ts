@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests Playground, GraphiQL and the README in browsers.
 import type { Route } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findFreePorts } from '../../../../tools/testkit/free-ports.js';

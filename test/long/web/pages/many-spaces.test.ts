@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests the search and the layout without a browser.
 import { EventEmitter, once } from 'node:events';
 import { text as readText } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';

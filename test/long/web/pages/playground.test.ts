@@ -16,7 +16,6 @@ import {
 } from '../../../support/browser/editor-scenario.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
-import { needs } from '../../../support/needs.js';
 
 /* The bundled GraphQL Playground. useBrowser checks for requests to other origins. */
 
@@ -77,7 +76,7 @@ test('the list of events does not grow without a limit', async () => {
   expect(await page.evaluate('session().responses.size')).toBe(31);
 });
 
-test('what was typed in Playground survives a reload and a link', needs('BEFORE_RELEASE=1'), async () => {
+test('what was typed in Playground survives a reload and a link', async () => {
   const editor = await openPlayground();
   const { page } = editor;
   await page.locator('.CodeMirror').first().click();
@@ -108,7 +107,7 @@ test('a Playground subscription receives a failover', async () => {
   expect(left?.x).toBeGreaterThanOrEqual(0);
 });
 
-test('Playground loads the schema once', needs('BEFORE_RELEASE=1'), async () => {
+test('Playground loads the schema once', async () => {
   const { page } = await openPlayground();
   let requests = 0;
   // The page before the reload may not have sent its own request yet.
@@ -130,33 +129,29 @@ test('on a phone, Playground runs query @live, and adds it to the history once',
   expect(await editor.page.locator('.ReactModal__Content time').count()).toBe(1);
 });
 
-test(
-  'Playground explains invalid headers and a wrong URL, and recovers after their correction',
-  needs('BEFORE_RELEASE=1'),
-  async () => {
-    const { page, choose, run, seesResult } = await openPlayground({ forgives: /404|Not found/ });
-    await page.getByRole('textbox').first().press('End');
-    await page.keyboard.press('x');
-    const failure = page.getByText('Server cannot be reached');
-    await failure.waitFor({ state: 'attached' });
-    await page.keyboard.press('Backspace');
-    await failure.waitFor({ state: 'detached' });
+test('Playground explains invalid headers and a wrong URL, and recovers after their correction', async () => {
+  const { page, choose, run, seesResult } = await openPlayground({ forgives: /404|Not found/ });
+  await page.getByRole('textbox').first().press('End');
+  await page.keyboard.press('x');
+  const failure = page.getByText('Server cannot be reached');
+  await failure.waitFor({ state: 'attached' });
+  await page.keyboard.press('Backspace');
+  await failure.waitFor({ state: 'detached' });
 
-    await choose('HTTP Headers');
-    await retype(page, 'Authorization: Bearer x', 'drawer');
-    await seeText(page, '#link', /must be JSON, such as \{ "Authorization"/);
-    await run();
-    await seesResult(/HTTP headers must be JSON/);
-    expect(await failure.count()).toBe(0);
-    expect(await page.locator('.CodeMirror-hints').count()).toBe(0);
+  await choose('HTTP Headers');
+  await retype(page, 'Authorization: Bearer x', 'drawer');
+  await seeText(page, '#link', /must be JSON, such as \{ "Authorization"/);
+  await run();
+  await seesResult(/HTTP headers must be JSON/);
+  expect(await failure.count()).toBe(0);
+  expect(await page.locator('.CodeMirror-hints').count()).toBe(0);
 
-    await retype(page, '{"X-Note": "a"}', 'drawer');
-    await seeText(page, '#link', /^$/);
-    const sent = page.waitForRequest((request) => request.postData()?.includes('ListEmployees') === true);
-    await run();
-    expect((await sent).headers()).toMatchObject({ 'x-note': 'a' });
-  },
-);
+  await retype(page, '{"X-Note": "a"}', 'drawer');
+  await seeText(page, '#link', /^$/);
+  const sent = page.waitForRequest((request) => request.postData()?.includes('ListEmployees') === true);
+  await run();
+  expect((await sent).headers()).toMatchObject({ 'x-note': 'a' });
+});
 
 test('a Playground subscription reports a restart of the gateway, and misses no change', async () => {
   const [port] = await findFreePorts(1);
@@ -188,7 +183,6 @@ test('a Playground subscription reports a restart of the gateway, and misses no 
 
 test.each(['chosen', 'dismissed'])(
   'the menu of operations runs no extra operation when it is first %s',
-  needs('BEFORE_RELEASE=1'),
   async (use) => {
     const { page, run, seesResult } = await openPlayground();
     const names: unknown[] = [];
@@ -206,7 +200,7 @@ test.each(['chosen', 'dismissed'])(
   },
 );
 
-test('the controls of Playground work, and Tracing is gone', needs('BEFORE_RELEASE=1'), async () => {
+test('the controls of Playground work, and Tracing is gone', async () => {
   const { page, choose, seesResult } = await openPlayground();
   expect(await page.getByText('Tracing', { exact: true }).isVisible()).toBe(false);
 

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate follows the README in Chromium.
 import { test } from 'vitest';
 import { followReadme } from '../../../support/browser/readme-scenario.js';
 import { typedQueries } from '../../../support/browser/typed-queries.js';

@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests Playground, GraphiQL and the README in browsers.
 import type { Locator, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';

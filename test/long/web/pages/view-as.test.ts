@@ -1,4 +1,3 @@
-// @module-tag before-release: the gate tests Playground, GraphiQL and the README in browsers.
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

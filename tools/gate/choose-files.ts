@@ -1,0 +1,46 @@
+/**
+ * Prints the slow test files that `.ci/run` runs, one in each line, and explains the choice on stderr. It gets the argument of the
+ * gate: `--all`, a date, or nothing for today.
+ */
+import { execFileSync } from 'node:child_process';
+import { z } from 'zod';
+import { packageRoot } from '../../src/base/package-root.js';
+import { findChangedFiles } from './changed-files.js';
+import { releasedCommits } from './released-commits.js';
+import { getShareOfDay, getShareOfFile, shareCount } from './shares.js';
+
+const explain = (line: string) => process.stderr.write(`${line}\n`);
+
+function listSlowFiles(): readonly string[] {
+  const patterns = ['test/long/*.test.ts', 'test/serial/*.test.ts'];
+  const listed = execFileSync('git', ['ls-files', ...patterns], { cwd: packageRoot, encoding: 'utf8' });
+  return listed.trimEnd().split('\n');
+}
+
+function chooseFiles(day: string): readonly string[] {
+  const files = listSlowFiles();
+  const share = getShareOfDay(day);
+  const due = files.filter((file) => getShareOfFile(file) === share);
+  const lastRelease = Object.values(releasedCommits).at(-1) ?? 'HEAD';
+  const others = files.filter((file) => !due.includes(file));
+  const changed = findChangedFiles(others, { since: lastRelease, repository: packageRoot });
+
+  explain(`Of ${files.length} slow files, this run has ${due.length + changed.length}:`);
+  explain(
+    `  ${due.length} are due: the hash of their path and the days since 1970 both leave ${share} when divided by ${shareCount}`,
+  );
+  explain(`  ${changed.length} others are new or have changed since the last release, ${lastRelease}`);
+  explain(`\`.ci/run ${day}\` repeats this choice, and \`.ci/run --all\` runs all files.`);
+  return [...due, ...changed];
+}
+
+const today = new Date().toISOString().slice(0, 'YYYY-MM-DD'.length);
+const [wanted = today, ...surplus] = process.argv.slice(2);
+const isValid = surplus.length === 0 && (wanted === '--all' || z.iso.date().safeParse(wanted).success);
+if (isValid) {
+  const files = wanted === '--all' ? listSlowFiles() : chooseFiles(wanted);
+  process.stdout.write(`${files.join('\n')}\n`);
+} else {
+  explain('Usage: .ci/run [--all | YYYY-MM-DD]');
+  process.exitCode = 2;
+}
