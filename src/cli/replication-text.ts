@@ -3,6 +3,7 @@ import { type Paint, alignColumns } from '../base/terminal.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import {
   isReplicating,
+  isUnknownLag,
   type ReplicationLinkStatus,
   type ReplicationStreamStatus,
 } from '../tarantool/node-status.js';
@@ -54,9 +55,10 @@ function describeStream(stream: ReplicationStreamStatus | null): string {
   if (stream === null) return 'none';
 
   const { status, lagSeconds, idleSeconds } = stream;
-  if (isReplicating(stream))
-    return lagSeconds === null ? status : `${status}, lag ${formatDuration(lagSeconds)}`;
-  return idleSeconds === null ? status : `${status}, idle for ${formatDuration(idleSeconds)}`;
+  if (!isReplicating(stream))
+    return idleSeconds === null ? status : `${status}, idle for ${formatDuration(idleSeconds)}`;
+  if (lagSeconds === null || isUnknownLag(lagSeconds)) return status;
+  return `${status}, lag ${formatDuration(lagSeconds)}`;
 }
 
 /** Returns Tarantool's message about the link. If the peer is down, adds a hint that the peer is the likely cause. */

@@ -206,6 +206,11 @@ export interface ReplicationStreamStatus {
 export const isReplicating = (stream: Pick<ReplicationStreamStatus, 'status'> | null | undefined): boolean =>
   stream?.status === 'follow' || stream?.status === 'sync';
 
+const yearSeconds = 365 * 24 * 3600;
+
+/** Tarantool reports a lag of 100 years until the first row has arrived. */
+export const isUnknownLag = (lagSeconds: number): boolean => lagSeconds > 50 * yearSeconds;
+
 const count = z.number().int().min(0);
 /** A term must fit into GraphQL's `Int`. */
 const term = count.max(2 ** 31 - 1);

@@ -4,7 +4,7 @@ import { findRequiredUpgrade } from '../../config/options/versions.js';
 import { computeQuorum } from '../../replicaset/leadership.js';
 import { explainUnlistedMembers, getMembership } from '../../replicaset/members.js';
 import type { PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
-import { isReplicating, type FiberFailure } from '../../tarantool/node-status.js';
+import { isReplicating, isUnknownLag, type FiberFailure } from '../../tarantool/node-status.js';
 import { explainNotWritable } from '../../replicaset/view.js';
 import {
   type ClusterFacts,
@@ -17,8 +17,6 @@ import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './f
 import { findUnreachableLeader } from './health-checks.js';
 import { nodesCheck } from './nodes-check.js';
 
-/** Tarantool reports a lag of 100 years until the first row has arrived. */
-const unknownLagSeconds = 100 * 365 * 24 * 3600;
 /** The tolerated replication lag. A node that lags more serves stale reads, and cannot take over the leadership. */
 const maxLagSeconds = 5;
 
@@ -190,8 +188,9 @@ function findLinkProblem(
   // Tarantool measures the lag with the clocks of both nodes, so a node whose clock is ahead seems to lag by that much more.
   const lagSeconds = (upstream.lagSeconds ?? 0) - computeClockLeadSeconds(node, peer);
   if (lagSeconds <= maxLagSeconds) return null;
-  const isUnknown = lagSeconds > unknownLagSeconds / 2;
-  const state = isUnknown ? 'has not caught up with' : `lags ${Math.round(lagSeconds)} s behind`;
+  const state = isUnknownLag(lagSeconds)
+    ? 'has not caught up with'
+    : `lags ${Math.round(lagSeconds)} s behind`;
   return warning(`${node.name} ${state} ${peer.name}`, 'see ReplicationLags in docs/runbook.md');
 }
 

@@ -208,6 +208,13 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     );
   });
 
+  test('has no lag of 100 years for a node that has not received a row yet', () => {
+    const upstream = { ...follow, status: 'sync', lagSeconds: 100 * 365 * 24 * 3600 };
+    const replication = [{ peer: 'instance002', upstream, downstream: follow }];
+    const nodes = [reachable(statusOf('instance001', { replication }))];
+    expect(renderTopology('set', view({ nodes }), paintWithoutColors)).toMatch(/instance002 +sync +follow/);
+  });
+
   test('has the problems of declared spaces', () => {
     const message = 'title is unique, but rows 7 and 9 have equal values';
     const declarationProblems = [{ space: 'rooms', path: 'spaces.rooms.fields[1]', message }];
