@@ -98,7 +98,7 @@ export function deriveLeadership({
   return { ...leadership, views };
 }
 
-function toNodeView({ name, uri, isAnonymous, result }: NodeFacts): NodeView {
+export function toNodeView({ name, uri, isAnonymous, result }: NodeFacts): NodeView {
   return {
     name,
     uri,

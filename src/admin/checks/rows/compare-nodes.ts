@@ -10,6 +10,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../../base/clock.js';
+import { describeUnreachable } from '../../../replicaset/view.js';
 import { NodeError } from '../../../tarantool/errors.js';
 import { hasFeature, nodeFeatures } from '../../../tarantool/node-features.js';
 import { isCutOffFromLeader } from '../cluster-checks.js';
@@ -19,6 +20,7 @@ import {
   deriveLeadership,
   listReachableNodes,
   type NodeFacts,
+  toNodeView,
 } from '../cluster-facts.js';
 import { type ByNode, ComparedNodes, type SkippedNode } from './compared-nodes.js';
 import {
@@ -109,8 +111,9 @@ export async function compareNodes(facts: ClusterFacts, options: ComparisonOptio
 }
 
 /** Returns why a node cannot be compared, or null. */
-function findObstacle({ name, result }: NodeFacts, leader: string | null): string | null {
-  if (result.kind === 'failure') return 'unreachable';
+function findObstacle(node: NodeFacts, leader: string | null): string | null {
+  const { name, result } = node;
+  if (result.kind === 'failure') return describeUnreachable(toNodeView(node));
   if (!hasFeature(result.status, 'comparison')) return `older than version ${nodeFeatures.comparison}`;
   if (result.diagnosis instanceof NodeError) return 'records.diagnosis cannot be called';
   return isCutOffFromLeader({ name, ...result }, leader) ? 'no replication from the leader' : null;
