@@ -78,6 +78,7 @@ export async function watchLeaderDie(
 export async function seeText(page: Page, selector: string, text: RegExp): Promise<void> {
   await waitFor(`${selector} shows ${text}`, async () => {
     const shown = await page.locator(selector).allInnerTexts();
-    return shown.some((part) => text.test(part.replaceAll('\u00A0', ' ')));
+    if (shown.some((part) => text.test(part.replaceAll('\u00A0', ' ')))) return true;
+    throw new Error(`It shows ${JSON.stringify(shown)}`);
   });
 }

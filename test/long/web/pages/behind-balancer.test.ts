@@ -70,7 +70,7 @@ test('an event stream ends in a hidden tab, and resumes with what it has missed'
   // A headless browser hides no tab.
   const setHidden = (value: boolean) =>
     page.evaluate(`void Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true })`);
-  await seeText(page, '.link', /^Live/);
+  await seeText(page, '.link', /^Online/);
   await setHidden(true);
   await seeText(page, '.link', /onnecting/);
   streaming.replicaSet.elect('instance002');
