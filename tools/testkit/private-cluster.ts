@@ -8,7 +8,7 @@ import { type ClusterDefinition, readClusterConfig } from '../../src/config/clus
 import { createNodeDirectories } from '../../src/node-setup/data-directory.js';
 import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
 import { LocalNodes } from '../../src/local/local-nodes.js';
-import { buildNodeCommand, getNodeDirectory } from '../../src/node-setup/node-command.js';
+import { buildNodeCommand, getNodeDirectory, type NodeCommand } from '../../src/node-setup/node-command.js';
 import type { NodeExit, NodeProcess } from '../../src/local/node-process.js';
 import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
 import type { TarantoolNode } from '../../src/tarantool/node.js';
@@ -40,6 +40,8 @@ const defaultNames = ['instance001', 'instance002', 'instance003'];
 const callTimeoutMs = 5_000;
 /** Followers notice within milliseconds that a port is open again, and so must the links to it. */
 const portPollMs = 5;
+/** Tarantool looks in dozens of places for a replacement of each module. That is a third of the CPU time of a node's start. */
+const withoutOverrides = { TT_OVERRIDE_BUILTIN: 'false' };
 
 interface PrivateClusterDeps {
   readonly directory: string;
@@ -109,12 +111,15 @@ export class PrivateCluster {
     };
     const configPath = await write('config.yaml', null);
     const clocks = options.hasOwnClocks === true ? new WallClocks(directory) : null;
-    const command = async (name: string) =>
-      buildNodeCommand(
-        tarantool,
-        { name, dataDir, configPath: isProxied ? await write(`${name}.yaml`, name) : configPath },
-        { ...process.env, ...clocks?.addHost(name) },
-      );
+    async function command(name: string): Promise<NodeCommand> {
+      const location = {
+        name,
+        dataDir,
+        configPath: isProxied ? await write(`${name}.yaml`, name) : configPath,
+      };
+      const usual = buildNodeCommand(tarantool, location, { ...process.env, ...clocks?.addHost(name) });
+      return { ...usual, environment: { ...usual.environment, ...withoutOverrides } };
+    }
     const commands = await Promise.all(names.map(command));
     const gatewayConfig = isProxied ? await write('gateway.yaml', gateway) : configPath;
     return new PrivateCluster({
