@@ -92,7 +92,7 @@ export class Monitor {
   }
 }
 
-/** The shortest time between two polls of a node. A poll takes about 50 µs of the node's time. */
+/** The shortest time between two polls of a node. A poll takes about 0.2 ms of the node's time. */
 const minIntervalMs = 10;
 /**
  * Regular polls start at ticks, which are one interval apart. The next tick is skipped if it is less than this fraction of an interval

@@ -73,11 +73,11 @@ local function links()
         end
     end
     local result = {}
-    for _, peer in ipairs(members.peers()) do
-        local replica = by_name[peer.name] or {}
+    for _, name in ipairs(members.peer_names()) do
+        local replica = by_name[name] or {}
         table.insert(result, {
-            peer = peer.name,
-            upstream = stream(replica.upstream) or members.missing_upstream(peer.name),
+            peer = name,
+            upstream = stream(replica.upstream) or members.missing_upstream(name),
             downstream = downstream(replica.downstream),
         })
     end

@@ -7,16 +7,23 @@ function native.self()
     return box.info.name
 end
 
-function native.peers()
-    local config = require('config')
-    local peers = {}
-    for name, instance in pairs(config:instances()) do
+function native.peer_names()
+    local names = {}
+    for name, instance in pairs(require('config'):instances()) do
         if instance.replicaset_name == box.info.replicaset.name and name ~= box.info.name then
-            local uri = config:instance_uri('peer', {instance = name})
-            table.insert(peers, {name = name, uri = uri.uri, login = uri.login, password = uri.password})
+            table.insert(names, name)
         end
     end
-    table.sort(peers, function(a, b) return a.name < b.name end)
+    table.sort(names)
+    return names
+end
+
+function native.peers()
+    local peers = {}
+    for _, name in ipairs(native.peer_names()) do
+        local uri = require('config'):instance_uri('peer', {instance = name})
+        table.insert(peers, {name = name, uri = uri.uri, login = uri.login, password = uri.password})
+    end
     return peers
 end
 
@@ -42,6 +49,11 @@ end
 -- The name of this node.
 function members.self()
     return engine.self()
+end
+
+-- The names of all other members, sorted. On Tarantool 3, members.peers() needs half a millisecond for each address.
+function members.peer_names()
+    return engine.peer_names()
 end
 
 -- All other members, by name: {name, uri, login, password}, with the login of the replicator.
@@ -71,7 +83,7 @@ end
 
 -- The smallest majority of the members.
 function members.quorum()
-    return math.floor((#members.peers() + 1) / 2) + 1
+    return math.floor((#members.peer_names() + 1) / 2) + 1
 end
 
 -- Describes the upstream of a peer that box.info.replication has none for.

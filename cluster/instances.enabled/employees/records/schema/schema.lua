@@ -160,7 +160,7 @@ local function all_members_follow()
             following = following + 1
         end
     end
-    return following >= #members.peers()
+    return following >= #members.peer_names()
 end
 
 -- A node exits if it joins while synchronous rows wait for their quorum (measured on 3.3.0: 4 of 10 first starts). The

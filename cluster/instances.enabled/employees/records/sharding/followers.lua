@@ -17,13 +17,13 @@ end
 -- Asks each follower that is not yet known to have a supported vshard. Runs on the leader, and yields.
 function followers.ask_versions()
     local results = {}
-    for _, peer in ipairs(members.peers()) do
-        local last_result = is_supported[peer.name]
-        if is_following(peer.name) then
-            results[peer.name] = last_result or vshard.is_supported_on(peer.name)
+    for _, name in ipairs(members.peer_names()) do
+        local last_result = is_supported[name]
+        if is_following(name) then
+            results[name] = last_result or vshard.is_supported_on(name)
         elseif last_result == false then
             -- A disconnected member can reconnect with any version, so only a negative result is kept for it.
-            results[peer.name] = false
+            results[name] = false
         end
     end
     is_supported = results
@@ -45,9 +45,9 @@ end
 
 -- Returns why no bucket can arrive now, or nil.
 function followers.arrival_obstacle()
-    for _, peer in ipairs(members.peers()) do
-        if is_following(peer.name) and not is_supported[peer.name] then
-            return ('%s has not confirmed its version of vshard'):format(peer.name)
+    for _, name in ipairs(members.peer_names()) do
+        if is_following(name) and not is_supported[name] then
+            return ('%s has not confirmed its version of vshard'):format(name)
         end
     end
     return nil
@@ -56,9 +56,9 @@ end
 -- Returns why no bucket can leave now, or nil. To send a bucket, vshard makes it read-only, and then waits for every member. With a
 -- member missing, the bucket would stay read-only during that whole wait.
 function followers.departure_obstacle()
-    for _, peer in ipairs(members.peers()) do
-        if not is_following(peer.name) then
-            return ('%s does not follow its leader'):format(peer.name)
+    for _, name in ipairs(members.peer_names()) do
+        if not is_following(name) then
+            return ('%s does not follow its leader'):format(name)
         end
     end
     return followers.arrival_obstacle()
