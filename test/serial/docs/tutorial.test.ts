@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { useBrowser } from '../../support/browser/browser.js';
+import { keepLogs } from '../../support/keep-logs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { packOnce } from '../../support/processes/packed.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -100,6 +101,7 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const terminal of terminals) terminal.signal('SIGTERM');
   await Promise.all(terminals.map((terminal) => terminal.exit()));
+  await keepLogs(project);
   await rm(project, { recursive: true });
 });
 
