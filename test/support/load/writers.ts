@@ -8,8 +8,8 @@ import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 
 const writerCount = 4;
-/** Milliseconds between a response and the next request: short enough to measure write gaps without saturating the CPU. */
-const thinkMs = 4;
+/** Milliseconds between a response and the next request: each failover still meets every writer. With 4 ms, they fill a core. */
+const thinkMs = 20;
 /** Longer than the request timeout of the gateway. */
 const patienceMs = 10_000;
 
@@ -25,7 +25,7 @@ export class Writers {
   readonly #stopping = new AbortController();
   readonly #writing: Promise<unknown>;
   readonly #name: string;
-  #acknowledgedAt: number[] = [];
+  #acknowledged = 0;
   #repeated = 0;
 
   /** Begins at once; `name` tells the employees of these writers from others. */
@@ -41,20 +41,12 @@ export class Writers {
   }
 
   get acknowledged(): number {
-    return this.#acknowledgedAt.length;
+    return this.#acknowledged;
   }
 
   /** What had to be sent again, to another gateway. */
   get repeated(): number {
     return this.#repeated;
-  }
-
-  /** The longest time without an acknowledgement so far. */
-  get longestPauseMs(): number {
-    const gaps = this.#acknowledgedAt.map(
-      (moment, index) => moment - (this.#acknowledgedAt[index - 1] ?? moment),
-    );
-    return Math.round(Math.max(0, ...gaps));
   }
 
   /** Resolves when `count` more have been acknowledged. */
@@ -105,7 +97,7 @@ export class Writers {
     const name = randomUUID();
     const outcome = await this.#addSomewhere(name);
     this.adds.push({ name, outcome });
-    if (outcome.kind === 'ok') this.#acknowledgedAt.push(performance.now());
+    if (outcome.kind === 'ok') this.#acknowledged += 1;
   }
 
   async #addSomewhere(name: string): Promise<Outcome> {
