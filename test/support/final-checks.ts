@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
+import { readPackageVersion } from '../../src/base/package-root.js';
 import type { Space } from '../../src/records/model/space.js';
 import { NodeError } from '../../src/tarantool/errors.js';
 import type { Reply } from '../../src/tarantool/reply.js';
@@ -12,18 +14,26 @@ import { writeRequest } from './writes.js';
 /** Resolves to a final reply: `ok` or `rejected`. */
 type Call = (fn: string, ...args: readonly unknown[]) => Promise<Reply>;
 
+const compareCatalogs = `
+  local _, difference_or_error = pcall(function(...) ${readFileSync(new URL('compare-catalogs.lua', import.meta.url), 'utf8')} end, ...)
+  return difference_or_error and tostring(difference_or_error)`;
+
 /** Fails if the log of a node has an error of the Lua application, or a crash. */
 export async function expectCleanLogs(cluster: PrivateCluster, expected?: RegExp): Promise<void> {
   const { lines } = await findLogErrors(cluster.directory, cluster.names);
   expect(lines.filter((line) => expected?.test(line) !== true)).toEqual([]);
 }
 
-/** Fails unless each replica set of which a majority still answers serves every kind of request. */
+/**
+ * Fails unless each replica set of which a majority still answers serves every kind of request, and its nodes have kept current
+ * catalogs.
+ */
 export async function expectRequestsToWork(cluster: PrivateCluster): Promise<void> {
   const { replicaSets, spaces } = cluster.definition;
   for (const { name, nodes } of replicaSets) {
     const statuses = () => cluster.truth(nodes.map((node) => node.name));
-    if ((await statuses()).length <= nodes.length / 2) continue;
+    const answering = await statuses();
+    if (answering.length <= nodes.length / 2) continue;
     await waitFor(`${name} serves every kind of request after the test`, async () => {
       const leader = (await statuses()).find(({ writable }) => writable);
       if (leader === undefined) throw new Error('It has no leader');
@@ -32,7 +42,18 @@ export async function expectRequestsToWork(cluster: PrivateCluster): Promise<voi
       await writeAndFollow(call);
       return true;
     });
+    await Promise.all(answering.map((node) => expectCurrentCatalogs(cluster, node.name)));
   }
+}
+
+/** Repeats the comparison, because a node needs a moment to notice that the stored declarations have changed. */
+async function expectCurrentCatalogs(cluster: PrivateCluster, name: string): Promise<void> {
+  await waitFor(`the kept catalogs of ${name} equal fresh ones`, async () => {
+    // The chunk returns its errors. A call fails only if the test has stopped the node, or has locked out the admin.
+    const difference = await cluster.evaluate(name, compareCatalogs, readPackageVersion()).catch(() => null);
+    if (typeof difference === 'string') throw new Error(difference);
+    return true;
+  });
 }
 
 /** Tests declare spaces that the nodes refuse, or edit their config.yaml directly. */
