@@ -21,11 +21,10 @@ local IS_SINGLETON = {
     ['records.catalog.vshard'] = true,
 }
 
-local IS_IGNORED_KEY = {
-    -- Requests fill these caches.
-    constraints = true, join_indexes = true, orders = true,
-    -- The input of a catalog. A stored declaration lacks the initial rows.
-    origin = true, rows = true, source = true,
+local IGNORED_KEYS = {
+    -- The input of a catalog, of which a stored declaration has only the essence; its owner; and caches that are filled on use.
+    of_space = {'origin', 'entry', 'rows', 'source', 'catalog', 'constraints', 'join_indexes', 'memo', 'orders', 'results'},
+    of_field = {'origin', 'encoded_default'},
 }
 
 -- Returns a function like require() that loads the modules of the catalog and of the parser again.
@@ -109,21 +108,24 @@ local function collect_knowledge(load)
     return knowledge
 end
 
+local function list_ignored_keys(value)
+    if type(value.declared_name) == 'string' then
+        return IGNORED_KEYS.of_space
+    elseif type(value.type_name) == 'string' then
+        return IGNORED_KEYS.of_field
+    end
+    return {}
+end
+
 -- Returns the entries of a table that both instances must have alike. False counts as nil.
 local function select_comparable(value)
     local entries = {}
     for key, item in pairs(value) do
-        if type(key) == 'table' then
-            entries['field ' .. key.number] = item or nil
-        elseif not IS_IGNORED_KEY[key] then
-            entries[key] = item or nil
-        end
+        local name = type(key) == 'table' and 'field ' .. key.number or key
+        entries[name] = item or nil
     end
-    local is_space = entries.declared_name ~= nil
-    if is_space then
-        entries.catalog = nil
-        -- The entry in config.yaml, of which a stored declaration has only the essence.
-        entries.entry = nil
+    for _, key in ipairs(list_ignored_keys(value)) do
+        entries[key] = nil
     end
     return entries
 end

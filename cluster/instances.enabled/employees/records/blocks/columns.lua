@@ -89,15 +89,14 @@ function columns.has_numbers(field)
     return kind ~= nil and kind ~= 'content'
 end
 
-local encoded_defaults = setmetatable({}, {__mode = 'k'})
-
 -- Returns the MessagePack that stands for a null or missing value. The default of a number is decoded like a stored number.
 local function encode_absent(field)
     if field.default == nil or not columns.has_numbers(field) then
         return ENCODED_NULL
     end
-    encoded_defaults[field] = encoded_defaults[field] or msgpack.encode(field.default)
-    return encoded_defaults[field]
+    -- The field keeps the string alive while `encoded` points into it.
+    field.encoded_default = field.encoded_default or msgpack.encode(field.default)
+    return field.encoded_default
 end
 
 local function locate_each(block, selection, number, absent)

@@ -59,6 +59,14 @@ local binding = {}
 ---@field conflict string? The reason why the space cannot be served.
 ---@field changes_meaning boolean? True if catalog/meanings.lua has found the conflict.
 ---@field has_namesake boolean True if another stored space has the declared name.
+---@field memo Memo That of the declared space.
+---@field results BindingResults
+
+--- What other modules have found out about one bound space. A changed space is another bound space, which has no results yet.
+---@class BindingResults
+---@field comparison Comparison? Of catalog/comparisons.lua.
+---@field merger Merger? Of catalog/catalog.lua.
+---@field settled_in string? The era in which a pass of schema/schema.lua has found nothing to do for the space.
 
 -- Positions in a row of the system space `_space`.
 local SPACE_NAME = 3
@@ -300,6 +308,7 @@ function binding.bind(declared, declared_spaces)
     space.origin = declared
     space.declared_name = declared.name
     space.listed = space.fields
+    space.results = {}
 
     local by_former_name = find_space(declared.renamed_from)
     if by_former_name and by_former_name ~= space.name then

@@ -11,11 +11,6 @@ local bound_spaces = {}
 ---@field revision Revision
 ---@field is_existing boolean
 
---- By declared name. During a release, a changed space has one entry for each declaration, the newest first.
----@type table<string, KeptBinding[]>
-local kept = {}
-local MAX_KEPT_PER_NAME = 3
-
 local function has_same_targets(space, declaration)
     for _, field in ipairs(space.listed) do
         local target_name = field.origin.references
@@ -26,12 +21,12 @@ local function has_same_targets(space, declaration)
     return true
 end
 
----@param entry KeptBinding
-local function is_valid(entry, declaration)
-    local space = entry.space
+---@param kept KeptBinding
+local function is_valid(kept, declaration)
+    local space = kept.space
     return binding.bound_name(space.origin) == space.name
-        and revisions.of(space.name) == entry.revision
-        and ownership.is_existing(space) == entry.is_existing
+        and revisions.of(space.name) == kept.revision
+        and ownership.is_existing(space) == kept.is_existing
         and has_same_targets(space, declaration)
 end
 
@@ -44,22 +39,12 @@ function bound_spaces.get(declared, declaration)
         return binding.bind(declared, declaration)
     end
 
-    local entries = kept[declared.name] or {}
-    for position, entry in ipairs(entries) do
-        if entry.space.origin == declared then
-            if is_valid(entry, declaration) then
-                return entry.space
-            end
-            table.remove(entries, position)
-            break
-        end
+    local memo = declared.memo
+    if memo.binding == nil or not is_valid(memo.binding, declaration) then
+        local space = binding.bind(declared, declaration)
+        memo.binding = {space = space, revision = revisions.of(space.name), is_existing = ownership.is_existing(space)}
     end
-
-    local space = binding.bind(declared, declaration)
-    table.insert(entries, 1, {space = space, revision = revisions.of(space.name), is_existing = ownership.is_existing(space)})
-    entries[MAX_KEPT_PER_NAME + 1] = nil
-    kept[declared.name] = entries
-    return space
+    return memo.binding.space
 end
 
 return bound_spaces

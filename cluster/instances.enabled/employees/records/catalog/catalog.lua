@@ -187,17 +187,18 @@ local function bind_again(space, source)
     return copy
 end
 
---- {bound space of a gateway -> {bound space of this node -> their merger}}. A release can change all spaces, one after the other.
----@type table<BoundSpace, table<BoundSpace, {space: BoundSpace, is_older: boolean?}>>
-local mergers = setmetatable({}, {__mode = 'k'})
+--- A bound space of a gateway, completed with that of this node. A release can change all spaces, one after the other.
+---@class Merger
+---@field space BoundSpace
+---@field node_fields BoundField[] Identifies the bound space of this node. That space itself would keep its own merger alive, and so on.
+---@field is_older boolean?
 
 local function get_merged(space, node_space, source)
-    mergers[space] = mergers[space] or setmetatable({}, {__mode = 'k'})
-    local merger = mergers[space][node_space]
-    if merger == nil or merger.is_older ~= source.is_older then
-        merger = {space = bind_again(space, source), is_older = source.is_older}
+    local merger = space.results.merger
+    if merger == nil or merger.node_fields ~= node_space.fields or merger.is_older ~= source.is_older then
+        merger = {space = bind_again(space, source), node_fields = node_space.fields, is_older = source.is_older}
         merge_node_declaration(merger.space, node_space, source.is_older)
-        mergers[space][node_space] = merger
+        space.results.merger = merger
     end
     return merger.space
 end

@@ -10,14 +10,14 @@ local formats = require('records.catalog.formats')
 
 local collated_fields = {}
 
--- The declared fields that this node has seen stored as declared: 'applied', or 'replaced' if they have another collation by now.
-local states = setmetatable({}, {__mode = 'k'})
-
--- For a reload of config.yaml, which asks for its collations again.
-function collated_fields.forget_replacements()
-    for field, state in pairs(states) do
-        if state == 'replaced' then
-            states[field] = nil
+-- For a reload of config.yaml, which asks for its collations again. `parsed` is {name -> space}.
+function collated_fields.forget_replacements(parsed)
+    for _, space in pairs(parsed) do
+        local states = space.memo.collation_states
+        for field, state in pairs(states) do
+            if state == 'replaced' then
+                states[field] = nil
+            end
         end
     end
 end
@@ -51,17 +51,24 @@ local function with_collations(declared, collations)
     return has_none and declared or copy_with(declared, collations)
 end
 
--- A field that is not stored yet has its declared collation. Updates `states`.
+-- A declared field has a state once this node has seen it stored as declared: 'applied', or 'replaced' if it has another collation by now.
+local function update_state(states, field, stored)
+    if stored.compared_by == field.collation then
+        states[field.origin] = 'applied'
+    elseif states[field.origin] ~= nil then
+        states[field.origin] = 'replaced'
+    end
+end
+
+-- A field that is not stored yet has its declared collation. Updates the states of the fields.
 local function read_stored_collations(declared)
     local format = formats.read_shared(declared.name)
     local collations = list_declared_collations(declared)
     for _, field in ipairs(declared.fields) do
         local stored = format[field.number]
         if stored ~= nil then
-            if stored.compared_by == field.collation then
-                states[field.origin] = 'applied'
-            elseif states[field.origin] ~= nil then
-                states[field.origin] = 'replaced'
+            if not field.is_hidden then
+                update_state(declared.memo.collation_states, field, stored)
             end
             collations[field.number] = stored.compared_by
         end
@@ -99,7 +106,7 @@ end
 function collated_fields.as_wanted(declared)
     local collations = read_stored_collations(declared)
     for _, field in ipairs(declared.fields) do
-        if states[field.origin] == nil then
+        if not field.is_hidden and declared.memo.collation_states[field.origin] == nil then
             collations[field.number] = field.collation
         end
     end

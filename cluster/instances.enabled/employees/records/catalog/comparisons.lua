@@ -137,8 +137,9 @@ local function holds_for_any_share(served)
     return served ~= nil and not served.is_existing and (served.sharding_key == nil or served.bucket_index ~= nil)
 end
 
+--- A comparison without problems that no write can change.
 ---@class Comparison
----@field served table?
+---@field served table? Only a pattern, which each catalog copies.
 ---@field share string
 ---@field is_sharded boolean
 ---@field is_for_other boolean True if it was made for another declaration than that of this node, which ignores some problems.
@@ -151,13 +152,9 @@ local function can_reuse(known, source)
     return known.share == source.share or (known.is_sharded == buckets.is_on() and holds_for_any_share(known.served))
 end
 
---- The comparisons without problems, by bound space. `served` is only a pattern, which each catalog copies.
----@type table<BoundSpace, Comparison>
-local lasting_comparisons = setmetatable({}, {__mode = 'k'})
-
 --- True if compare() has a result for these arguments that holds whatever rows are added or removed.
 function comparisons.is_lasting(space, source)
-    local known = lasting_comparisons[space]
+    local known = space.results.comparison
     return known ~= nil and can_reuse(known, source)
 end
 
@@ -166,12 +163,12 @@ end
 ---@param source {share: string, own: Catalog?} As for catalog.new().
 function comparisons.compare(space, source)
     if comparisons.is_lasting(space, source) then
-        return lasting_comparisons[space].served, {}
+        return space.results.comparison.served, {}
     end
 
     local served, space_problems = compare_safely(space, source)
     if #space_problems == 0 and is_comparison_lasting(space) then
-        lasting_comparisons[space] = {served = served, share = source.share, is_sharded = buckets.is_on(), is_for_other = source.own ~= nil}
+        space.results.comparison = {served = served, share = source.share, is_sharded = buckets.is_on(), is_for_other = source.own ~= nil}
     end
     return served, space_problems
 end

@@ -83,15 +83,13 @@ function formats.read(name)
     return formats.decode(stored_space:format())
 end
 
-local shared_formats = setmetatable({}, {__mode = 'k'})
-
 --- Like read(), but decodes each format only once. The result is shared, and must not be changed.
 ---@param name string
 ---@return table[]
 function formats.read_shared(name)
     local revision = revisions.of(name)
-    shared_formats[revision] = shared_formats[revision] or formats.read(name)
-    return shared_formats[revision]
+    revision.format = revision.format or formats.read(name)
+    return revision.format
 end
 
 return formats

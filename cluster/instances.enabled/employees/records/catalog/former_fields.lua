@@ -2,6 +2,7 @@
 -- formats remember these names. Only gateways up to version 0.8.0 use them, to warn of custom code that still reads such a field.
 local binding = require('records.catalog.binding')
 local formats = require('records.catalog.formats')
+local revisions = require('records.catalog.revisions')
 local spaces = require('records.catalog.spaces')
 
 local former_fields = {}
@@ -42,16 +43,14 @@ local function list_undeclared_names(space, format)
     return names
 end
 
---- By parsed space.
----@type table<table, {format: FormatEntry[], names: string[]}>
-local known_names = setmetatable({}, {__mode = 'k'})
-
 local function get_undeclared_names(space)
-    local format = formats.read_shared(binding.bound_name(space))
-    if known_names[space] == nil or known_names[space].format ~= format then
-        known_names[space] = {format = format, names = list_undeclared_names(space, format)}
+    local stored_name = binding.bound_name(space)
+    local revision = revisions.of(stored_name)
+    local memo = space.memo
+    if memo.former_names == nil or memo.former_names.revision ~= revision then
+        memo.former_names = {revision = revision, names = list_undeclared_names(space, formats.read_shared(stored_name))}
     end
-    return known_names[space].names
+    return memo.former_names.names
 end
 
 local function collect()

@@ -83,13 +83,11 @@ local function choose_actions(declared, obstacles)
     return actions, action_problems
 end
 
---- {revision of a space -> {position and type of a field -> the index that begins with it, or false}}
-local known_indexes = setmetatable({}, {__mode = 'k'})
-
+-- Returns the index that begins with a field, or nil. The cache is {position and type of a field -> index, or false}.
 local function find_index(stored_space, field)
     local revision = revisions.of(stored_space.name)
-    local known = known_indexes[revision] or {}
-    known_indexes[revision] = known
+    revision.first_indexes = revision.first_indexes or {}
+    local known = revision.first_indexes
     local key = field.number .. indexes.stored_type(field)
     if known[key] == nil then
         known[key] = indexes.beginning_with(stored_space, {field}) or false

@@ -1,11 +1,15 @@
--- Tells whether the definition of one stored space has changed. The schema version cannot: it changes with any space.
+-- Keeps one record for each stored space, and replaces it when the definition of that space changes. The schema version cannot tell
+-- that: it changes with any space. catalog/spaces.lua explains what else a node remembers.
 local revisions = {}
 
---- The definition of a space during some time. Only the identity of this table matters, for example as the key of a weak cache.
+--- The definition of a space during some time. Other modules keep here what they have derived from it alone.
 ---@class Revision
 ---@field row userdata? The row in `_space`, which has the format.
 ---@field parts table? The parts of the primary index. Tarantool makes this table anew after each change of the space or of any index.
+---@field format FormatEntry[]? Of catalog/formats.lua.
+---@field first_indexes table<string, table|false>? Of catalog/referrers.lua.
 
+---@type Revision
 local ABSENT = {}
 
 ---@type table<string, Revision>

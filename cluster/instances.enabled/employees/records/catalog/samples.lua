@@ -7,9 +7,6 @@ local samples = {}
 -- With a wrong key, one row in `bucket_count` fits by chance.
 local SIZE = 4
 
--- {declared space -> whether its rows fit}. No entry while it is empty.
-local results = setmetatable({}, {__mode = 'k'})
-
 local function fits(space)
     local primary = box.space[space.name] and box.space[space.name].index[0]
     local rows = primary and primary:select({}, {limit = SIZE}) or {}
@@ -25,9 +22,9 @@ end
 function samples.take(declared)
     local has_changed = false
     for _, space in pairs(buckets.is_on() and declared or {}) do
-        if space.bucket_field ~= nil and not results[space.origin or space] then
+        if space.bucket_field ~= nil and not space.memo.do_rows_fit then
             local before = samples.conflict(space)
-            results[space.origin or space] = fits(space)
+            space.memo.do_rows_fit = fits(space)
             has_changed = has_changed or samples.conflict(space) ~= before
         end
     end
@@ -35,7 +32,7 @@ function samples.take(declared)
 end
 
 function samples.conflict(space)
-    return results[space.origin or space] == false
+    return space.memo.do_rows_fit == false
         and 'it has rows whose bucket_id is not the strcrc32 of the sharding_key; employee-gateway adopt prints its declaration'
 end
 

@@ -67,7 +67,7 @@ function spaces.configure(parsed, found)
         configured_variants[parsed] = own_file.variant
     end
     spaces.parsed, mistakes, schema_version = parsed, found, nil
-    collated_fields.forget_replacements()
+    collated_fields.forget_replacements(parsed)
     formats.announce()
     formats.allow_editing()
 end

@@ -3,6 +3,7 @@
 -- index, `unique` for each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
 -- `entry` is the space as config.yaml has it, from which constraints/compilation.lua builds the constraints if it `has_constraints`.
 -- `source` is all that the parser has read for the space: {given, outlines of other spaces, has_text_times}.
+-- `memo` is what the node has found out about the space since: declaration/memos.lua.
 -- `search` is a list of fields, or nil. `expires` is a field, or nil.
 -- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
 -- one; and `bucket_field` if it is an existing one.
@@ -11,6 +12,7 @@ local declared_expiry = require('records.declaration.declared_expiry')
 local declared_field = require('records.declaration.declared_field')
 local declared_sharding = require('records.declaration.declared_sharding')
 local entries = require('records.declaration.entries')
+local memos = require('records.declaration.memos')
 local names = require('records.declaration.names')
 local space_versions = require('records.declaration.space_versions')
 local validation = require('records.values.validation')
@@ -325,6 +327,7 @@ function declared_space.parse(name, context, report)
     end
     space.has_rules, space.renamed_from, space.removed = has_rules(given), given.renamed_from, given.removed or {}
     space.entry = given
+    space.memo = memos.new()
     space.has_constraints = has_constraints(given)
     add_indexes(space, given, path, report)
     if given.search ~= nil then

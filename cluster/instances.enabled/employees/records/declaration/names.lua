@@ -1,5 +1,6 @@
 -- The names that declared spaces have in GraphQL, as in src/records/model/names.ts. Here they are only checked: a node refuses a declaration
 -- that no gateway can serve.
+local memos = require('records.declaration.memos')
 local types = require('records.values.types')
 local validation = require('records.values.validation')
 
@@ -183,15 +184,11 @@ local function compute_claims(space)
     return claims
 end
 
---- By parsed space, which declarations share while it is unchanged.
----@type table<table, Claims>
-local known_claims = setmetatable({}, {__mode = 'k'})
-
 --- Returns the names that a parsed space needs. The first call for a space takes most of the time of check().
 ---@return Claims
 function names.list_claims(space)
-    known_claims[space] = known_claims[space] or compute_claims(space)
-    return known_claims[space]
+    space.memo.claims = space.memo.claims or compute_claims(space)
+    return space.memo.claims
 end
 
 local function is_taken(space, spaces)
@@ -221,6 +218,7 @@ function names.free_singulars(spaces, declared)
         -- Another declaration can share the space. The copy depends on all names, so no later declaration may reuse it.
         local space = table.copy(spaces[position])
         space.singular, space.plural, space.source = singular, space.name, nil
+        space.memo = memos.new()
         spaces[position] = space
     end
 end

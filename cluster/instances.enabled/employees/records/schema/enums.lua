@@ -9,9 +9,6 @@ local verified_fields = require('records.schema.verified_fields')
 
 local enums = {}
 
--- {field -> the term in which all rows were valid}. A leader of another term can have had other values.
-local valid_in = setmetatable({}, {__mode = 'k'})
-
 local function is_stored(space)
     local existing = box.space[space.name]
     return existing ~= nil and existing.index[0] ~= nil and spaces.differences()[space.name] == nil
@@ -29,11 +26,13 @@ local function check_field(space, field)
     return message
 end
 
--- Adds a problem to `found` for each field in which rows have a value that is not declared.
+-- Adds a problem to `found` for each field in which rows have a value that is not declared. Checks a field once in each term, because
+-- a leader of another term can have had other values.
 function enums.check_rows(declared, found)
     local term, pause = leadership.info().term, slices.new_pause()
     for _, space in pairs(declared) do
         pause()
+        local valid_in = space.memo.values_valid_in
         for number, field in ipairs(space.fields) do
             if field.values ~= nil and valid_in[field.origin] ~= term and is_stored(space) then
                 valid_in[field.origin] = attempts.run(found, space, number, 'values', function()
@@ -48,7 +47,7 @@ end
 function enums.check_again(changed_spaces)
     for declared in pairs(changed_spaces) do
         for _, field in ipairs(declared.fields) do
-            valid_in[field] = nil
+            declared.memo.values_valid_in[field] = nil
         end
     end
 end

@@ -55,8 +55,6 @@ local failures, logged, cached = {}, {}, {}
 local ensured, remaining = nil, {}
 -- The last term in which requests have had their head start.
 local head_start_term
--- {bound space -> era in which a pass has found nothing to do for it}. A changed space is another bound space.
-local settled_in = setmetatable({}, {__mode = 'k'})
 
 local function create_function(name)
     box.schema.func.create(name, {setuid = true, if_not_exists = true})
@@ -186,7 +184,7 @@ end
 local function own_spaces()
     local list, era = {}, describe_era()
     for _, space in pairs(spaces.declared()) do
-        local is_settled = settled_in[space] == era
+        local is_settled = space.results.settled_in == era
         if not is_settled and not ownership.is_existing(space) and not space.changes_meaning then
             list[#list + 1] = space.origin
         end
@@ -280,7 +278,7 @@ local function settle(checked, unfinished, era)
     for _, space in ipairs(checked) do
         local has_work = unfinished[space.declared_name] or orders.list()[space.name] ~= nil
         if not has_work and not changing[space.origin] then
-            settled_in[space] = era
+            space.results.settled_in = era
         end
     end
 end
@@ -413,7 +411,7 @@ end
 --- True if a pass of this term has found nothing to do for a bound space.
 ---@param space BoundSpace
 function schema.is_settled(space)
-    return settled_in[space] == describe_era()
+    return space.results.settled_in == describe_era()
 end
 
 -- The steps that wait or have failed, on the leader: {stage, text, has_failed}.

@@ -65,16 +65,14 @@ local function fill_default(space, field)
     end
 end
 
--- {declared field -> term} in which fill_times() has read all rows.
-local searched = setmetatable({}, {__mode = 'k'})
-
 -- For the rows that another program or a leader with an older declaration has added.
 local function fill_times(space)
+    local filled_in = space.memo.times_filled_in
     for _, field in ipairs(space.fields) do
         if field.defaults_to_now and not field.is_indexed and not verified_fields.has(space, field) then
-            if searched[field.origin] ~= leadership.term() then
+            if filled_in[field.origin] ~= leadership.term() then
                 backfill.default(space, field)
-                searched[field.origin] = leadership.term()
+                filled_in[field.origin] = leadership.term()
             end
             verified_fields.add(space, field)
         end

@@ -1,0 +1,20 @@
+-- A memo is all that a node has computed or found out about one parsed space. It is a part of that space, and so ends with the last
+-- declaration that has the space. catalog/spaces.lua explains what else a node remembers.
+local memos = {}
+
+--- The bound and served copies of a parsed space share its memo. The keys of the three maps are declared fields.
+---@class Memo
+---@field claims Claims? Of declaration/names.lua.
+---@field binding KeptBinding? Of catalog/bound_spaces.lua.
+---@field former_names {revision: Revision, names: string[]}? Of catalog/former_fields.lua.
+---@field do_rows_fit boolean? Whether sampled rows fit the sharding key (catalog/samples.lua). Nil while the space is empty.
+---@field collation_states table<table, 'applied'|'replaced'> Of catalog/collated_fields.lua.
+---@field values_valid_in table<table, integer|false> The term in which all rows had declared `values` (schema/enums.lua).
+---@field times_filled_in table<table, integer> The term in which all rows have got the default `now` (schema/space_schema.lua).
+
+---@return Memo
+function memos.new()
+    return {collation_states = {}, values_valid_in = {}, times_filled_in = {}}
+end
+
+return memos
