@@ -7,7 +7,9 @@ if package.loaded['records.releases.version'] ~= tested_version then
     return nil
 end
 
+local ffi = require('ffi')
 local fiber = require('fiber')
+local json = require('json')
 local own_file = require('records.releases.own_file')
 
 -- Hundreds of spaces can take longer than the second for which Tarantool 3 lets a fiber run.
@@ -138,7 +140,12 @@ local function describe(value)
         return 'a table'
     end
     local is_key_definition, parts = pcall(function() return value:totable() end)
-    return is_key_definition and require('json').encode(parts) or tostring(value)
+    if is_key_definition then
+        return json.encode(parts)
+    end
+    -- The text of a boxed double is its address.
+    local is_double = ffi.istype('double', value)
+    return tostring(is_double and tonumber(value) or value)
 end
 
 -- Returns the path to the first difference with both values, or nil. `compared` has the visited pairs of tables, which ends cycles.
