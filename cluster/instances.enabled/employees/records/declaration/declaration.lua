@@ -49,14 +49,15 @@ local function parse_space(name, context, report)
     return space
 end
 
--- The set of the results of parse() that had no mistake.
-local flawless = setmetatable({}, {__mode = 'k'})
+---@class ParseResult
+---@field parsed table<string, table> The spaces that parse() has returned.
+---@field is_flawless boolean True if parse() has found no mistake.
 
 -- True if a list has the very spaces of an earlier result without a mistake. A release parses one declaration several times.
 local function are_checked_together(spaces, earlier_results)
     for _, earlier in ipairs(earlier_results) do
-        local is_same = flawless[earlier] and fun.all(function(space) return earlier[space.name] == space end, spaces)
-        if is_same and #entries.sorted_keys(earlier) == #spaces then
+        local is_same = earlier.is_flawless and fun.all(function(space) return earlier.parsed[space.name] == space end, spaces)
+        if is_same and #entries.sorted_keys(earlier.parsed) == #spaces then
             return true
         end
     end
@@ -64,7 +65,7 @@ local function are_checked_together(spaces, earlier_results)
 end
 
 ---@class ParseOptions
----@field earlier table[]? Results of parse(). A space that one of them declares alike is taken from it, and keeps its identity.
+---@field earlier ParseResult[]? A space that one of them declares alike is taken from it, and keeps its identity.
 ---@field pause fun()? Called after each space. Can yield.
 
 ---@param options ParseOptions
@@ -106,7 +107,6 @@ function declaration.parse(given, has_text_times, options)
     for _, mistake in ipairs(mistakes) do
         valid[mistake.space] = nil
     end
-    flawless[valid] = #mistakes == 0
     return valid, mistakes
 end
 

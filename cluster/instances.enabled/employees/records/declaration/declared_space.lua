@@ -288,10 +288,10 @@ local function has_same_source(space, context)
     return true
 end
 
--- Returns a space of `declarations`, each {name -> valid space}, that parse() would only make again; or nil.
-function declared_space.find_unchanged(name, context, declarations)
-    for _, declaration in ipairs(declarations) do
-        local space = declaration[name]
+-- Returns a space of `earlier_results`, each a ParseResult, that parse() would only make again; or nil.
+function declared_space.find_unchanged(name, context, earlier_results)
+    for _, earlier in ipairs(earlier_results) do
+        local space = earlier.parsed[name]
         if space ~= nil and space.source ~= nil and has_same_source(space, context) then
             return space
         end

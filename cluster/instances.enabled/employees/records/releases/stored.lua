@@ -32,8 +32,13 @@ end
 local list_row
 local decoded_list = {}
 
---- Returns an entry for each stored declaration, oldest first. `names` are the names of its spaces. The result must not be changed.
----@return {hash: string, variant: string?, names: string[]}[]
+---@class StoredEntry
+---@field hash string
+---@field variant string?
+---@field names string[] The names of the spaces.
+
+--- Returns an entry for each stored declaration, oldest first. The result must not be changed.
+---@return StoredEntry[]
 function stored.list()
     local row = box.space._schema:get(LIST_KEY)
     if row ~= list_row then
@@ -43,7 +48,8 @@ function stored.list()
     return decoded_list
 end
 
-local function find_entry(declaration_hash)
+---@return StoredEntry?
+function stored.find_entry(declaration_hash)
     for _, entry in ipairs(stored.list()) do
         if entry.hash == declaration_hash then
             return entry
@@ -53,7 +59,7 @@ local function find_entry(declaration_hash)
 end
 
 function stored.has(declaration_hash)
-    return find_entry(declaration_hash) ~= nil
+    return stored.find_entry(declaration_hash) ~= nil
 end
 
 -- True if the declaration with this hash was stored before the declaration of this node. Nil if neither of the two is stored.
@@ -71,7 +77,7 @@ end
 -- Returns the key `spaces` of a declaration as config.yaml had it. The hash must be stored.
 function stored.read(declaration_hash)
     local declaration = {}
-    for _, name in ipairs(find_entry(declaration_hash).names) do
+    for _, name in ipairs(stored.find_entry(declaration_hash).names) do
         local row = box.space._schema:get(build_space_key(declaration_hash, name))
         declaration[name] = row[2]
     end
@@ -119,7 +125,7 @@ end
 
 -- Stores the declaration of this node, which must be the leader. Idempotent.
 function stored.add_own()
-    local existing = find_entry(own_file.hash)
+    local existing = stored.find_entry(own_file.hash)
     if existing ~= nil then
         -- A leader before version 0.8.0 has stored no variant.
         local stored_variant = existing.variant or variant.compute(stored.read(existing.hash), existing.hash)
