@@ -1,20 +1,27 @@
 import { expect, test } from 'vitest';
 import { drawDeclaration } from '../../support/drawn/draw-declaration.js';
+import { readPairs, writePairs } from '../../support/drawn/pair-steps.js';
 import { Project } from '../../support/drawn/project.js';
 import { readOnce, readSpace } from '../../support/drawn/read-steps.js';
-import { listSeeds, suites } from '../../support/drawn/suites.js';
+import { listRequiredCases } from '../../support/drawn/rule-pairs.js';
+import { listSeeds, suites, usesDefaultSeeds } from '../../support/drawn/suites.js';
 import { writeOnce } from '../../support/drawn/write-steps.js';
 
 /* test/support/drawn/README.md describes the generator and the model. */
 
 const writeCount = 150;
 
+/** The cases of pairs of rules that the seeds have exercised so far. */
+const exercised = new Set<string>();
+
 test.each(listSeeds(suites.rules))(
   'each user reads and writes what the drawn rules allow: seed %i',
   async (seed) => {
-    const project = await Project.start(seed, drawDeclaration(seed));
+    const project = await Project.start(seed, drawDeclaration(seed, suites.rules));
     const { users, spaces } = project.declaration;
     for (const user of users) for (const space of spaces) await readSpace(project, user, space);
+    for (const each of await readPairs(project)) exercised.add(each);
+    for (const each of await writePairs(project)) exercised.add(each);
 
     for (let number = 0; number < writeCount; number += 1) {
       await writeOnce(project);
@@ -26,3 +33,9 @@ test.each(listSeeds(suites.rules))(
     expect(kinds.filter((kind) => kind.includes('rule')).length).toBeGreaterThan(10);
   },
 );
+
+if (usesDefaultSeeds()) {
+  test('the seeds have exercised each pair of kinds of rules, with each of the two rules refusing alone', () => {
+    expect(listRequiredCases().filter((each) => !exercised.has(each))).toEqual([]);
+  });
+}

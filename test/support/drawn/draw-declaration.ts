@@ -36,6 +36,8 @@ import { Sight } from './sight.js';
 const spaceNames = ['teams', 'members', 'work_items', 'notes'];
 const subjects = ['ann', 'bob', 'cem', 'dan', 'eve'];
 const usualRowCount = 12;
+/** Each of the many rules of one space must allow most rows. Otherwise several rules would refuse each request. */
+const minCombinedShare = 0.6;
 
 /** The ids of the first rows are made from the numbers up to this one. */
 export const maxFirstNumber = 1_000;
@@ -43,11 +45,13 @@ export const maxFirstNumber = 1_000;
 export interface DrawOptions {
   /** The number of rows in the last space. */
   readonly lastRowCount?: number;
+  /** True if two spaces have all kinds of rules, and so have some of their fields. */
+  readonly combinesRules?: boolean;
 }
 
 export function drawDeclaration(
   seed: number,
-  { lastRowCount = usualRowCount }: DrawOptions = {},
+  { lastRowCount = usualRowCount, combinesRules = false }: DrawOptions = {},
 ): Declaration {
   const dice = new Dice(seed);
   const kinds = dice.shuffle(Object.entries<FieldKind>(fieldKinds));
@@ -66,7 +70,7 @@ export function drawDeclaration(
   // Four consecutive seeds have all combinations.
   const settings = { isolation: seed % 2 === 0 ? 'serializable' : 'none', read_own_writes: seed % 4 < 2 };
   const declaration = { spaces, firstRows, settings, users: drawUsers(dice, spaces) };
-  drawRules(dice, declaration);
+  drawRules(dice, declaration, combinesRules ? dice.someOf(spaces, 2, 2) : []);
   return declaration;
 }
 
@@ -301,23 +305,45 @@ function drawClaim(dice: Dice, { type, domain }: Field): Value {
   return dice.pick([value, value, value, asDigits, dice.someOf(domain.values, 2, 5), unusable]);
 }
 
-function drawRules(dice: Dice, declaration: Declaration): void {
+/** The `combined` spaces get all kinds of rules. */
+function drawRules(dice: Dice, declaration: Declaration, combined: readonly Space[]): void {
+  const getsRule = (space: Space, chance: number) => combined.includes(space) || dice.chance(chance);
+  const getShare = (space: Space, share: number) => (combined.includes(space) ? minCombinedShare : share);
   const inheritable: Space[] = [];
   for (const space of dice.shuffle(declaration.spaces)) {
     const scope = { dice, declaration, space, inheritable };
     // The second name is also that of a field.
     for (const name of ['trusted', 'owner'].filter(() => dice.chance(0.6)))
       space.rules = { ...space.rules, [name]: drawSelective(scope, 0.3) };
-    if (dice.chance(0.8)) space.read = drawSelective(scope, 0.4);
-    if (dice.chance(0.65)) space.write = drawSelective(scope, 0.55);
+    if (getsRule(space, 0.8)) space.read = drawSelective(scope, getShare(space, 0.4));
+    if (getsRule(space, 0.65)) space.write = drawSelective(scope, getShare(space, 0.55));
     inheritable.push(space);
   }
   for (const space of declaration.spaces) {
     const scope = { dice, declaration, space, inheritable };
-    if (dice.chance(0.45)) space.add = drawSelective(scope, 0.5);
-    if (dice.chance(0.45)) space.remove = drawSelective(scope, 0.5);
-    if (dice.chance(0.65)) space.update = drawSelective(scope, 0.5, dice.pick([drawRule, drawUpdateRule]));
+    if (getsRule(space, 0.45)) space.add = drawSelective(scope, getShare(space, 0.5));
+    if (getsRule(space, 0.45)) space.remove = drawSelective(scope, getShare(space, 0.5));
+    if (getsRule(space, 0.65))
+      space.update = drawSelective(scope, getShare(space, 0.5), dice.pick([drawRule, drawUpdateRule]));
     for (const field of space.fields) drawFieldRules(scope, field);
+    if (combined.includes(space)) combineFieldRules(scope);
+  }
+}
+
+/** Gives all kinds of rules to two fields. Each is optional and has no constraint, so that its rules alone can decide a write. */
+function combineFieldRules(scope: ConditionScope & { declaration: Declaration }): void {
+  const { dice, space } = scope;
+  const checks = JSON.stringify(space.checks ?? {});
+  const isFree = (field: Field) =>
+    field.name in fieldKinds &&
+    (field.is_nullable === true || field.default !== undefined) &&
+    (field.immutable ?? field.transitions) === undefined &&
+    !checks.includes(`"${field.name}"`);
+  for (const field of dice.someOf(space.fields.filter(isFree), 2, 2)) {
+    field.permission = dice.oneOf(rulePermissions);
+    field.read = drawSelective(scope, minCombinedShare);
+    field.write = drawSelective(scope, minCombinedShare);
+    field.update = drawSelective(scope, minCombinedShare);
   }
 }
 

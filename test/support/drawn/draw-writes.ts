@@ -22,6 +22,8 @@ export interface WriteScope {
   readonly project: Project;
   readonly sight: Sight;
   readonly space: Space;
+  /** Each add, update and upsert in the space of this field gives the field. */
+  readonly givenField?: Field;
 }
 
 export const writeKinds = ['add', 'update', 'update', 'upsert', 'remove'] as const;
@@ -55,22 +57,20 @@ function drawValue(scope: WriteScope, field: Field): Value {
   return dice.oneOf(claimed.length > 0 && dice.chance(0.4) ? claimed : field.domain.values);
 }
 
-const drawValues = (scope: WriteScope, fields: readonly Field[]): Row =>
+export const drawValues = (scope: WriteScope, fields: readonly Field[]): Row =>
   Object.fromEntries(fields.map((field) => [field.name, drawValue(scope, field)]));
 
-const listSettableFields = ({ fields, key }: Space): readonly Field[] =>
+export const listSettableFields = ({ fields, key }: Space): readonly Field[] =>
   fields.filter((field) => !key.includes(field.name) && field.on_update === undefined && !isTimestamp(field));
 
 const isRequired = (field: Field) =>
   field.is_nullable !== true && field.default === undefined && field.preset === undefined;
 
 function drawNewValues(scope: WriteScope): Row {
-  const { project, space } = scope;
+  const { project, space, givenField } = scope;
   const share = project.dice.pick([0.1, 0.4]);
-  return drawValues(
-    scope,
-    listSettableFields(space).filter((field) => isRequired(field) || project.dice.chance(share)),
-  );
+  const isGiven = (field: Field) => field === givenField || isRequired(field) || project.dice.chance(share);
+  return drawValues(scope, listSettableFields(space).filter(isGiven));
 }
 
 function drawUpdate(scope: WriteScope, stored: Row): Pick<Write, 'values' | 'increment'> {
@@ -83,7 +83,9 @@ function drawUpdate(scope: WriteScope, stored: Row): Pick<Write, 'values' | 'inc
     ({ name, write, update }) =>
       (write ?? update) !== undefined || rules.includes(`"${name.replace(/_id$/, '')}`),
   );
-  const fields = dice.someOf(tested.length > 0 && dice.chance(0.6) ? tested : settable, 1, 2);
+  const given = settable.filter((field) => field === scope.givenField);
+  const candidates = tested.length > 0 && dice.chance(0.6) ? tested : settable;
+  const fields = [...given, ...dice.someOf(candidates, 1 - given.length, 2 - given.length)];
   const repeated = fields.filter(({ name }) => stored[name] != null);
   const values = { ...drawValues(scope, fields), ...(dice.chance(0.1) && pickValues(repeated, stored)) };
   if ('amount' in values || dice.chance(0.85)) return { values };

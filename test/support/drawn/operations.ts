@@ -48,6 +48,10 @@ export const findVisible = query({ args: findArgs, returns: t.json, permission }
 export const makeWrites = mutation({ args: { calls: t.json }, returns: t.boolean, writes, permission }, ({ calls }, db) =>
   makeCalls(db, calls),
 );
+export const makeWritesBypassing = mutation(
+  { args: { calls: t.json }, returns: t.boolean, writes, permission, rows: 'all' },
+  ({ calls }, db) => makeCalls(db, calls),
+);
 
 const jobArgs = { run: t.int, calls: t.json };
 const jobOptions = { args: jobArgs, as: 'caller', writes, retryForMs: 0 };

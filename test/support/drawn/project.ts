@@ -152,25 +152,25 @@ export class Project {
   /** Sends a request as a step of the test. */
   post({ name }: User, query: string, variables: object = {}): Promise<Response> {
     this.note(`${name}: ${query} ${JSON.stringify(variables)}`);
-    return this.#getCaller(name).post(query, variables);
+    return this.getCaller(name).post(query, variables);
   }
 
   /** Resolves to the only field of a query that does not depend on its user. */
   async ask(query: string, variables: object = {}): Promise<Value> {
-    const { data, errors } = await this.#getCaller('ann').post<Row>(query, variables);
+    const { data, errors } = await this.getCaller('ann').post<Row>(query, variables);
     expect(errors).toBeUndefined();
     return Object.values(data ?? {})[0] ?? null;
   }
 
   async readSchema(): Promise<GraphQLSchema> {
-    const { data, errors } = await this.#getCaller('ann').post<IntrospectionQuery>(
+    const { data, errors } = await this.getCaller('ann').post<IntrospectionQuery>(
       getIntrospectionQuery({ descriptions: false }),
     );
     if (data == null) throw new Error(JSON.stringify(errors));
     return buildClientSchema(data);
   }
 
-  #getCaller(name: string): Caller {
+  getCaller(name: string): Caller {
     const caller = this.#callers.get(name);
     if (caller === undefined) throw new Error(`${name} is no user`);
     return caller;

@@ -28,7 +28,7 @@ import type { Sight } from './sight.js';
 
 type ReadStep = (project: Project, sight: Sight, space: Space) => Promise<void>;
 
-const listAllFields = ({ fields, derived }: Space): readonly Field[] => [...fields, ...derived];
+export const listAllFields = ({ fields, derived }: Space): readonly Field[] => [...fields, ...derived];
 export const printFields = (fields: readonly Field[]): string =>
   fields.map(({ name }) => camelCase(name)).join(' ');
 
@@ -64,7 +64,7 @@ export function drawUsefulFilter({ dice, declaration }: Project, sight: Sight, s
 const listIds = (space: Space, rows: readonly Row[]): readonly string[] =>
   rows.map((row) => formatId(space, row)).toSorted();
 
-const canFollow = (sight: Sight, space: Space, relation: Relation): boolean =>
+export const canFollow = (sight: Sight, space: Space, relation: Relation): boolean =>
   relation.isInverse
     ? sight.canCompare(...sight.getReference(space, relation))
     : sight.canSelect(...sight.getReference(space, relation));

@@ -30,7 +30,7 @@ export interface Actor {
 }
 
 /** `read: { permission: x }` alone means the same as `permission: x`. */
-function getFieldAccess({ permission, read }: Field): {
+export function getFieldAccess({ permission, read }: Field): {
   permission: Value | undefined;
   rule: Value | undefined;
 } {

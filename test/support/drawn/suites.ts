@@ -1,3 +1,4 @@
+import { isFullSize } from '../needs.js';
 import type { DrawOptions } from './draw-declaration.js';
 
 /* The seeds of the tests with drawn declarations. test/unit/spaces/drawn-declarations.test.ts checks what these seeds cover. */
@@ -5,28 +6,32 @@ import type { DrawOptions } from './draw-declaration.js';
 type SeedRange = readonly [first: number, last: number];
 
 interface Suite extends DrawOptions {
-  readonly gateSeeds: SeedRange;
-  /** For the run before a release. */
-  readonly allSeeds: SeedRange;
+  readonly seeds: SeedRange;
+  /** With `FULL_SIZE`. Includes `seeds`. */
+  readonly fullSeeds: SeedRange;
 }
 
-export const suites: Readonly<Record<'rules' | 'bulkActions' | 'each' | 'rebuilds', Suite>> = {
-  rules: { gateSeeds: [101, 104], allSeeds: [100, 109] },
-  bulkActions: { gateSeeds: [201, 203], allSeeds: [200, 207] },
+export const suites: Readonly<Record<'rules' | 'bulkActions' | 'each' | 'rebuilds' | 'live', Suite>> = {
+  rules: { seeds: [101, 104], fullSeeds: [100, 109], combinesRules: true },
+  bulkActions: { seeds: [201, 203], fullSeeds: [200, 207] },
   // More rows than a page of a task.
-  each: { gateSeeds: [301, 303], allSeeds: [300, 307], lastRowCount: 260 },
-  rebuilds: { gateSeeds: [404, 405], allSeeds: [403, 408] },
+  each: { seeds: [301, 303], fullSeeds: [300, 307], lastRowCount: 260 },
+  rebuilds: { seeds: [404, 405], fullSeeds: [403, 408] },
+  live: { seeds: [500, 503], fullSeeds: [500, 509] },
 };
 
 const listRange = ([first, last]: SeedRange): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
-export const listGateSeeds = ({ gateSeeds }: Suite): readonly number[] => listRange(gateSeeds);
+export const listDefaultSeeds = ({ seeds }: Suite): readonly number[] => listRange(seeds);
+
+/** Only the default seeds are known to exercise all cases together. */
+export const usesDefaultSeeds = (): boolean => process.env['DECLARATIONS'] === undefined;
 
 /** `DECLARATIONS=1000-1020` chooses other seeds. */
-export function listSeeds({ gateSeeds, allSeeds }: Suite): readonly number[] {
+export function listSeeds({ seeds, fullSeeds }: Suite): readonly number[] {
   const range = process.env['DECLARATIONS'];
-  if (range === undefined) return listRange(process.env['BEFORE_RELEASE'] === '1' ? allSeeds : gateSeeds);
+  if (range === undefined) return listRange(isFullSize ? fullSeeds : seeds);
   const [first = 0, last = first] = range.split('-').map(Number);
   return listRange([first, last]);
 }

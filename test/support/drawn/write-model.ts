@@ -16,6 +16,7 @@ import {
   type Space,
   type Value,
 } from './declaration.js';
+import type { Operation, RowAccess } from './rule-pairs.js';
 import { follow, Sight } from './sight.js';
 
 /* The model of writes, from docs/row-rules.md, docs/writes.md and docs/constraints.md. Imports nothing of the product. */
@@ -49,12 +50,16 @@ export interface Outcome {
   readonly data: Data;
   /** The stored or removed row of each write. */
   readonly rows: readonly Row[];
+  /** The writes whose rules alone decide the outcome: all applied writes, or the only refused write. */
+  readonly decidingAccesses: readonly RowAccess[];
 }
 
 interface Effect {
   readonly refusals: readonly Refusal[];
   readonly data: Data;
   readonly row: Row;
+  /** Null if anything but a rule refuses the write. */
+  readonly access: RowAccess | null;
 }
 
 /** Stands for a time of the leader, which must differ from the time that follows these words. */
@@ -81,7 +86,15 @@ export function predictWrites(first: Sight, writes: readonly Write[], mode: 'seq
     codes: effects.flatMap(listReportedCodes),
     data: refusals.length > 0 ? first.data : (effects.at(-1)?.data ?? data),
     rows: effects.map(({ row }) => row),
+    decidingAccesses: listDecidingAccesses(effects),
   };
+}
+
+function listDecidingAccesses(effects: readonly Effect[]): readonly RowAccess[] {
+  const refused = effects.filter(({ refusals }) => refusals.length > 0);
+  if (refused.length > 1) return [];
+  const deciding = refused.length === 1 ? refused : effects;
+  return deciding.flatMap(({ access }) => access ?? []);
 }
 
 function listReportedCodes({ refusals }: Effect): readonly string[] {
@@ -119,7 +132,7 @@ class WriteModel {
 
     if (kind === 'add' || (kind === 'upsert' && !isVisible)) return this.#add(newRow);
     if (!isVisible) this.#refuse('row', 'NOT_FOUND', stored === undefined ? 'missing row' : 'hidden row');
-    if (stored === undefined) return { refusals: this.#refusals, data: this.#data, row: {} };
+    if (stored === undefined) return { refusals: this.#refusals, data: this.#data, row: {}, access: null };
     this.#checkExpected(stored);
     return kind === 'remove' ? this.#remove(stored, removals) : this.#update(stored);
   }
@@ -127,6 +140,14 @@ class WriteModel {
   #refuse(stage: Refusal['stage'], suffix: string, cause: string, spaceName = this.#space.name): void {
     const isGeneral = stage === 'request' || suffix === 'CONSTRAINT_VIOLATED';
     this.#refusals.push({ stage, code: isGeneral ? suffix : toCode(spaceName, suffix), cause });
+  }
+
+  #describeAccess(operation: Operation, before: Row, after: Row): RowAccess | null {
+    const isByRules = this.#refusals.every(({ stage }) => stage === 'row' || stage === 'rule');
+    // The field by which an upsert finds its row has only some of its rules.
+    if (!isByRules || this.#write.by !== undefined) return null;
+    const fields = this.#listGivenFields();
+    return { operation, sight: this.#sight, space: this.#space, fields, before, after };
   }
 
   #find(values: Row): Row | undefined {
@@ -267,7 +288,7 @@ class WriteModel {
     if (this.#find(this.#write.key) !== undefined) this.#refuse('constraint', 'EXISTS', 'duplicate id');
     this.#checkConstraints(row, null);
     const data = { ...this.#data, [space.name]: [...getRows(this.#data, space), row] };
-    return { refusals: this.#refusals, data, row };
+    return { refusals: this.#refusals, data, row, access: this.#describeAccess('add', row, row) };
   }
 
   #update(stored: Row): Effect {
@@ -298,7 +319,8 @@ class WriteModel {
     this.#checkConstraints(row, stored);
 
     const rows = getRows(this.#data, space).map((each) => (each === stored ? row : each));
-    return { refusals: this.#refusals, data: { ...this.#data, [space.name]: rows }, row };
+    const access = this.#describeAccess('update', stored, row);
+    return { refusals: this.#refusals, data: { ...this.#data, [space.name]: rows }, row, access };
   }
 
   #checkConstraints(row: Row, stored: Row | null): void {
@@ -380,7 +402,8 @@ class WriteModel {
       const remaining = getRows(this.#data, space).filter((row) => !removed.has(row));
       return [space.name, isReferenced ? remaining.map((row) => release(space, row)) : remaining];
     });
-    return { refusals: this.#refusals, data: Object.fromEntries(entries), row: stored };
+    const access = this.#describeAccess('remove', stored, stored);
+    return { refusals: this.#refusals, data: Object.fromEntries(entries), row: stored, access };
   }
 }
 

@@ -161,9 +161,10 @@ const batch: DrawAttempt = (scope) => {
 };
 
 /** Draws writes to any spaces, each of which can build on the earlier ones. */
-export function drawSequence({ project, sight, space }: WriteScope): readonly Write[] {
+export function drawSequence(scope: WriteScope): readonly Write[] {
+  const { project, sight } = scope;
   const { dice, declaration } = project;
-  const writes = [drawWrite({ project, sight, space }, dice.pick(writeKinds))];
+  const writes = [drawWrite(scope, dice.pick(writeKinds))];
   while (writes.length < 3 && dice.chance(0.55)) {
     const later = new Sight(declaration, predictWrites(sight, writes, 'sequence').data, sight.actor);
     writes.push(
@@ -262,6 +263,11 @@ const ways = [
   custom,
   bypassing,
 ];
+
+const waysUnderRules = ways.filter((way) => way !== bypassing);
+
+/** Draws an attempt that bypasses no rule. Returns null if the drawn way does not suit the space. */
+export const drawAttemptUnderRules: DrawAttempt = (scope) => scope.project.dice.oneOf(waysUnderRules)(scope);
 
 /** False if removals would leave a space with too few rows for the later steps. */
 export function leavesEnoughRows({ declaration, data }: Project, later: Data): boolean {

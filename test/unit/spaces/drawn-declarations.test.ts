@@ -24,10 +24,10 @@ import {
 } from '../../support/drawn/declaration.js';
 import { drawDeclaration } from '../../support/drawn/draw-declaration.js';
 import { drawReleases } from '../../support/drawn/draw-releases.js';
-import { listGateSeeds, suites } from '../../support/drawn/suites.js';
+import { listDefaultSeeds, suites } from '../../support/drawn/suites.js';
 import { declare } from '../../support/spaces.js';
 
-/* The seeds of the gate must draw all that a declaration can have. A new key fails here until it is drawn, or exempted with a reason. */
+/* The default seeds must draw all that a declaration can have. A new key fails here until it is drawn, or exempted with a reason. */
 
 type Exemptions = Readonly<Record<string, readonly string[]>>;
 
@@ -170,7 +170,7 @@ function listDrawn(declaration: Declaration): readonly string[] {
 
 describe.each(Object.entries(suites))('the drawn declarations of %s', (name, suite) => {
   const hasReleases = name === 'rebuilds';
-  const declarations = listGateSeeds(suite).flatMap((seed) => {
+  const declarations = listDefaultSeeds(suite).flatMap((seed) => {
     const first = drawDeclaration(seed, suite);
     return [first].concat(hasReleases ? drawReleases(seed, first).map(({ declaration }) => declaration) : []);
   });
@@ -196,7 +196,7 @@ const listIndexedNames = ({ fields, indexes = [] }: Space): readonly string[] =>
 ];
 
 test('the drawn rebuilds index required fields that have a truthy default and store false, 0 or an empty string', () => {
-  const stored = listGateSeeds(suites.rebuilds).flatMap((seed) => {
+  const stored = listDefaultSeeds(suites.rebuilds).flatMap((seed) => {
     const first = drawDeclaration(seed);
     const rebuilt = drawReleases(seed, first)[0]?.declaration.spaces ?? [];
     return rebuilt.flatMap((space) => {

@@ -42,9 +42,10 @@ export class LiveClient {
   }
 
   /** Passes on each result, and the errors that end the operation. Returns the function that stops it. */
-  open(query: string, next: (result: Result) => void): () => void {
+  open(query: string, next: (result: Result) => void, variables: Record<string, unknown> = {}): () => void {
     const error = (errors: unknown) =>
       next({ errors: Array.isArray(errors) ? errors : [{ message: String(errors) }] });
-    return this.#client.subscribe({ query }, { next, error, complete: () => {} });
+    const request = { query, variables };
+    return this.#client.subscribe(request, { next, error, complete: () => {} });
   }
 }

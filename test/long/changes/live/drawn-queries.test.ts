@@ -1,0 +1,162 @@
+import { isDeepStrictEqual } from 'node:util';
+import { expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { toMap, type User, type Value } from '../../../support/drawn/declaration.js';
+import { drawChain } from '../../../support/drawn/draw-chains.js';
+import { drawDeclaration } from '../../../support/drawn/draw-declaration.js';
+import { drawQueries, type DrawnQuery } from '../../../support/drawn/draw-live-queries.js';
+import {
+  drawLinkedChanges,
+  drawMixedChanges,
+  listRequiredCases,
+  undoLinkedChanges,
+  type Transaction,
+} from '../../../support/drawn/draw-transactions.js';
+import { toCall } from '../../../support/drawn/draw-writes.js';
+import { expectNoErrors, Project } from '../../../support/drawn/project.js';
+import type { Sight } from '../../../support/drawn/sight.js';
+import { listSeeds, suites, usesDefaultSeeds } from '../../../support/drawn/suites.js';
+import { writeOnce } from '../../../support/drawn/write-steps.js';
+import { delayLogs } from './late-logs.js';
+import { LiveClient, type Result } from './live-client.js';
+
+/*
+ * Each round draws a chain of linked rows, opens live queries that depend on the chain, and changes two of its rows in one transaction.
+ * Further transactions undo these changes, mix many changes, or come from a user. The queries stay open for some rounds.
+ * test/support/drawn/README.md describes the generator and the model.
+ */
+
+/** About half of the rounds find two changes that alter a result. The other rounds send nothing. */
+const roundCount = 60;
+/** The queries of about five rounds. */
+const maxOpenQueries = 24;
+
+/** A live query of one user, each of whose results must be one that the model has predicted. */
+class OpenQuery {
+  readonly user: User;
+  readonly stop: () => void;
+  readonly #query: DrawnQuery;
+  /** The last result that was checked, and all later results. */
+  #results: unknown[] = [];
+  /** The prediction of the last check. */
+  #previous: Value | undefined;
+
+  constructor(client: LiveClient, user: User, query: DrawnQuery) {
+    this.user = user;
+    this.#query = query;
+    const parse = ({ data, errors }: Result) =>
+      errors === undefined ? query.parse(toMap(data)['result'] ?? null) : { errors };
+    const receive = (result: Result) => {
+      // On a busy machine, several transactions can overlap one run. A snapshot follows such a result.
+      if (result.extensions?.['isSnapshot'] !== false) this.#results.push(parse(result));
+    };
+    this.stop = client.open(query.text, receive, query.variables);
+  }
+
+  /** Must be called before the first transaction, and after each. */
+  async expectCurrent(sight: Sight): Promise<void> {
+    const { text, variables, predict } = this.#query;
+    const about = `${this.user.name}: ${text} ${JSON.stringify(variables)}`;
+    const expected = predict(sight);
+    const isExpected = (result: unknown) => isDeepStrictEqual(result, expected);
+    // After a timeout, the assertion shows the difference.
+    await waitFor(about, () => isExpected(this.#results.at(-1))).catch(() => {});
+    expect(this.#results.at(-1), about).toEqual(expected);
+
+    const states = [this.#previous, expected];
+    const torn = this.#results.filter((result) => !states.some((state) => isDeepStrictEqual(result, state)));
+    expect(torn, `A result that the database never had, ${about}`).toEqual([]);
+    this.#results = this.#results.slice(-1);
+    this.#previous = expected;
+  }
+}
+
+/** The open queries of all users. Every second user gets patches. */
+class OpenQueries {
+  readonly #project: Project;
+  readonly #clients = new Map<User, LiveClient>();
+  readonly #queries: OpenQuery[] = [];
+
+  constructor(project: Project) {
+    this.#project = project;
+  }
+
+  /** Opens a query if the user may send it, and closes the oldest query if too many are open. */
+  open(user: User, query: DrawnQuery): void {
+    const project = this.#project;
+    if (!query.isAllowed(project.sightOf({ user }))) return;
+    const patches = this.#clients.size % 2 === 0;
+    const client = this.#clients.get(user) ?? new LiveClient(project.getCaller(user.name), { patches });
+    this.#clients.set(user, client);
+    this.#queries.push(new OpenQuery(client, user, query));
+    if (this.#queries.length > maxOpenQueries) this.#queries.shift()?.stop();
+  }
+
+  async expectCurrent(): Promise<void> {
+    for (const user of this.#clients.keys()) {
+      const sight = this.#project.sightOf({ user });
+      for (const query of this.#queries) if (query.user === user) await query.expectCurrent(sight);
+    }
+  }
+}
+
+/** Commits a transaction, whose changes reach the gateway in any order of their spaces. */
+async function commit(project: Project, { writer, writes, data }: Transaction): Promise<void> {
+  const { dice, cluster } = project;
+  const spaces = [...new Set(writes.map(({ space }) => space.name))];
+  await delayLogs(cluster, dice.someOf(spaces, 0, 1));
+  const query = 'mutation ($calls: JSON!) { makeWritesBypassing(calls: $calls) }';
+  expectNoErrors(
+    await project.post(writer.actor.user, query, { calls: writes.map((write) => toCall(write)) }),
+  );
+  await project.expectData(data);
+}
+
+async function playRound(project: Project, open: OpenQueries): Promise<void> {
+  const { dice, declaration } = project;
+  const user = dice.oneOf(declaration.users);
+  const sight = project.sightOf({ user });
+  const chain = drawChain(dice, sight);
+  if (chain === null) return;
+
+  const queries = drawQueries(project, sight, chain);
+  const linked = drawLinkedChanges(project, chain, { user, queries });
+  if (linked === null) return;
+
+  // Equal queries of two users must share a run only if the users have the same access.
+  const otherUser = dice.oneOf(declaration.users);
+  for (const query of queries) for (const each of new Set([user, otherUser])) open.open(each, query);
+  await open.expectCurrent();
+
+  const commitAndCompare = async (transaction: Transaction | null) => {
+    if (transaction === null) return;
+    await commit(project, transaction);
+    await open.expectCurrent();
+  };
+  await commitAndCompare(linked);
+  await commitAndCompare(undoLinkedChanges(project, linked, { user, queries }));
+  if (dice.chance(0.4)) await commitAndCompare(drawMixedChanges(project, chain));
+  if (dice.chance(0.4)) {
+    await writeOnce(project, { acceptedShare: 0.9 });
+    await open.expectCurrent();
+  }
+}
+
+/** The cases that the seeds have exercised so far. */
+const exercised = new Set<string>();
+
+test.each(listSeeds(suites.live))(
+  'live queries show what the drawn rules allow after each transaction: seed %i',
+  async (seed) => {
+    const project = await Project.start(seed, drawDeclaration(seed, suites.live));
+    const open = new OpenQueries(project);
+    for (let round = 0; round < roundCount; round += 1) await playRound(project, open);
+    for (const name of project.tally.keys()) exercised.add(name);
+  },
+);
+
+if (usesDefaultSeeds()) {
+  test('the seeds have combined each two kinds of change in linked rows', () => {
+    expect(listRequiredCases().filter((each) => !exercised.has(each))).toEqual([]);
+  });
+}
