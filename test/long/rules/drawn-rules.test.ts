@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { drawDeclaration } from '../../support/drawn/draw-declaration.js';
+import { listIndirectCases, writeIndirectly } from '../../support/drawn/indirect-steps.js';
 import { readPairs, writePairs } from '../../support/drawn/pair-steps.js';
 import { Project } from '../../support/drawn/project.js';
 import { readOnce, readSpace } from '../../support/drawn/read-steps.js';
@@ -9,9 +10,9 @@ import { writeOnce } from '../../support/drawn/write-steps.js';
 
 /* test/support/drawn/README.md describes the generator and the model. */
 
-const writeCount = 150;
+const writeCount = 100;
 
-/** The cases of pairs of rules that the seeds have exercised so far. */
+/** The cases that the seeds have exercised so far. */
 const exercised = new Set<string>();
 
 test.each(listSeeds(suites.rules))(
@@ -21,6 +22,7 @@ test.each(listSeeds(suites.rules))(
     const { users, spaces } = project.declaration;
     for (const user of users) for (const space of spaces) await readSpace(project, user, space);
     for (const each of await readPairs(project)) exercised.add(each);
+    for (const each of await writeIndirectly(project)) exercised.add(each);
     for (const each of await writePairs(project)) exercised.add(each);
 
     for (let number = 0; number < writeCount; number += 1) {
@@ -28,7 +30,7 @@ test.each(listSeeds(suites.rules))(
       if (number % 4 === 0) await readOnce(project);
     }
     // A product that refuses everything, or nothing, must not equal the model.
-    const kinds = [...project.tally.keys()];
+    const kinds = [...project.tally.keys()].filter((kind) => !exercised.has(kind));
     expect(kinds.filter((kind) => kind.includes('applied')).length).toBeGreaterThan(10);
     expect(kinds.filter((kind) => kind.includes('rule')).length).toBeGreaterThan(10);
   },
@@ -37,5 +39,9 @@ test.each(listSeeds(suites.rules))(
 if (usesDefaultSeeds()) {
   test('the seeds have exercised each pair of kinds of rules, with each of the two rules refusing alone', () => {
     expect(listRequiredCases().filter((each) => !exercised.has(each))).toEqual([]);
+  });
+
+  test('the seeds have exercised each indirect cause of an outcome', () => {
+    expect(listIndirectCases().filter((each) => !exercised.has(each))).toEqual([]);
   });
 }

@@ -74,6 +74,12 @@ const operators: Readonly<Record<string, Operator>> = {
   is_null: (_field, value, operand) => (value === null) === operand,
 };
 
+function getOperator(name: string): Operator {
+  const operator = operators[name];
+  if (operator === undefined) throw new Error(`The model does not know the operator ${name}`);
+  return operator;
+}
+
 /** The row that a part of a rule tests. Null stands for any row of the space. */
 interface Subject {
   readonly space: Space;
@@ -133,9 +139,7 @@ function evaluateOperator(field: Field, [name, operand]: [string, Value], { row,
     if (row === null) return scope.knowsClaims && values.length === 0 ? false : null;
     return values.some((value) => isEqual(field, row[field.name] ?? null, value));
   }
-  const operator = operators[name];
-  if (operator === undefined) throw new Error(`The model does not know the operator ${name}`);
-  return row && operator(field, row[field.name] ?? null, operand);
+  return row && getOperator(name)(field, row[field.name] ?? null, operand);
 }
 
 function evaluateRelation(relation: Relation, condition: Value, { space, row, scope }: Subject): Verdict {
@@ -152,9 +156,36 @@ function evaluateRelation(relation: Relation, condition: Value, { space, row, sc
   return evaluate(condition, { ...target, row, scope: { ...scope, knowsClaims: false } }) === true || null;
 }
 
+/** Evaluates a check as SQL does. Null, the result of a comparison with null, passes. */
+export function evaluateCheck(check: Value, space: Space, row: Row): Verdict {
+  const evaluatePart = (part: Value) => evaluateCheck(part, space, row);
+  const verdicts = Object.entries(toMap(check)).flatMap(([key, value]) => {
+    if (key === 'and') return toList(value).map(evaluatePart);
+    if (key === 'or') return [some(toList(value).map(evaluatePart))];
+    if (key === 'not') return [negate(evaluatePart(value))];
+    const stored = row[key] ?? null;
+    return Object.entries(toMap(value)).map(([name, operand]) => {
+      if (stored === null && name !== 'is_null') return null;
+      return getOperator(name)(getField(space, key), stored, operand);
+    });
+  });
+  return all(verdicts);
+}
+
+/** Lists the conditions of a check on single fields, each as a check of its own. */
+export function listComparisons(check: Value): readonly Row[] {
+  return Object.entries(toMap(check)).flatMap(([key, value]) => {
+    if (key === 'and' || key === 'or') return toList(value).flatMap(listComparisons);
+    return key === 'not' ? listComparisons(value) : [{ [key]: value }];
+  });
+}
+
+export const listCheckedNames = (check: Value): readonly string[] =>
+  listComparisons(check).flatMap((comparison) => Object.keys(comparison));
+
 const isRowState = (key: string): boolean => key === 'before' || key === 'after';
 
-const namesRowState = (rule: Value): boolean =>
+export const namesRowState = (rule: Value): boolean =>
   isMap(rule) &&
   Object.entries(rule).some(([key, value]) => isRowState(key) || toList(value).some(namesRowState));
 

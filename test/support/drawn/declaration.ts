@@ -117,11 +117,17 @@ export interface Declaration {
   readonly settings: Row;
 }
 
+/** The number of first rows in a space. */
+export const usualRowCount = 12;
 export const writePermission = '*:write';
 /** The permissions that rules and private fields name. */
 export const rulePermissions = ['rows:red', 'rows:green', 'rows:blue'];
 /** The name of the user who sends no token. */
 export const visitor = 'visitor';
+
+/** Lists the users who may send generated mutations. */
+export const listWriters = ({ users }: Declaration): readonly User[] =>
+  users.filter(({ permissions }) => permissions.includes(writePermission));
 
 export const isList = (value: unknown): value is readonly Value[] => Array.isArray(value);
 export const isMap = (value: unknown): value is Row =>

@@ -54,7 +54,7 @@ function drawNextRow(
 }
 
 /** Draws a condition on one field that the row meets. Returns null if the caller may compare no field with a value. */
-function drawTest(
+export function drawTest(
   dice: Dice,
   sight: Sight,
   { space, row }: ChainRow,

@@ -1,14 +1,17 @@
 import type { Dice } from '../dice.js';
 import {
+  getRows,
   getSpace,
   rulePermissions,
   toMap,
   toText,
+  usualRowCount,
   type Declaration,
   type Field,
   type Space,
   type Value,
 } from './declaration.js';
+import { Sight } from './sight.js';
 
 /* Draws rules and filters. A new kind of rule is one entry in `ruleKinds`, and its meaning is in conditions.ts. */
 
@@ -18,6 +21,10 @@ export interface ConditionScope {
   readonly space: Space;
   /** The spaces whose rules can be inherited without a cycle. */
   readonly inheritable: readonly Space[];
+}
+
+export interface RuleScope extends ConditionScope {
+  readonly declaration: Declaration;
 }
 
 interface Position extends ConditionScope {
@@ -58,7 +65,7 @@ function drawSubstring(dice: Dice, { domain }: Field): string {
   return letters.charAt(dice.between(0, letters.length - 1));
 }
 
-function drawComparison(dice: Dice, fields: readonly Field[]): Value {
+export function drawComparison(dice: Dice, fields: readonly Field[]): Value {
   // The operator comes first, so that one which few types have is as frequent as the others.
   const first = dice.oneOf([...new Set(fields.flatMap(listOperators))]);
   const field = dice.oneOf(fields.filter((each) => listOperators(each).includes(first)));
@@ -147,6 +154,19 @@ const filterKinds: Readonly<Record<string, Kind>> = {
 
 export const drawRule = (scope: ConditionScope): Value =>
   drawCondition({ ...scope, kinds: Object.values(ruleKinds), depth: 0, isInRelation: false });
+
+/** Draws rules until one allows at least this share of all pairs of a user and a first row, but not nearly all. */
+export function drawSelective(scope: RuleScope, minShare: number, draw = drawRule): Value {
+  const { declaration, space } = scope;
+  const rows = getRows(declaration.firstRows, space).slice(0, usualRowCount);
+  const sights = declaration.users.map((user) => new Sight(declaration, declaration.firstRows, { user }));
+  for (;;) {
+    const rule = draw(scope);
+    const verdicts = sights.flatMap((sight) => rows.map((row) => sight.allows(space, rule, row)));
+    const share = verdicts.filter(Boolean).length / verdicts.length;
+    if (share >= minShare && share <= 0.9) return rule;
+  }
+}
 
 /** Draws a rule with `before` and `after`. */
 export function drawUpdateRule(scope: ConditionScope): Value {

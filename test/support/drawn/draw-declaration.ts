@@ -7,6 +7,7 @@ import {
   listUniqueKeys,
   nameRow,
   rulePermissions,
+  usualRowCount,
   visitor,
   writePermission,
   type Data,
@@ -18,13 +19,16 @@ import {
   type User,
   type Value,
 } from './declaration.js';
-import { drawRule, drawUpdateRule, type ConditionScope } from './draw-conditions.js';
+import { combineKeys } from './draw-combinations.js';
+import { drawRule, drawSelective, drawUpdateRule, type RuleScope } from './draw-conditions.js';
 import {
   canBeIndexed,
+  createEditor,
   createField,
   equality,
   fieldKinds,
   ranges,
+  subjects,
   substrings,
   toUuid,
   type FieldKind,
@@ -34,10 +38,6 @@ import { Sight } from './sight.js';
 /* Draws a declaration from a seed: first the spaces, then their rows and the users, and last the rules, which must tell these apart. */
 
 const spaceNames = ['teams', 'members', 'work_items', 'notes'];
-const subjects = ['ann', 'bob', 'cem', 'dan', 'eve'];
-const usualRowCount = 12;
-/** Each of the many rules of one space must allow most rows. Otherwise several rules would refuse each request. */
-const minCombinedShare = 0.6;
 
 /** The ids of the first rows are made from the numbers up to this one. */
 export const maxFirstNumber = 1_000;
@@ -45,13 +45,13 @@ export const maxFirstNumber = 1_000;
 export interface DrawOptions {
   /** The number of rows in the last space. */
   readonly lastRowCount?: number;
-  /** True if two spaces have all kinds of rules, and so have some of their fields. */
-  readonly combinesRules?: boolean;
+  /** True for the edits of draw-combinations.ts. */
+  readonly combinesKeys?: boolean;
 }
 
 export function drawDeclaration(
   seed: number,
-  { lastRowCount = usualRowCount, combinesRules = false }: DrawOptions = {},
+  { lastRowCount = usualRowCount, combinesKeys = false }: DrawOptions = {},
 ): Declaration {
   const dice = new Dice(seed);
   const kinds = dice.shuffle(Object.entries<FieldKind>(fieldKinds));
@@ -70,7 +70,8 @@ export function drawDeclaration(
   // Four consecutive seeds have all combinations.
   const settings = { isolation: seed % 2 === 0 ? 'serializable' : 'none', read_own_writes: seed % 4 < 2 };
   const declaration = { spaces, firstRows, settings, users: drawUsers(dice, spaces) };
-  drawRules(dice, declaration, combinesRules ? dice.someOf(spaces, 2, 2) : []);
+  drawRules(dice, declaration);
+  if (combinesKeys) combineKeys(dice, declaration, seed);
   return declaration;
 }
 
@@ -202,11 +203,10 @@ export function drawDefault(dice: Dice, { domain, lowercase }: Field): Value {
 
 function drawStampedFields(dice: Dice): readonly Field[] {
   const time = { type: 'datetime', domain: { values: fieldKinds.due_at.examples, operators: [] } };
-  const editor = createField('editor', { type: 'string', examples: subjects, operators: equality }, 'sub');
   const fields: readonly Field[] = [
     { ...time, name: 'added_at', default: 'now' },
     { ...time, name: 'changed_at', default: 'now', on_update: 'now' },
-    { ...editor, is_nullable: true, on_update: { claim: 'sub' } },
+    createEditor(),
   ];
   return fields.filter(() => dice.chance(0.5));
 }
@@ -305,66 +305,27 @@ function drawClaim(dice: Dice, { type, domain }: Field): Value {
   return dice.pick([value, value, value, asDigits, dice.someOf(domain.values, 2, 5), unusable]);
 }
 
-/** The `combined` spaces get all kinds of rules. */
-function drawRules(dice: Dice, declaration: Declaration, combined: readonly Space[]): void {
-  const getsRule = (space: Space, chance: number) => combined.includes(space) || dice.chance(chance);
-  const getShare = (space: Space, share: number) => (combined.includes(space) ? minCombinedShare : share);
+function drawRules(dice: Dice, declaration: Declaration): void {
   const inheritable: Space[] = [];
   for (const space of dice.shuffle(declaration.spaces)) {
     const scope = { dice, declaration, space, inheritable };
     // The second name is also that of a field.
     for (const name of ['trusted', 'owner'].filter(() => dice.chance(0.6)))
       space.rules = { ...space.rules, [name]: drawSelective(scope, 0.3) };
-    if (getsRule(space, 0.8)) space.read = drawSelective(scope, getShare(space, 0.4));
-    if (getsRule(space, 0.65)) space.write = drawSelective(scope, getShare(space, 0.55));
+    if (dice.chance(0.8)) space.read = drawSelective(scope, 0.4);
+    if (dice.chance(0.65)) space.write = drawSelective(scope, 0.55);
     inheritable.push(space);
   }
   for (const space of declaration.spaces) {
     const scope = { dice, declaration, space, inheritable };
-    if (getsRule(space, 0.45)) space.add = drawSelective(scope, getShare(space, 0.5));
-    if (getsRule(space, 0.45)) space.remove = drawSelective(scope, getShare(space, 0.5));
-    if (getsRule(space, 0.65))
-      space.update = drawSelective(scope, getShare(space, 0.5), dice.pick([drawRule, drawUpdateRule]));
+    if (dice.chance(0.45)) space.add = drawSelective(scope, 0.5);
+    if (dice.chance(0.45)) space.remove = drawSelective(scope, 0.5);
+    if (dice.chance(0.65)) space.update = drawSelective(scope, 0.5, dice.pick([drawRule, drawUpdateRule]));
     for (const field of space.fields) drawFieldRules(scope, field);
-    if (combined.includes(space)) combineFieldRules(scope);
   }
 }
 
-/** Gives all kinds of rules to two fields. Each is optional and has no constraint, so that its rules alone can decide a write. */
-function combineFieldRules(scope: ConditionScope & { declaration: Declaration }): void {
-  const { dice, space } = scope;
-  const checks = JSON.stringify(space.checks ?? {});
-  const isFree = (field: Field) =>
-    field.name in fieldKinds &&
-    (field.is_nullable === true || field.default !== undefined) &&
-    (field.immutable ?? field.transitions) === undefined &&
-    !checks.includes(`"${field.name}"`);
-  for (const field of dice.someOf(space.fields.filter(isFree), 2, 2)) {
-    field.permission = dice.oneOf(rulePermissions);
-    field.read = drawSelective(scope, minCombinedShare);
-    field.write = drawSelective(scope, minCombinedShare);
-    field.update = drawSelective(scope, minCombinedShare);
-  }
-}
-
-/** Draws rules until one allows at least this share of all pairs of a user and a first row, but not nearly all. */
-function drawSelective(
-  scope: ConditionScope & { declaration: Declaration },
-  minShare: number,
-  draw = drawRule,
-): Value {
-  const { declaration, space } = scope;
-  const rows = getRows(declaration.firstRows, space).slice(0, usualRowCount);
-  const sights = declaration.users.map((user) => new Sight(declaration, declaration.firstRows, { user }));
-  for (;;) {
-    const rule = draw(scope);
-    const verdicts = sights.flatMap((sight) => rows.map((row) => sight.allows(space, rule, row)));
-    const share = verdicts.filter(Boolean).length / verdicts.length;
-    if (share >= minShare && share <= 0.9) return rule;
-  }
-}
-
-function drawFieldRules(scope: ConditionScope & { declaration: Declaration }, field: Field): void {
+function drawFieldRules(scope: RuleScope, field: Field): void {
   const { dice, space } = scope;
   if (space.key.includes(field.name)) return;
   const isRequired = field.is_nullable !== true && field.default === undefined;

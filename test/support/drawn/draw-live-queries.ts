@@ -1,4 +1,4 @@
-import { indexById, listKeyFields, parseRow, pickValues, toApi } from './api-values.js';
+import { indexById, listKeyFields, parseRow, pickValues } from './api-values.js';
 import { compareValues } from './conditions.js';
 import {
   camelCase,
@@ -29,7 +29,8 @@ import type { Sight } from './sight.js';
 export interface DrawnQuery {
   /** Has the single root field `result`. */
   readonly text: string;
-  readonly variables: Row;
+  /** The value of the variable `filter`, with the names of config.yaml. */
+  readonly filter?: Value;
   /** Does not depend on the rows. */
   readonly isAllowed: (sight: Sight) => boolean;
   /** Converts the value of `result` into the form that `predict` returns. */
@@ -105,9 +106,11 @@ function predictRows(sight: Sight, { space, fields, nested }: Selection, rows: r
   return indexById(space, rows.map(predictRow));
 }
 
+export const toKeyFilter = ({ key }: Space, row: Row): Row =>
+  Object.fromEntries(key.map((name) => [name, { eq: row[name] ?? null }]));
+
 function drawRootFilter({ project, sight, chain, space }: QueryScope): Value {
-  const [{ row }] = chain.rows;
-  const byKey = Object.fromEntries(space.key.map((name) => [name, { eq: row[name] ?? null }]));
+  const byKey = toKeyFilter(space, chain.rows[0].row);
   const drawAny = () => drawUsefulFilter(project, sight, space);
   return project.dice.pick<() => Value>([
     () => ({}),
@@ -127,37 +130,38 @@ interface ListForm extends Pick<DrawnQuery, 'isAllowed' | 'parse'> {
   readonly predict: (rows: readonly Row[], sight: Sight) => Value;
 }
 
-function withFilter(scope: QueryScope, form: ListForm): DrawnQuery {
-  const { space } = scope;
-  const filter = drawRootFilter(scope);
+function createListQuery(space: Space, filter: Value, form: ListForm): DrawnQuery {
   const list = `${camelCase(space.name)}(filter: $filter, ${form.args}) { ${form.selection} }`;
   return {
     text: `query ($filter: ${pascalCase(nameRow(space.name))}Filter) @live { result: ${list} }`,
-    variables: { filter: toApi(filter) },
+    filter,
     isAllowed: (sight) => sight.canFilter(space, filter) && form.isAllowed(sight),
     parse: form.parse,
     predict: (sight) => form.predict(sight.select(space, filter), sight),
   };
 }
 
-function drawRowQuery(scope: QueryScope): DrawnQuery {
-  const { chain, space } = scope;
-  const id = formatId(space, chain.rows[0].row);
-  const selection = drawSelection(scope, space, chain.relations);
-  const hasId = (row: Row) => formatId(space, row) === id;
+export function createRowQuery(row: Row, selection: Selection): DrawnQuery {
+  const { space } = selection;
+  const id = formatId(space, row);
+  const hasId = (each: Row) => formatId(space, each) === id;
   return {
     text: `query @live { result: ${camelCase(nameRow(space.name))}(id: "${id}") ${printSelection(selection)} }`,
-    variables: {},
     isAllowed: (sight) => canRead(sight, selection),
     parse: (result) => parseRows(selection, result),
     predict: (sight) => predictRows(sight, selection, sight.list(space).filter(hasId)),
   };
 }
 
+function drawRowQuery(scope: QueryScope): DrawnQuery {
+  const { chain, space } = scope;
+  return createRowQuery(chain.rows[0].row, drawSelection(scope, space, chain.relations));
+}
+
 function drawListQuery(scope: QueryScope): DrawnQuery {
   const { project, chain, space } = scope;
   const selection = drawSelection(scope, space, project.dice.chance(0.5) ? chain.relations : []);
-  return withFilter(scope, {
+  return createListQuery(space, drawRootFilter(scope), {
     args: `first: ${pageSize}`,
     selection: `nodes ${printSelection(selection)}`,
     isAllowed: (sight) => canRead(sight, selection),
@@ -166,8 +170,8 @@ function drawListQuery(scope: QueryScope): DrawnQuery {
   });
 }
 
-function drawCountQuery(scope: QueryScope): DrawnQuery {
-  return withFilter(scope, {
+export function createCountQuery(space: Space, filter: Value): DrawnQuery {
+  return createListQuery(space, filter, {
     args: 'first: 1',
     selection: 'totalCount',
     isAllowed: () => true,
@@ -175,6 +179,9 @@ function drawCountQuery(scope: QueryScope): DrawnQuery {
     predict: (rows) => rows.length,
   });
 }
+
+const drawCountQuery = (scope: QueryScope): DrawnQuery =>
+  createCountQuery(scope.space, drawRootFilter(scope));
 
 /** A short page, which rows enter and leave. Selects only the sorted values, because the order of ties is left to the index. */
 function drawPageQuery(scope: QueryScope): DrawnQuery {
@@ -184,7 +191,7 @@ function drawPageQuery(scope: QueryScope): DrawnQuery {
   const size = project.dice.between(1, 3);
   const compareRows = (a: Row, b: Row) =>
     compareValues(field, a[field.name], b[field.name]) * (direction === 'ASC' ? 1 : -1);
-  return withFilter(scope, {
+  return createListQuery(space, drawRootFilter(scope), {
     args: `first: ${size}, orderBy: { field: ${field.name.toUpperCase()}, direction: ${direction} }`,
     selection: `nodes { ${printFields([field])} }`,
     isAllowed: (sight) => sight.canSelect(space, field),
@@ -197,13 +204,14 @@ function drawPageQuery(scope: QueryScope): DrawnQuery {
   });
 }
 
+const parseGroup = (group: Row) => [
+  JSON.stringify(toMap(group['by'])['tenant']),
+  Number(toMap(group['sum'])['amount']),
+];
+
 function drawGroupsQuery(scope: QueryScope): DrawnQuery {
   const { space } = scope;
-  const parseGroup = (group: Row) => [
-    JSON.stringify(toMap(group['by'])['tenant']),
-    Number(toMap(group['sum'])['amount']),
-  ];
-  return withFilter(scope, {
+  return createListQuery(space, drawRootFilter(scope), {
     args: 'first: 1',
     selection: 'groups(by: [TENANT], first: 10) { by { tenant } sum { amount } }',
     isAllowed: (sight) => sight.canSelect(space, getField(space, 'amount')),

@@ -58,10 +58,11 @@ const describeKinds = (kinds: readonly ChangeKind[]): string => kinds.toSorted()
 const listPairs = <Item>(items: readonly Item[]): (readonly [Item, Item])[] =>
   items.flatMap((first, index) => items.slice(index).map((second) => [first, second] as const));
 
+const listCases = (kinds: readonly ChangeKind[], interplay: Interplay) =>
+  listPairs(kinds).map((pair) => `${describeKinds(pair)}: ${interplay}`);
+
 /** Lists the cases that a run must have. `Project.tally` counts them. */
 export function listRequiredCases(): readonly string[] {
-  const listCases = (kinds: readonly ChangeKind[], interplay: Interplay) =>
-    listPairs(kinds).map((pair) => `${describeKinds(pair)}: ${interplay}`);
   return [
     ...listCases(changeKinds, 'both show'),
     // A new row breaks no link, and a removal makes no link.
@@ -71,14 +72,11 @@ export function listRequiredCases(): readonly string[] {
   ];
 }
 
-function drawWriter(project: Project): Sight {
-  const { dice, declaration } = project;
-  const bypassed = declaration.spaces.map(({ name }) => name);
-  return project.sightOf({ user: dice.oneOf(declaration.users), isCode: true, bypassed });
-}
+export const drawWriter = (project: Project): Sight =>
+  project.bypassingSightOf(project.dice.oneOf(project.declaration.users));
 
 /** Returns null if the writes would be refused, or would remove too many rows. */
-function toTransaction(project: Project, writer: Sight, writes: readonly Write[]): Transaction | null {
+export function toTransaction(project: Project, writer: Sight, writes: readonly Write[]): Transaction | null {
   const { causes, data } = predictWrites(writer, writes, 'sequence');
   return causes.length === 0 && leavesEnoughRows(project, data) ? { writer, writes, data } : null;
 }
@@ -105,10 +103,11 @@ const listCopiedFields = (space: Space, row: Row): readonly Field[] =>
     (field) => row[field.name] !== null && (field.transitions === undefined || field.default === undefined),
   );
 
+const canRepeat = ({ name, unique }: Field) => name !== 'code' && unique !== true;
+
 /** A new row with the links and the values of a row of the chain, except those that must be unique. */
 function drawCopy(scope: WriteScope, { space, row }: ChainRow): Write {
   const { key, values } = drawWrite(scope, 'add');
-  const canRepeat = ({ name, unique }: Field) => name !== 'code' && unique !== true;
   const keyReferences = listKeyFields(space).filter(({ references }) => references !== undefined);
   return {
     kind: 'add',
@@ -224,7 +223,11 @@ function chooseTransaction(
   const candidates = combined.flatMap(({ transaction, cases }) =>
     cases.map((name) => ({ transaction, name })),
   );
-  return project.chooseRarest(candidates, ({ name }) => name)?.transaction ?? null;
+  const chosen = project.chooseRarest(candidates, ({ name }) => name);
+  // The transaction can be another case for each query.
+  for (const each of candidates)
+    if (each !== chosen && each.transaction === chosen?.transaction) project.count(each.name);
+  return chosen?.transaction ?? null;
 }
 
 /** Changes two rows of the chain, each of which alone would alter a result. Returns null if the draws have no two such changes. */
@@ -245,8 +248,10 @@ export function drawLinkedChanges(
   );
   const effective = project.dice.shuffle(changes.filter((change) => forecast.altersResult(change)));
   const pairs = listPairs(effective).filter(([first, second]) => first.row !== second.row);
-  const pairsByKinds = new Map(pairs.map((pair) => [describeKinds(pair.map(({ kind }) => kind)), pair]));
-  return chooseTransaction(project, forecast, [...pairsByKinds.values()]);
+  // Two new rows need each other only if they replace two removed rows, which few reversals can do.
+  const removals = pairs.filter((pair) => pair.every(({ kind }) => kind === 'remove'));
+  const prefersRemovals = removals.length > 0 && !project.tally.has('add and add: both are needed');
+  return chooseTransaction(project, forecast, prefersRemovals && project.dice.chance(0.5) ? removals : pairs);
 }
 
 /** Takes back the last transaction, which makes two links at once if that has broken two. Returns null if that cannot be done. */

@@ -24,6 +24,8 @@ export interface WriteScope {
   readonly space: Space;
   /** Each add, update and upsert in the space of this field gives the field. */
   readonly givenField?: Field;
+  /** The stored row to write. A new row gets those values of this row that rules test. */
+  readonly givenRow?: Row;
 }
 
 export const writeKinds = ['add', 'update', 'update', 'upsert', 'remove'] as const;
@@ -44,7 +46,7 @@ function drawValue(scope: WriteScope, field: Field): Value {
   if (canBeNull && dice.chance(0.2)) return null;
   if (field.domain.invalid !== undefined && dice.chance(0.04)) return field.domain.invalid;
   if (field.references !== undefined) {
-    const target = drawRow({ ...scope, space: getSpace(project.declaration, field.references) });
+    const target = drawRow({ project, sight, space: getSpace(project.declaration, field.references) });
     return target?.['id'] ?? toUniqueValue(field, project.nextNumber());
   }
 
@@ -67,10 +69,19 @@ const isRequired = (field: Field) =>
   field.is_nullable !== true && field.default === undefined && field.preset === undefined;
 
 function drawNewValues(scope: WriteScope): Row {
-  const { project, space, givenField } = scope;
+  const { project, space, givenField, givenRow } = scope;
   const share = project.dice.pick([0.1, 0.4]);
   const isGiven = (field: Field) => field === givenField || isRequired(field) || project.dice.chance(share);
-  return drawValues(scope, listSettableFields(space).filter(isGiven));
+  const values = drawValues(scope, listSettableFields(space).filter(isGiven));
+  if (givenRow === undefined) return values;
+
+  const rules = JSON.stringify([space.read, space.write, space.add, space.update, space.remove, space.rules]);
+  const isCopied = ({ name, references }: Field) =>
+    (references !== undefined || rules.includes(`"${name}"`)) &&
+    givenRow[name] !== null &&
+    !listUniqueKeys(space).flat().includes(name) &&
+    name !== 'code';
+  return { ...values, ...pickValues(listSettableFields(space).filter(isCopied), givenRow) };
 }
 
 function drawUpdate(scope: WriteScope, stored: Row): Pick<Write, 'values' | 'increment'> {
@@ -105,7 +116,7 @@ function drawExpected(scope: WriteScope, stored: Row): Pick<Write, 'expected'> {
 export function drawWrite(scope: WriteScope, kind: Write['kind']): Write {
   const { project, space } = scope;
   const { dice } = project;
-  const stored = drawRow(scope);
+  const stored = scope.givenRow ?? drawRow(scope);
   const newKey = drawValues(scope, listKeyFields(space));
   const storedKey = stored === undefined ? newKey : pickValues(listKeyFields(space), stored);
   if (kind === 'add')

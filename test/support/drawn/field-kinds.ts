@@ -67,4 +67,14 @@ export function createField(name: string, kind: FieldKind, claim?: string): Fiel
   return { name, ...keys, domain };
 }
 
+/** The users who send a token. */
+export const subjects = ['ann', 'bob', 'cem', 'dan', 'eve'];
+
+/** Returns a field that has the author of the last update. */
+export const createEditor = (): Field => ({
+  ...createField('editor', { type: 'string', examples: subjects, operators: equality }, 'sub'),
+  is_nullable: true,
+  on_update: { claim: 'sub' },
+});
+
 export const canBeIndexed = ({ type }: Field): boolean => !['map', 'array', 'any'].includes(type);

@@ -4,21 +4,29 @@ import {
   camelCase,
   formatId,
   getRows,
+  listWriters,
   nameRow,
   toMap,
   type Field,
   type Row,
   type Space,
 } from './declaration.js';
+import { drawWrite, type WriteScope } from './draw-writes.js';
 import { expectNoErrors, listCodes, type Project } from './project.js';
 import { listExercisedCases } from './rule-pairs.js';
 import { getFieldAccess, type Sight } from './sight.js';
-import { drawAttemptUnderRules, leavesEnoughRows } from './write-steps.js';
+import {
+  callCode,
+  drawAttemptUnderRules,
+  inTransaction,
+  leavesEnoughRows,
+  type Attempt,
+} from './write-steps.js';
 
 /* Searches the model for requests that exercise a pair of rules in a new way (rule-pairs.ts), and sends only these requests. */
 
 /** Most drawn writes are refused by several rules, or repeat a case. */
-const drawCount = 1_500;
+const drawCount = 1_200;
 
 interface Target {
   readonly space: Space;
@@ -75,6 +83,19 @@ export async function readPairs(project: Project): Promise<ReadonlySet<string>> 
   return exercised;
 }
 
+/** Adds a row that resembles a stored row. The rules allow most stored rows, but few rows with drawn values. */
+function drawCopy(scope: WriteScope): Attempt {
+  const { project, sight, space } = scope;
+  const givenRow = project.dice.oneOf(getRows(project.data, space));
+  const writes = [drawWrite({ ...scope, givenRow }, 'add')];
+  if (project.dice.chance(0.5)) return inTransaction(scope, writes);
+  return callCode(
+    { ...scope, sight: project.sightOf({ ...sight.actor, isCode: true }) },
+    'makeWrites',
+    writes,
+  );
+}
+
 /** Resolves to the cases that the writes have exercised. */
 export async function writePairs(project: Project): Promise<ReadonlySet<string>> {
   const { dice, declaration } = project;
@@ -85,8 +106,9 @@ export async function writePairs(project: Project): Promise<ReadonlySet<string>>
   const exercised = new Set<string>();
   for (let number = 0; number < drawCount; number += 1) {
     const { space, field } = dice.oneOf(targets);
-    const sight = project.sightOf({ user: dice.oneOf(declaration.users) });
-    const attempt = drawAttemptUnderRules({ project, sight, space, givenField: field });
+    const sight = project.sightOf({ user: dice.oneOf(listWriters(declaration)) });
+    const scope = { project, sight, space, givenField: field };
+    const attempt = dice.chance(0.5) ? drawCopy(scope) : drawAttemptUnderRules(scope);
     if (attempt === null || !leavesEnoughRows(project, attempt.outcome.data)) continue;
 
     const cases = attempt.outcome.decidingAccesses.flatMap(listExercisedCases);

@@ -141,12 +141,23 @@ export class Project {
   ): Candidate | undefined {
     const countOf = (candidate: Candidate) => this.tally.get(getKind(candidate)) ?? 0;
     const [rarest] = candidates.toSorted((a, b) => countOf(a) - countOf(b));
-    if (rarest !== undefined) this.tally.set(getKind(rarest), countOf(rarest) + 1);
+    if (rarest !== undefined) this.count(getKind(rarest));
     return rarest;
+  }
+
+  /** Adds a case to the tally. */
+  count(kind: string): void {
+    this.tally.set(kind, (this.tally.get(kind) ?? 0) + 1);
   }
 
   sightOf(actor: Actor): Sight {
     return new Sight(this.declaration, this.data, actor);
+  }
+
+  /** Returns the sight of the mutation `makeWritesBypassing`, to which no rule applies. */
+  bypassingSightOf(user: User): Sight {
+    const bypassed = this.declaration.spaces.map(({ name }) => name);
+    return this.sightOf({ user, isCode: true, bypassed });
   }
 
   /** Sends a request as a step of the test. */

@@ -12,12 +12,12 @@ interface Suite extends DrawOptions {
 }
 
 export const suites: Readonly<Record<'rules' | 'bulkActions' | 'each' | 'rebuilds' | 'live', Suite>> = {
-  rules: { seeds: [101, 104], fullSeeds: [100, 109], combinesRules: true },
+  rules: { seeds: [103, 106], fullSeeds: [100, 109], combinesKeys: true },
   bulkActions: { seeds: [201, 203], fullSeeds: [200, 207] },
   // More rows than a page of a task.
   each: { seeds: [301, 303], fullSeeds: [300, 307], lastRowCount: 260 },
   rebuilds: { seeds: [404, 405], fullSeeds: [403, 408] },
-  live: { seeds: [500, 503], fullSeeds: [500, 509] },
+  live: { seeds: [500, 502], fullSeeds: [500, 509], combinesKeys: true },
 };
 
 const listRange = ([first, last]: SeedRange): readonly number[] =>

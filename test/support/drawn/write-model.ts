@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { allowsUpdate, compareValues } from './conditions.js';
+import { allowsUpdate, compareValues, evaluateCheck, listCheckedNames } from './conditions.js';
 import {
   formatId,
   getField,
@@ -7,7 +7,6 @@ import {
   getSpace,
   listUniqueKeys,
   nameRow,
-  toMap,
   toText,
   writePermission,
   type Data,
@@ -337,7 +336,7 @@ class WriteModel {
         this.#refuse('constraint', 'EXISTS', 'duplicate');
     }
     for (const check of Object.values(space.checks ?? {}))
-      if (!this.#sight.matches(space, check, row)) violate('check');
+      if (evaluateCheck(check, space, row) === false) violate('check');
 
     for (const field of space.fields) {
       const { name, immutable, transitions, same = [] } = field;
@@ -417,9 +416,9 @@ function allowsTransition(
   return transitions[toText(stored[name])]?.includes(toText(row[name])) === true;
 }
 
-/** Lists the names of the fields of each constraint that compares several fields. A check has the form `{ not: { a: …, b: … } }`. */
+/** Lists the names of the fields of each constraint that compares several fields. */
 function listConstraintGroups({ fields, checks = {} }: Space): readonly (readonly string[])[] {
-  const ofChecks = Object.values(checks).map((check) => Object.keys(toMap(toMap(check)['not'])));
+  const ofChecks = Object.values(checks).map(listCheckedNames);
   const ofReferences = fields.map(({ name, same = [] }) => [name].concat(same));
   return [...ofChecks, ...ofReferences];
 }

@@ -25,7 +25,7 @@ import { predictWrites, type Outcome, type Write } from './write-model.js';
 
 /* Sends drawn writes in each of the ways in which a client can write, and compares the response and the stored rows with the model. */
 
-interface Attempt {
+export interface Attempt {
   readonly way: string;
   readonly writes: readonly Write[];
   readonly outcome: Outcome;
@@ -135,10 +135,9 @@ const withGeneratedId: DrawAttempt = (scope) => {
 const hasRepetition = (values: readonly (Value | undefined)[]) =>
   values.some((value, index) => value != null && values.indexOf(value) < index);
 
-const batch: DrawAttempt = (scope) => {
-  const { project, sight, space } = scope;
-  const kind = project.dice.pick(writeKinds);
-  const writes = project.dice.repeat(2, 3, () => drawWrite(scope, kind));
+/** Returns null if the writes cannot be one batch. */
+export function inBatch(scope: WriteScope, writes: readonly Write[]): Attempt | null {
+  const { sight, space } = scope;
   const [write] = writes;
   // The gateway refuses a list that repeats an id or a unique value as invalid input.
   const uniqueNames = ['code', ...space.fields.filter(({ unique }) => unique).map(({ name }) => name)];
@@ -158,6 +157,15 @@ const batch: DrawAttempt = (scope) => {
     outcome: { ...outcome, codes },
   };
   return { way: 'batch', writes, outcome, send: () => sendWithRows(scope, request).then(() => outcome.data) };
+}
+
+const batch: DrawAttempt = (scope) => {
+  const { dice } = scope.project;
+  const kind = dice.pick(writeKinds);
+  return inBatch(
+    scope,
+    dice.repeat(2, 3, () => drawWrite(scope, kind)),
+  );
 };
 
 /** Draws writes to any spaces, each of which can build on the earlier ones. */
@@ -185,15 +193,16 @@ function sendPlain(
   };
 }
 
-const transaction: DrawAttempt = (scope) => {
-  const writes = drawSequence(scope);
+export function inTransaction(scope: WriteScope, writes: readonly Write[]): Attempt {
   const parts = writes.map((write, index) => printMutation(write, nameRow(write.space.name), `w${index}`));
   const fields = parts.map(({ field }, index) => `w${index}: ${field} { __typename }`);
   const query = `mutation (${parts.map(({ variable }) => variable).join(', ')}) @transaction { ${fields.join(' ')} }`;
   const variables = Object.fromEntries(writes.map((write, index) => [`w${index}`, toSingleInput(write)]));
   const outcome = predictWrites(scope.sight, writes, 'sequence');
   return { way: 'transaction', writes, outcome, send: sendPlain(scope, outcome, [query, variables]) };
-};
+}
+
+const transaction: DrawAttempt = (scope) => inTransaction(scope, drawSequence(scope));
 
 /** A new or updated parent with a new child, whose rules see the written parent. */
 const withChild: DrawAttempt = (scope) => {
@@ -206,7 +215,7 @@ const withChild: DrawAttempt = (scope) => {
   if (relation === undefined) return null;
   const childSpace = getSpace(project.declaration, relation.target);
   const parent = drawWrite(scope, project.dice.pick(['add', 'update']));
-  const drawn = drawWrite({ ...scope, space: childSpace }, 'add');
+  const drawn = drawWrite({ project, sight, space: childSpace }, 'add');
   // A child that omits a field of `same` takes the value of its parent.
   if (getField(childSpace, relation.by).same !== undefined && drawn.values['tenant'] == null) return null;
 
@@ -229,7 +238,13 @@ function inCode(
   { name, bypassed }: { name: string; bypassed: readonly string[] },
 ): Attempt {
   const sight = scope.project.sightOf({ ...scope.sight.actor, isCode: true, bypassed });
-  const writes = drawSequence({ ...scope, sight });
+  return callCode({ ...scope, sight }, name, drawSequence({ ...scope, sight }));
+}
+
+/** Passes the writes to a mutation of operations.ts. The actor of the scope must be that of the mutation. */
+export function callCode(scope: WriteScope, name: string, writes: readonly Write[]): Attempt {
+  const { sight } = scope;
+  const { bypassed = [] } = sight.actor;
   const outcome = predictWrites(sight, writes, 'sequence');
   const query = `mutation ($calls: JSON!) { ${name}(calls: $calls) }`;
   const send = sendPlain(scope, outcome, [query, { calls: writes.map((write) => toCall(write)) }]);

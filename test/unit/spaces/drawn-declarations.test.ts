@@ -75,6 +75,14 @@ const exemptionsWithoutReleases: Exemptions = {
   'It has an effect only in a release': ['space.removed', 'field.renamed_from'],
 };
 
+/** By the name of the suite. */
+const exemptionsOfSuites: Readonly<Record<string, Exemptions>> = {
+  rules: { 'It decides no rule, and the other suites draw it': ['field.generated'] },
+  live: {
+    'A live query sees only the stored value, and the other suites draw it': ['default: a falsy value'],
+  },
+};
+
 const definitions: Readonly<Record<string, KeyDefinitions>> = {
   role: roleKeys,
   access: accessKeys,
@@ -177,7 +185,8 @@ describe.each(Object.entries(suites))('the drawn declarations of %s', (name, sui
 
   test('have each key, type and kind of rule, except exactly those that are exempt', () => {
     const drawn = new Set(declarations.flatMap(listDrawn));
-    const exempt = Object.values({ ...exemptions, ...(!hasReleases && exemptionsWithoutReleases) }).flat();
+    const own = { ...exemptionsOfSuites[name], ...(!hasReleases && exemptionsWithoutReleases) };
+    const exempt = Object.values({ ...exemptions, ...own }).flat();
     const missing = listRequired().filter((each) => !drawn.has(each));
     expect(missing.toSorted()).toEqual(exempt.toSorted());
   });
