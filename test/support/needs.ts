@@ -5,6 +5,7 @@ import type { Need } from '../../tools/gate/needs.js';
 import { usesVshard } from '../../tools/testkit/sharded-nodes.js';
 import { findFaketime } from '../../tools/testkit/wall-clocks.js';
 import { findChromium, findFirefox } from './browser/find-browser.js';
+import { isFullSize } from './full-size.js';
 import { canBootSystemd } from './hosts/cgroups.js';
 import { canCreateHosts } from './hosts/hosts.js';
 import { hasIPv6 } from './hosts/ipv6.js';
@@ -21,13 +22,6 @@ const succeeds = (program: string, ...args: readonly string[]): boolean =>
 /** True if the tested Tarantool has this version, such as `3.5`, or a later version. */
 export const isTarantoolAtLeast = (version: string): boolean =>
   tarantool.version.localeCompare(version, 'en', { numeric: true }) >= 0;
-
-/** True in a run that has time for more rows and more generated cases. */
-export const isFullSize = process.env['FULL_SIZE'] !== undefined;
-
-/** How many cases a long test generates. */
-export const scaleCases = (fullCount: number, usualCount = Math.ceil(fullCount / 2)): number =>
-  isFullSize ? fullCount : usualCount;
 
 const probes: Record<Need, () => boolean> = {
   'Tarantool 2': () => !isTarantoolAtLeast('3'),

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { kinds, type Keep } from '../../cluster/cases/kinds.js';
 import { startWithTokens, type Caller } from '../../support/callers.js';
 import type { TestCluster } from '../../support/cluster.js';
-import { scaleCases } from '../../support/needs.js';
+import { scaleCases } from '../../support/full-size.js';
 import { seed } from '../../support/setup/seed.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
 import { findTestTarantool } from '../../support/tarantool.js';

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { FakeRecords, type Filter } from '../../support/fakes/fake-records.js';
-import { scaleCases } from '../../support/needs.js';
+import { scaleCases } from '../../support/full-size.js';
 import { readRows } from '../../support/reads.js';
 import { waitForReplication } from '../../support/replication.js';
 import { spaces } from '../../support/spaces.js';

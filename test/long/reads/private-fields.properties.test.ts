@@ -13,7 +13,7 @@ import { FakeRecords, type Row, type Value } from '../../support/fakes/fake-reco
 import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
 import { identityWith } from '../../support/fakes/identities.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
-import { scaleCases } from '../../support/needs.js';
+import { scaleCases } from '../../support/full-size.js';
 import { declare, spaces as shippedSpaces } from '../../support/spaces.js';
 import { OperationGenerator, values, type GeneratedWrite, type Operation } from './generated-operations.js';
 

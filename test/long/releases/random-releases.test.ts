@@ -8,7 +8,7 @@ import { run } from '../../support/adopted.js';
 import { configWith } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
-import { scaleCases } from '../../support/needs.js';
+import { scaleCases } from '../../support/full-size.js';
 import { waitForLinks } from '../../support/replication.js';
 import { seed } from '../../support/setup/seed.js';
 import { bucketCount, ShardedCluster } from '../../support/sharded-cluster.js';

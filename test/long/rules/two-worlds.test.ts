@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
-import { scaleCases } from '../../support/needs.js';
+import { scaleCases } from '../../support/full-size.js';
 import { seed as firstSeed } from '../../support/setup/seed.js';
 import { RequestGenerator } from './generated-requests.js';
 import { hiddenRows, operations, randomOf, spaces, visibleRows, type Rows } from './worlds.js';

@@ -11,7 +11,7 @@ import { waitForList } from '../../support/changes.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
-import { scaleCases } from '../../support/needs.js';
+import { scaleCases } from '../../support/full-size.js';
 
 /* Each row has one text in all of its text fields, which differ in their collation and their index. */
 

@@ -1,4 +1,4 @@
-import { isFullSize } from '../needs.js';
+import { isFullSize } from '../full-size.js';
 import type { DrawOptions } from './draw-declaration.js';
 
 /* The seeds of the tests with drawn declarations. test/unit/spaces/drawn-declarations.test.ts checks what these seeds cover. */

@@ -6,7 +6,8 @@ import { type GatewayWithTokens, startWithTokens } from '../../../support/caller
 import { TestCluster, withSettings } from '../../../support/cluster.js';
 import { Dice } from '../../../support/dice.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
-import { needs, scaleCases } from '../../../support/needs.js';
+import { scaleCases } from '../../../support/full-size.js';
+import { needs } from '../../../support/needs.js';
 import { seed } from '../../../support/setup/seed.js';
 import { ShardedCluster } from '../../../support/sharded-cluster.js';
 import { CheckedCopy, CheckedQuery, type Follower } from './followers.js';

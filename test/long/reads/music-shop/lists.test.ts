@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../../tools/testkit/random.js';
 import { type Keep, kinds } from '../../../cluster/cases/kinds.js';
 import { GraphQLFailure, startGateway, type TestGateway } from '../../../support/gateway.js';
-import { scaleCases } from '../../../support/needs.js';
+import { scaleCases } from '../../../support/full-size.js';
 import { seed } from '../../../support/setup/seed.js';
 import { camel, ListGenerator, type List } from './generated-lists.js';
 import { createShop, startShop, type Item, type Table } from './shop.js';

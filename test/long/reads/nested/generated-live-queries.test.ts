@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { startWithTokens } from '../../../support/callers.js';
 import { startGateway } from '../../../support/gateway.js';
-import { scaleCases } from '../../../support/needs.js';
+import { scaleCases } from '../../../support/full-size.js';
 import { seed } from '../../../support/setup/seed.js';
 import { LiveClient } from '../../changes/live/live-client.js';
 import { findDifference, gatewaySettings } from './check-queries.js';

@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type GatewayWithTokens, startWithTokens } from '../../../support/callers.js';
-import { needs, scaleCases } from '../../../support/needs.js';
+import { scaleCases } from '../../../support/full-size.js';
+import { needs } from '../../../support/needs.js';
 import { seed as firstSeed } from '../../../support/setup/seed.js';
 import { checkQueries, gatewaySettings } from './check-queries.js';
 import { Dice } from '../../../support/dice.js';

@@ -1,6 +1,6 @@
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { rebuildPhases } from '../../../../tools/testkit/held-rebuild.js';
-import { scaleCases } from '../../../support/needs.js';
+import { scaleCases } from '../../../support/full-size.js';
 import { backUp, restore } from './backup-steps.js';
 import { runCardRound } from './cards/card-round.js';
 import {

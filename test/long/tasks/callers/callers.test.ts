@@ -6,7 +6,7 @@ import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
-import { scaleCases } from '../../../support/needs.js';
+import { scaleCases } from '../../../support/full-size.js';
 import { TaskProbe } from '../../../support/task-probe.js';
 import { operations, spaces } from './crm.js';
 
