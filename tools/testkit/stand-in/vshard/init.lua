@@ -53,6 +53,16 @@ local function work_forever(own)
     end
 end
 
+-- For Tarantool 2.6. On Tarantool 3, a founder creates the role later, and with these privileges.
+local function grant_functions()
+    if not box.schema.role.exists('sharding') then
+        return
+    end
+    for name in pairs(exports.log[1].funcs) do
+        box.schema.role.grant('sharding', 'execute', 'function', name, {if_not_exists = true})
+    end
+end
+
 -- As in vshard, only a node that is writable now gets the schema.
 local function cfg(options, instance)
     for name, shard in pairs(options.sharding) do
@@ -67,11 +77,8 @@ local function cfg(options, instance)
     settings, internal.current_cfg = options, options
     buckets.index_name = options.shard_index or 'bucket_id'
     if not box.info.ro then
-        -- For Tarantool 2.6.
         exports.deploy_funcs(exports.log[1])
-        for name in pairs(exports.log[1].funcs) do
-            box.schema.role.grant('sharding', 'execute', 'function', name, {if_not_exists = true})
-        end
+        grant_functions()
         buckets.create_schema(schema.latest_version)
     end
 end
