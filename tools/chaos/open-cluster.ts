@@ -54,7 +54,11 @@ export async function startPrivateCluster(
 
 function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
-  Object.assign(spaces, shopSpaces, ledgerSpaces, paymentSpaces, holdSpaces, largeSpaces);
+  const workloads = [shopSpaces, ledgerSpaces, paymentSpaces, holdSpaces, largeSpaces];
+  for (const [name, space] of workloads.flatMap((each) => Object.entries<object>(each))) {
+    if (name in spaces) throw new Error(`Two workloads declare the space ${name}`);
+    spaces[name] = space;
+  }
   spaces['departments'] = {
     fields: [
       { name: 'id', type: 'unsigned' },

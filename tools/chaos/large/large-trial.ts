@@ -27,7 +27,7 @@ const rowsOfMutations = [1, 2, 1, 2, 1, 2, 1, 2];
 
 const readReceipts = `
   local names = setmetatable({}, {__serialize = 'seq'})
-  for _, row in box.space.receipts:pairs() do table.insert(names, row.name) end
+  for _, row in box.space.large_receipts:pairs() do table.insert(names, row.name) end
   return names`;
 
 interface TrialOptions {

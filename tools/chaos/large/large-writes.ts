@@ -13,7 +13,7 @@ export const partsOfImport = 12_000;
 const rowsOfBatch = 100;
 
 export const largeSpaces = {
-  receipts: { fields: [key, { name: 'name', type: 'string' }] },
+  large_receipts: { fields: [key, { name: 'name', type: 'string' }] },
   blobs: {
     fields: [key, { name: 'text', type: 'text', max: blobLength }],
     rows: Array.from({ length: blobCount }, (_, index) => [index + 1, '']),
@@ -59,7 +59,7 @@ const toInputType = (mutation: string) => `${mutation.charAt(0).toUpperCase()}${
 
 /** The name of the receipt is also the idempotency key. */
 export function buildTransaction(receipt: string, given: readonly Step[]) {
-  const steps = [...given, { mutation: 'addReceipt', input: { name: receipt } }];
+  const steps = [...given, { mutation: 'addLargeReceipt', input: { name: receipt } }];
   const parameters = steps.map(({ mutation }, index) => `$input${index}: ${toInputType(mutation)}`);
   const fields = steps.map(
     ({ mutation }, index) => `step${index}: ${mutation}(input: $input${index}) { bookmark }`,
