@@ -82,7 +82,7 @@ export default defineConfig({
         ...main,
         folder: '{cluster,compatibility}',
         exclude: isRecordingRelease ? [] : [releaseRecorder],
-        globalSetup: [tarantool, browser],
+        globalSetup: [tarantool],
       }),
       project('contract', main),
       project('long', { ...long, stage: 'long' }),

@@ -97,5 +97,5 @@ jobs:
           persist-credentials: false
       - name: Let git read the checkout, which belongs to another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: apt-get update && apt-get install --yes --no-install-recommends tarantool chromium-headless-shell
+      - run: apt-get update && apt-get install --yes --no-install-recommends tarantool
       - run: npm ci && npm test

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
-import { followReadme } from '../../support/browser/readme-scenario.js';
-import { useCluster } from '../../support/cluster.js';
-import { needs } from '../../support/needs.js';
+import { followReadme } from '../../../support/browser/readme-scenario.js';
+import { useCluster } from '../../../support/cluster.js';
+import { needs } from '../../../support/needs.js';
 
 const cluster = useCluster();
 
