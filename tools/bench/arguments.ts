@@ -3,7 +3,7 @@ import { readInteger, readOptions, readPositiveNumber } from '../command-options
 import type { ArchivePlan } from './archive/measure-archive.js';
 import type { ChangesPlan } from './changes/live.js';
 import { type ChatPlan, chatUsage, parseChatArguments } from './chat/arguments.js';
-import type { ComparePlan } from './harness/compare.js';
+import type { ComparePlan, ScalablePlan } from './harness/compare.js';
 import type { FanOutPlan } from './changes/fan-out.js';
 import { type PagesPlan, pagesUsage, parsePagesArguments } from './pages/arguments.js';
 import { type ScansPlan, parseScansArguments, scansUsage } from './scans/arguments.js';
@@ -24,11 +24,11 @@ export type BenchArguments =
   | ({ readonly kind: 'orders' } & ComparePlan)
   | ({ readonly kind: 'pages' } & PagesPlan)
   | ({ readonly kind: 'scans' } & ScansPlan)
-  | ({ readonly kind: 'shards' } & ComparePlan)
+  | ({ readonly kind: 'shards' } & ScalablePlan)
   | ({ readonly kind: 'size' } & SizePlan)
   | ({ readonly kind: 'spaces' } & SpacesPlan)
   | ({ readonly kind: 'tasks' } & TasksPlan)
-  | ({ readonly kind: 'writes' } & ComparePlan)
+  | ({ readonly kind: 'writes' } & ScalablePlan)
   | { readonly kind: 'soak'; readonly minutes: number }
   | { readonly kind: 'help' };
 
@@ -40,7 +40,7 @@ const orders = { rounds: 5, seconds: 3, warmUpFactor: 40 };
 
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
        npm run bench -- --archive [--rounds N] [--seconds S] [--rows N]
-       npm run bench -- --changes [--subscribers N] [--rounds N] [--seconds S]
+       npm run bench -- --changes [--quick] [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --chat [--parts A,B] [--only A,B] [--users N] [--messages N] [--sends N]
        npm run bench -- --live [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
@@ -50,11 +50,11 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --orders [--rounds N] [--seconds S]
        npm run bench -- --pages [--quick] [--parts A,B] [--only A,B] [--rounds N] [--seconds S]
        npm run bench -- --scans [--parts A,B] [--rows N] [--rounds N]
-       npm run bench -- --shards [--rounds N] [--seconds S]
-       npm run bench -- --size [--rows N] [--kill-in-release]
+       npm run bench -- --shards [--quick] [--rounds N] [--seconds S]
+       npm run bench -- --size [--quick] [--rows N] [--kill-in-release]
        npm run bench -- --spaces [--count N] [--rounds N]
        npm run bench -- --tasks [--rounds N] [--seconds S] [--rows N]
-       npm run bench -- --writes [--rounds N] [--seconds S]
+       npm run bench -- --writes [--quick] [--rounds N] [--seconds S]
        npm run bench -- --soak [--minutes N]
 
 Compares this gateway with other servers on one cluster of three private nodes with 10,000
@@ -62,7 +62,7 @@ employees. Requests have the headers of common GraphQL clients; every response i
 Then measures the change feed: its cost for writes, its latency, and many subscribers.
 Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
 
-  --quick         ${quick.rounds} rounds of ${quick.seconds} s without the change feed, in less than a minute
+  --quick         ${quick.rounds} rounds of ${quick.seconds} s with less data, in about a minute; alone, it leaves out the change feed
   --rounds N      up to 100 (default ${full.rounds}); each server runs once per round and workload
   --seconds S     duration of each run, up to 60 (default ${full.seconds})
   --changes       measures only the change feed and fsync
@@ -113,6 +113,8 @@ const optionsByMode = {
   soak: ['minutes'],
 };
 
+const quickModes = new Set(['compare', 'changes', 'shards', 'writes']);
+
 /** @throws ConfigError with every problem in it */
 export function parseArguments(args: readonly string[]): BenchArguments {
   if (args.includes('--help')) return { kind: 'help' };
@@ -139,7 +141,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
         'writes',
       ] as const
     ).find((name) => args.includes(`--${name}`)) ?? 'compare';
-  const isQuick = mode === 'compare' && args.includes('--quick');
+  const isQuick = quickModes.has(mode) && args.includes('--quick');
   const flags = [`--${mode}`, ...(isQuick ? ['--quick'] : [])];
   const rest = args.filter((arg) => !flags.includes(arg));
   const given = readOptions(rest, { withValue: optionsByMode[mode] }, problems);
@@ -164,8 +166,9 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const measureMs = seconds * 1_000;
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
   if (mode === 'archive' || mode === 'tasks') return { kind: mode, ...plan, rows };
-  if (mode === 'orders' || mode === 'shards' || mode === 'writes') return { kind: mode, ...plan };
-  const changes = { ...plan, subscribers };
+  if (mode === 'orders') return { kind: mode, ...plan };
+  if (mode === 'shards' || mode === 'writes') return { kind: mode, ...plan, isQuick };
+  const changes = { ...plan, isQuick, subscribers };
   return mode === 'changes' || mode === 'live'
     ? { kind: mode, ...changes }
     : { kind: mode, ...plan, changes: isQuick ? null : changes };

@@ -140,7 +140,7 @@ async function measureOnCluster(
   if (plan.kind === 'shards') return renderByWorkload(await measureShards(options, plan, output));
   if (plan.kind === 'writes') {
     const kindsReport = renderByWorkload(await measureWrites(options, plan, output));
-    const loopsReport = await measureLoops(options, output);
+    const loopsReport = await measureLoops(options, plan, output);
     return [kindsReport, loopsReport, await measureEach(options, plan, output)].join('\n');
   }
   if (plan.kind === 'soak') {

@@ -40,7 +40,7 @@ test('npm run bench gets correct responses from every server under every workloa
 });
 
 test('npm run bench -- --changes reports the cost for writes, the latency and the fan-out', async () => {
-  const run = bench('--changes', '--subscribers', '20', '--rounds', '1', '--seconds', '0.05');
+  const run = bench('--changes', '--quick', '--subscribers', '20', '--rounds', '1', '--seconds', '0.05');
   expect(await run.exit(), run.output).toBe(0);
   for (const variant of ['changes: false', 'full log', 'full log, 1 subscriber', 'full log, fsync'])
     expect(run.output).toMatch(
@@ -67,13 +67,13 @@ test('npm run bench -- --filters gets rows with and without indexes', async () =
 });
 
 test('npm run bench -- --shards reports the CPU time of each leader', async () => {
-  const run = bench('--shards', '--rounds', '1', '--seconds', '0.05');
+  const run = bench('--shards', '--quick', '--rounds', '1', '--seconds', '0.05');
   expect(await run.exit(), run.output).toBe(0);
   expect(run.output.match(/^two shards .+ [\d,]+ \+ [\d,]+ +[\d,]+$/gm)).toHaveLength(3);
 });
 
 test('npm run bench -- --writes reports each kind of write on many rows, and the updates on one', async () => {
-  const run = bench('--writes', '--rounds', '1', '--seconds', '0.05');
+  const run = bench('--writes', '--quick', '--rounds', '1', '--seconds', '0.05');
   expect(await run.exit(), run.output).toBe(0);
   expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(26);
   expect(run.output).toMatch(/^one row[^]+^readAndWriteSerializable .+ (?!0\.000)[\d.]+$/m);
@@ -105,7 +105,7 @@ test('npm run bench -- --tasks reports the delay and the rate of tasks, also bes
 });
 
 test('npm run bench -- --size completes each step, and finds all rows', needs('Tarantool 3'), async () => {
-  const run = bench('--size', '--rows', '25000');
+  const run = bench('--size', '--quick', '--rows', '25000');
   expect(await run.exit(), run.output).toBe(0);
   expect(run.output).toMatch(/25,000 orders and [\d,]+ writes: all rows are correct\n$/);
 });

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { percentile } from '../../testkit/percentile.js';
 import { BenchCluster } from '../harness/bench-cluster.js';
 import { type BenchTarget, type TargetOptions, startGateway } from '../harness/bench-targets.js';
-import { type ComparePlan, type Output, compare } from '../harness/compare.js';
+import { type Output, type ScalablePlan, compare } from '../harness/compare.js';
 import type { FanOutPlan } from './fan-out.js';
 import { type ClusterResults, LeaderCpu } from '../harness/leader-cpu.js';
 import { readUsage } from '../harness/process-usage.js';
@@ -14,7 +14,7 @@ import { LiveLists, rowsPerList, teamMember } from './live-lists.js';
 import { addProbe, probeFilters, subscriptionTo } from './probes.js';
 import { type CompressionResult, measureCompression } from './socket-compression.js';
 
-export type ChangesPlan = ComparePlan & FanOutPlan;
+export type ChangesPlan = ScalablePlan & FanOutPlan;
 
 export interface LiveResults {
   readonly lists: number;

@@ -1,35 +1,36 @@
 import { join } from 'node:path';
 import { BenchCluster } from '../harness/bench-cluster.js';
 import { type BenchTarget, type TargetOptions, startGateway } from '../harness/bench-targets.js';
-import { type ComparePlan, type Output, compare } from '../harness/compare.js';
+import { type Output, type ScalablePlan, compare } from '../harness/compare.js';
 import { type ClusterResults, LeaderCpu } from '../harness/leader-cpu.js';
 import { summarize } from '../harness/results.js';
 import { type Subscribers, startSubscribers } from './subscribers.js';
 import { mutation } from '../harness/workloads.js';
 import { addProbe, subscriptionTo } from './probes.js';
 
-/** The default. The log is filled first, so that the leader removes an entry for each write. */
-const limit = { max_rows: 200_000 };
+/** The limit of the log; `full` is its default. The log is filled first, so that the leader removes an entry for each write. */
+const logRows = { full: 200_000, quick: 10_000 };
 
 /** The first is the baseline. */
 const variants = [
-  { name: 'changes: false', changes: false, hasSubscriber: false },
-  { name: 'full log', changes: limit, hasSubscriber: false },
-  { name: 'full log, 1 subscriber', changes: limit, hasSubscriber: true },
-  { name: 'full log, fsync', changes: limit, hasSubscriber: false, walMode: 'fsync' },
+  { name: 'changes: false', hasLog: false, hasSubscriber: false },
+  { name: 'full log', hasLog: true, hasSubscriber: false },
+  { name: 'full log, 1 subscriber', hasLog: true, hasSubscriber: true },
+  { name: 'full log, fsync', hasLog: true, hasSubscriber: false, walMode: 'fsync' },
 ] as const;
 
 /** Compares mutations on new clusters that differ only in their change feed and `wal.mode`. Rejects like `compare`. */
 export async function measureWriteCost(
   options: TargetOptions,
-  plan: ComparePlan,
+  plan: ScalablePlan,
   output: Output,
 ): Promise<readonly ClusterResults[]> {
   const targets: BenchTarget[] = [];
   const cpu = new LeaderCpu();
+  const maxRows = plan.isQuick ? logRows.quick : logRows.full;
   for (const [index, variant] of variants.entries()) {
     output.signal.throwIfAborted();
-    const starting = startVariant(variant, cpu, {
+    const starting = startVariant({ ...variant, maxRows }, cpu, {
       ...options,
       directory: join(options.directory, `writes-${index}`),
     });
@@ -40,13 +41,20 @@ export async function measureWriteCost(
 }
 
 async function startVariant(
-  { name, hasSubscriber, ...settings }: (typeof variants)[number],
+  {
+    name,
+    hasLog,
+    hasSubscriber,
+    maxRows,
+    ...settings
+  }: (typeof variants)[number] & { readonly maxRows: number },
   cpu: LeaderCpu,
   { cluster: { tarantool }, directory, releases }: TargetOptions,
 ): Promise<BenchTarget> {
-  const cluster = await BenchCluster.start(tarantool, directory, settings);
+  const changes = hasLog ? { max_rows: maxRows } : false;
+  const cluster = await BenchCluster.start(tarantool, directory, { ...settings, changes });
   releases.push(() => cluster.stop());
-  await cluster.addChanges(limit.max_rows);
+  await cluster.addChanges(maxRows);
   const gateway = await startGateway({ cluster, directory, releases });
   const subscriber = hasSubscriber ? await subscribe(gateway.url, { cluster, directory, releases }) : null;
   const run: BenchTarget['run'] = async (workload, limits) => {

@@ -102,21 +102,21 @@ export class BenchCluster {
   static async startSharded(
     tarantool: TarantoolBinary,
     directory: string,
-    shards: readonly string[],
+    { shards, bucketCount }: { readonly shards: readonly string[]; readonly bucketCount: number },
   ): Promise<BenchCluster> {
     const names = shards.flatMap((shard) => nodeNames(shard, 3));
     const cluster = await PrivateCluster.prepare({
       tarantool,
       names,
       directory: join(directory, 'cluster'),
-      adjust: sharded('off'),
+      adjust: sharded(bucketCount, 'off'),
     });
     try {
       await startShardNodes(cluster, names);
       const findLeaders = () => Promise.all(shards.map((shard) => waitForShardLeader(cluster, shard)));
       const [home = ''] = await findLeaders();
       await fill(cluster, home);
-      await cluster.reconfigure(sharded('auto'));
+      await cluster.reconfigure(sharded(bucketCount, 'auto'));
       for (const name of names) await cluster.evaluate(name, "require('config'):reload()");
       await waitForBalance(cluster, { timeoutMs: 300_000 });
       return new BenchCluster(cluster, await findLeaders());
@@ -194,10 +194,10 @@ export class BenchCluster {
 }
 
 const sharded =
-  (rebalancerMode: 'off' | 'auto'): Adjust =>
+  (bucketCount: number, rebalancerMode: 'off' | 'auto'): Adjust =>
   (config) => {
     groupByShard(config);
-    withSharding({ bucket_count: 3_000, rebalancer_mode: rebalancerMode })(config);
+    withSharding({ bucket_count: bucketCount, rebalancer_mode: rebalancerMode })(config);
     sectionOf(config, 'replication')['timeout'] = replicationTimeout;
     sectionOf(config, 'roles_cfg', 'roles.records', 'spaces', 'employees')['sharding_key'] = ['id'];
   };

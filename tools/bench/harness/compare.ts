@@ -20,6 +20,11 @@ export interface ComparePlan {
   readonly warmUpMs: number;
 }
 
+export interface ScalablePlan extends ComparePlan {
+  /** A quick run has fewer rows. */
+  readonly isQuick: boolean;
+}
+
 /**
  * Measures all targets under all workloads. In each round, every target runs once under each workload, one right after
  * another, and each round begins with another target. Rejects with LoadError, or with the reason of the signal.

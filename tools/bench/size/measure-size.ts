@@ -23,8 +23,6 @@ import {
 } from './steps.js';
 
 const writesPerSecond = 200;
-/** A gateway needs about this long under load until its code is optimized. Its slow requests until then must not count for a step. */
-const warmUpMs = 15_000;
 const maxShownDifferences = 10;
 
 /** `npm run bench -- --size`. Resolves to the report. Rejects with LoadError if a command or a write has failed, or a row differs. */
@@ -51,7 +49,11 @@ export async function measureSize(plan: SizePlan, options: ClusterOptions, outpu
   }
 }
 
-async function runSteps({ rows, killsInRelease }: SizePlan, site: Site, traffic: Traffic): Promise<string> {
+async function runSteps(
+  { rows, killsInRelease, warmUpMs }: SizePlan,
+  site: Site,
+  traffic: Traffic,
+): Promise<string> {
   const { cluster } = site;
   const meter = new StepMeter(site, traffic);
   await meter.measure('load', () => loadRows(site));

@@ -3,7 +3,7 @@ import { GraphQLClient } from '../../testkit/graphql-client.js';
 import { writeOperations } from '../../testkit/private-config.js';
 import { waitFor } from '../../testkit/wait-for.js';
 import { type BenchTarget, LoadError, startGateway, type TargetOptions } from '../harness/bench-targets.js';
-import { compare, type ComparePlan, type Output } from '../harness/compare.js';
+import { compare, type Output, type ScalablePlan } from '../harness/compare.js';
 import { format, formatRatio } from '../harness/format-results.js';
 import { median, spreadOf } from '../harness/results.js';
 import { many } from '../harness/workloads.js';
@@ -11,7 +11,8 @@ import { requestOf } from './write-kinds.js';
 
 /* How many rows a serializable task with `each` updates in a second, beside plain mutations on the same gateway. */
 
-const rowCount = 20_000;
+/** No fewer than the accounts of `measureWrites`. */
+const rowCounts = { full: 20_000, quick: 2_000 };
 const mutatedRows = 1_000;
 
 const operations = `
@@ -31,10 +32,11 @@ const sumBalances = `return box.space.accounts:pairs():map(function(row) return 
 /** Resolves to the report. The cluster must have `writeSpaces`. Rejects with LoadError. */
 export async function measureEach(
   options: TargetOptions,
-  plan: ComparePlan,
+  plan: ScalablePlan,
   output: Output,
 ): Promise<string> {
   const { cluster } = options;
+  const rowCount = plan.isQuick ? rowCounts.quick : rowCounts.full;
   await cluster.addRows('accounts', rowCount, `{id, id .. '@a.org', 0}`);
   await writeOperations(cluster.configPath, operations);
   const gateway = await startGateway(options);

@@ -2,7 +2,7 @@ import { alignColumns } from '../../../src/base/terminal.js';
 import { GraphQLClient } from '../../testkit/graphql-client.js';
 import { writeOperations } from '../../testkit/private-config.js';
 import { LoadError, startGateway, type TargetOptions } from '../harness/bench-targets.js';
-import type { Output } from '../harness/compare.js';
+import type { Output, ScalablePlan } from '../harness/compare.js';
 import { median } from '../harness/results.js';
 
 /* How the time of one mutation grows with the number of rows that it awaits, one after the other. */
@@ -44,16 +44,21 @@ ${Object.entries(loops)
   .map(([name, body]) => `export const ${name} = loop(async (db, round, run) => ${body});`)
   .join('\n')}`;
 
-const warmUpRounds = 2;
-const rounds = 7;
-/** Enough for all removals, even if no addition succeeds. */
-const cardCount = 20_000;
+/** There are enough cards for all removals, even if no addition succeeds. */
+const sizes = {
+  full: { warmUpRounds: 2, rounds: 7, cardCount: 20_000 },
+  quick: { warmUpRounds: 0, rounds: 1, cardCount: 2_000 },
+};
 
-const summarize = (timesMs: readonly number[]): number => median(timesMs.slice(warmUpRounds));
 const formatFigure = (figure: number): string => (Number.isFinite(figure) ? figure.toFixed(1) : 'timeout');
 
 /** Resolves to the report. The cluster must have the rows that `measureWrites` adds. */
-export async function measureLoops(options: TargetOptions, { signal }: Output): Promise<string> {
+export async function measureLoops(
+  options: TargetOptions,
+  plan: ScalablePlan,
+  { signal }: Output,
+): Promise<string> {
+  const { warmUpRounds, rounds, cardCount } = plan.isQuick ? sizes.quick : sizes.full;
   await options.cluster.addRows('cards', cardCount, '{id, 1, id}');
   await writeOperations(options.cluster.configPath, loopOperations);
   const gateway = await startGateway(options);
@@ -80,6 +85,7 @@ export async function measureLoops(options: TargetOptions, { signal }: Output): 
     }
   }
 
+  const summarize = (timesMs: readonly number[]): number => median(timesMs.slice(warmUpRounds));
   const table = [['one mutation', '100 rounds, ms', '1,000 rounds, ms', 'times getAndUpdate']];
   const baselineMs = summarize(samples[0]?.longMs ?? []);
   for (const { name, shortMs, longMs } of samples) {

@@ -16,11 +16,11 @@ const full = { rounds: 15, measureMs: 500, warmUpMs: 5_000 };
 
 describe('The arguments of npm run bench', () => {
   test.each([
-    [[], { kind: 'compare', ...full, changes: { ...full, subscribers: 10_000 } }],
+    [[], { kind: 'compare', ...full, changes: { ...full, isQuick: false, subscribers: 10_000 } }],
     [['--quick'], { kind: 'compare', rounds: 3, measureMs: 250, warmUpMs: 500, changes: null }],
     [
       ['--changes', '--rounds=2', '--seconds', '1', '--subscribers=9'],
-      { kind: 'changes', rounds: 2, measureMs: 1_000, warmUpMs: 10_000, subscribers: 9 },
+      { kind: 'changes', rounds: 2, measureMs: 1_000, warmUpMs: 10_000, isQuick: false, subscribers: 9 },
     ],
     [['--fan-out'], { kind: 'fan-out', subscribers: 10_000, rounds: 5 }],
     [
@@ -30,7 +30,8 @@ describe('The arguments of npm run bench', () => {
     [['--archive'], { kind: 'archive', ...full, rows: 1_000_000 }],
     [['--orders'], { kind: 'orders', rounds: 5, measureMs: 3_000, warmUpMs: 120_000 }],
     [['--archive', '--rows=5'], { kind: 'archive', ...full, rows: 5 }],
-    [['--writes'], { kind: 'writes', ...full }],
+    [['--writes'], { kind: 'writes', ...full, isQuick: false }],
+    [['--shards', '--quick'], { kind: 'shards', rounds: 3, measureMs: 250, warmUpMs: 500, isQuick: true }],
     [['--soak'], { kind: 'soak', minutes: 10 }],
     [['--soak', '--minutes=0.5'], { kind: 'soak', minutes: 0.5 }],
     [['--help'], { kind: 'help' }],
