@@ -37,8 +37,7 @@ end
 ---@param parsed table<string, table>
 ---@param mistakes table[]
 function declarations.configure(parsed, mistakes)
-    local is_flawless = last_parse.parsed == parsed and last_parse.is_flawless
-    own = {parsed = parsed, is_flawless = is_flawless, variant = own_file.variant}
+    own = {parsed = parsed, is_flawless = #mistakes == 0, variant = own_file.variant}
     -- The next release needs this declaration as an earlier one. A mistake can be in the initial rows, which are not stored.
     if #mistakes == 0 then
         by_hash[own_file.hash] = own
@@ -53,11 +52,14 @@ end
 
 --- Returns the parsed spaces of a stored declaration, by name. The first call parses them.
 ---@param hash string
+---@param pause fun()? Called after each parsed space. Can yield.
 ---@return table<string, table>
-function declarations.load(hash)
+function declarations.load(hash, pause)
     if by_hash[hash] == nil then
-        local parsed, mistakes = declarations.parse(stored.read(hash))
-        by_hash[hash] = {parsed = parsed, is_flawless = #mistakes == 0, variant = stored.find_entry(hash).variant}
+        local variant = stored.find_entry(hash).variant
+        local parsed, mistakes = declarations.parse(stored.read(hash), pause)
+        -- A request can have loaded the declaration during a pause.
+        by_hash[hash] = by_hash[hash] or {parsed = parsed, is_flawless = #mistakes == 0, variant = variant}
     end
     return by_hash[hash].parsed
 end

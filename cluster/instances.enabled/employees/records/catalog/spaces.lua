@@ -123,7 +123,7 @@ local function prepare_stored(pause)
         local is_unknown = entry.hash ~= own_file.hash and not declarations.is_loaded(entry.hash)
         -- The leader can remove a declaration during a pause.
         if is_unknown and stored.has(entry.hash) then
-            spaces.prepare((spaces.parse(stored.read(entry.hash), pause)), pause)
+            spaces.prepare(declarations.load(entry.hash, pause), pause)
         end
     end
 end
