@@ -4,7 +4,7 @@ import { listIndirectCases, writeIndirectly } from '../../support/drawn/indirect
 import { readPairs, writePairs } from '../../support/drawn/pair-steps.js';
 import { Project } from '../../support/drawn/project.js';
 import { readOnce, readSpace } from '../../support/drawn/read-steps.js';
-import { listRequiredCases } from '../../support/drawn/rule-pairs.js';
+import { listRulePairCases } from '../../support/drawn/rule-pairs.js';
 import { listSeeds, suites, usesDefaultSeeds } from '../../support/drawn/suites.js';
 import { writeOnce } from '../../support/drawn/write-steps.js';
 
@@ -29,7 +29,7 @@ test.each(listSeeds(suites.rules))(
       await writeOnce(project);
       if (number % 4 === 0) await readOnce(project);
     }
-    // A product that refuses everything, or nothing, must not equal the model.
+    // The draws must include accepted and refused writes. Otherwise a product that refuses everything, or nothing, would pass.
     const kinds = [...project.tally.keys()].filter((kind) => !exercised.has(kind));
     expect(kinds.filter((kind) => kind.includes('applied')).length).toBeGreaterThan(10);
     expect(kinds.filter((kind) => kind.includes('rule')).length).toBeGreaterThan(10);
@@ -38,7 +38,7 @@ test.each(listSeeds(suites.rules))(
 
 if (usesDefaultSeeds()) {
   test('the seeds have exercised each pair of kinds of rules, with each of the two rules refusing alone', () => {
-    expect(listRequiredCases().filter((each) => !exercised.has(each))).toEqual([]);
+    expect(listRulePairCases().filter((each) => !exercised.has(each))).toEqual([]);
   });
 
   test('the seeds have exercised each indirect cause of an outcome', () => {

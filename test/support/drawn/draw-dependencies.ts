@@ -137,23 +137,23 @@ function listTargets({ dice, declaration, data }: Project, { space, row }: Famil
   return [...related, { space, row, relation: null }];
 }
 
-const names = (rules: readonly (Value | undefined)[], { name }: Field): boolean =>
+const mentions = (rules: readonly (Value | undefined)[], { name }: Field): boolean =>
   JSON.stringify(rules).includes(`"${name}"`);
 
 /** Tells how a result can depend on a field. Returns null if no query of the family is likely to depend on the field. */
 function describeRole({ members }: Family, { space, relation }: Target, field: Field): string | null {
   if (field.tree === true && relation?.name === 'ancestors') return 'the parent of an ancestor';
   if (field.references !== undefined) return 'a reference';
-  if (names([space.read, space.rules], field)) return 'a value in the rule of a space';
+  if (mentions([space.read, space.rules], field)) return 'a value in the rule of a space';
   if (field.name === 'amount') return 'a value';
   if (
-    names(
+    mentions(
       space.fields.map(({ read }) => read),
       field,
     )
   )
     return 'a value in the rule of a field';
-  return members.some(({ query }) => names([query.filter], field)) ? 'a value' : null;
+  return members.some(({ query }) => mentions([query.filter], field)) ? 'a value' : null;
 }
 
 /** Returns the values of an update, or undefined if the draws repeat the stored value. */

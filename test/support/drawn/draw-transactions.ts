@@ -62,7 +62,7 @@ const listCases = (kinds: readonly ChangeKind[], interplay: Interplay) =>
   listPairs(kinds).map((pair) => `${describeKinds(pair)}: ${interplay}`);
 
 /** Lists the cases that a run must have. `Project.tally` counts them. */
-export function listRequiredCases(): readonly string[] {
+export function listChangePairCases(): readonly string[] {
   return [
     ...listCases(changeKinds, 'both show'),
     // A new row breaks no link, and a removal makes no link.

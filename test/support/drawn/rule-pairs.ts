@@ -56,7 +56,7 @@ const describeCase = (operation: Operation, refusing: string, allowing: string):
   `${operation}: ${refusing} refuses, ${allowing} allows`;
 
 /** Lists both cases of each pair of kinds, for each operation to which at least one of the two kinds applies. */
-export function listRequiredCases(): readonly string[] {
+export function listRulePairCases(): readonly string[] {
   return operations.flatMap((operation) => {
     // A removal has no fields.
     const kinds = Object.keys(operationsByKind).filter(

@@ -88,9 +88,7 @@ async function sendWithRows(
   const rows = [toMap(response.data?.['result'])['rows']].flat().map((row) => parseRow(fields, row));
   const later = new Sight(project.declaration, outcome.data, sight.actor);
   const withoutKey = fields.filter(({ name }) => name !== 'id' || 'id' in input || write.kind !== 'add');
-  const expected = outcome.rows
-    .slice(0, rows.length)
-    .map((row) => pickValues(withoutKey, later.mask(space, row)));
+  const expected = outcome.rows.map((row) => pickValues(withoutKey, later.mask(space, row)));
   expect(
     rows.map((row) => pickValues(withoutKey, row)),
     'the returned rows',

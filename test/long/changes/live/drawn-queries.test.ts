@@ -15,7 +15,7 @@ import { drawPage, drawPageChanges, listPageCases } from '../../../support/drawn
 import {
   drawLinkedChanges,
   drawMixedChanges,
-  listRequiredCases,
+  listChangePairCases,
   undoLinkedChanges,
   type Transaction,
 } from '../../../support/drawn/draw-transactions.js';
@@ -209,13 +209,14 @@ test.each(listSeeds(suites.live))(
     const open = new OpenQueries(project);
     for (const space of project.declaration.spaces) await playSingleChanges(project, open, space);
     for (let round = 0; round < roundCount; round += 1) await playRound(project, open);
+    expect(project.tally.size, 'the drawn cases').toBeGreaterThan(0);
     for (const name of project.tally.keys()) exercised.add(name);
   },
 );
 
 if (usesDefaultSeeds()) {
   test('the seeds have combined each two kinds of change in linked rows', () => {
-    expect(listRequiredCases().filter((each) => !exercised.has(each))).toEqual([]);
+    expect(listChangePairCases().filter((each) => !exercised.has(each))).toEqual([]);
   });
 
   test('the seeds have changed each kind of field on which a result depends, and the end of each kind of page', () => {
