@@ -10,17 +10,15 @@ function toCode(source: string): string {
   return lines.filter((line) => !lineWithoutBehavior.test(line)).join('\n');
 }
 
-/** Returns those of the files that are new since a commit, or whose code has changed. Uncommitted edits count. */
+/** Returns those of the files that are new since a commit, or whose code has changed. Uncommitted files and edits count. */
 export function findChangedFiles(
   files: readonly string[],
   { since, repository }: { readonly since: string; readonly repository: string },
 ): readonly string[] {
   const git = (...args: readonly string[]) =>
     execFileSync('git', args, { cwd: repository, encoding: 'utf8' });
-  const listDiff = (filter: string) =>
-    git('diff', '--name-only', '--no-renames', `--diff-filter=${filter}`, since).split('\n');
-  const added = listDiff('A');
-  const modified = listDiff('M');
+  const released = new Set(git('ls-tree', '-r', '--name-only', since).split('\n'));
+  const modified = new Set(git('diff', '--name-only', '--no-renames', since).split('\n'));
 
   function hasOtherCode(file: string): boolean {
     const former = git('show', `${since}:${file}`);
@@ -28,5 +26,5 @@ export function findChangedFiles(
     return toCode(former) !== toCode(present);
   }
 
-  return files.filter((file) => added.includes(file) || (modified.includes(file) && hasOtherCode(file)));
+  return files.filter((file) => !released.has(file) || (modified.has(file) && hasOtherCode(file)));
 }

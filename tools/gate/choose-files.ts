@@ -1,8 +1,10 @@
 /**
  * Prints the slow test files that `.ci/run` runs, one in each line, and explains the choice on stderr. It gets the argument of the
- * gate: `--all`, a date, or nothing for today.
+ * gate: `--all`, a date, or nothing for today. `.ci/run --list` runs only this.
  */
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { z } from 'zod';
 import { packageRoot } from '../../src/base/package-root.js';
 import { findChangedFiles } from './changed-files.js';
@@ -13,8 +15,16 @@ const explain = (line: string) => process.stderr.write(`${line}\n`);
 
 function listSlowFiles(): readonly string[] {
   const patterns = ['test/long/*.test.ts', 'test/serial/*.test.ts'];
-  const listed = execFileSync('git', ['ls-files', ...patterns], { cwd: packageRoot, encoding: 'utf8' });
-  return listed.trimEnd().split('\n');
+  const listed = execFileSync(
+    'git',
+    ['ls-files', '--cached', '--others', '--exclude-standard', ...patterns],
+    { cwd: packageRoot, encoding: 'utf8' },
+  );
+  // The index can still have a removed file.
+  return listed
+    .trimEnd()
+    .split('\n')
+    .filter((file) => existsSync(join(packageRoot, file)));
 }
 
 function chooseFiles(day: string): readonly string[] {
@@ -27,7 +37,7 @@ function chooseFiles(day: string): readonly string[] {
 
   explain(`Of ${files.length} slow files, this run has ${due.length + changed.length}:`);
   explain(
-    `  ${due.length} are due: the hash of their path and the days since 1970 both leave ${share} when divided by ${shareCount}`,
+    `  ${due.length} are due: the first four bytes of the SHA-256 of their path, and the days since 1970, both leave ${share} when divided by ${shareCount}`,
   );
   explain(`  ${changed.length} others are new or have changed since the last release, ${lastRelease}`);
   explain(`\`.ci/run ${day}\` repeats this choice, and \`.ci/run --all\` runs all files.`);
@@ -35,12 +45,11 @@ function chooseFiles(day: string): readonly string[] {
 }
 
 const today = new Date().toISOString().slice(0, 'YYYY-MM-DD'.length);
-const [wanted = today, ...surplus] = process.argv.slice(2);
-const isValid = surplus.length === 0 && (wanted === '--all' || z.iso.date().safeParse(wanted).success);
-if (isValid) {
+const wanted = process.argv[2] ?? today;
+if (wanted === '--all' || z.iso.date().safeParse(wanted).success) {
   const files = wanted === '--all' ? listSlowFiles() : chooseFiles(wanted);
   process.stdout.write(`${files.join('\n')}\n`);
 } else {
-  explain('Usage: .ci/run [--all | YYYY-MM-DD]');
+  explain(`${wanted} is no date. See .ci/run --help`);
   process.exitCode = 2;
 }

@@ -36,9 +36,10 @@ test('a new file and a changed statement count as changes, but comments and impo
   write('statement', former.replace('// One.\ntest(1)', '// Two.\ntest(2)'));
   write('new', former);
   git('add', '.');
+  write('untracked', former);
 
-  const files = ['same', 'comment', 'import', 'statement', 'new'];
-  expect(findChangedFiles(files, { since, repository })).toEqual(['statement', 'new']);
+  const files = ['same', 'comment', 'import', 'statement', 'new', 'untracked'];
+  expect(findChangedFiles(files, { since, repository })).toEqual(['statement', 'new', 'untracked']);
 });
 
 test('the gate knows the last recorded release', () => {
