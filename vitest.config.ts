@@ -21,8 +21,8 @@ const stages = {
   unit: { maxWorkers: 2, sequence: { groupOrder: 1 }, execArgv },
   // Three keep two cores busy while tests wait for nodes.
   main: { maxWorkers: 3, sequence: { groupOrder: 2 }, execArgv },
-  // Most of these keep a core busy, and a starved node starts elections.
-  long: { maxWorkers: 2, sequence: { groupOrder: 3 }, execArgv },
+  // More would starve the nodes, which then start elections.
+  long: { maxWorkers: 3, sequence: { groupOrder: 3 }, execArgv },
   serial: { maxWorkers: 1, sequence: { groupOrder: 4 } },
 };
 

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version has our own election.
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createClient } from 'graphql-sse';
 import { useCluster } from '../../support/cluster.js';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: vinyl differs between the versions.
 import { beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../support/cluster.js';

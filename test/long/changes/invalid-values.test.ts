@@ -3,7 +3,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { isTarantoolAtLeast, needs } from '../../support/needs.js';
-import { download } from '../import-export/imports.js';
+import { download } from '../../cluster/import-export/imports.js';
 
 /*
  * Values that Tarantool accepts from another program, although their field in GraphQL cannot have them, on each way to read. The types

@@ -1,6 +1,6 @@
 import { sleep } from '../../../../src/client/time.js';
 import type { SeededRandom } from '../../../../tools/testkit/random.js';
-import { createUnsignedToken } from '../unsigned-token.js';
+import { createUnsignedToken } from '../../../unit/client/unsigned-token.js';
 
 /** An identity provider with slow renewals, together with the application's cache of its tokens. Null is a visitor. */
 export class IdentityProvider {
