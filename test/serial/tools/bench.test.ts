@@ -1,20 +1,21 @@
 import { readdir } from 'node:fs/promises';
-import { expect, test as plainTest, vi } from 'vitest';
+import { expect, test, type TestContext, vi } from 'vitest';
 import { needs } from '../../support/needs.js';
 import { Place } from '../../support/processes/place.js';
 
-const test = plainTest.extend('place', async ({}, { onCleanup }) => {
+async function createPlace({ onTestFinished }: TestContext): Promise<Place> {
   const place = await Place.create();
-  onCleanup(() => place.leave());
+  onTestFinished(() => place.leave());
   return place;
-});
+}
 
 // The nodes of most benchmarks tolerate a busy machine, and their starts mostly wait.
 vi.setConfig({ maxConcurrency: 2 });
 
 test.concurrent(
   'npm run bench gets correct responses from every server under every workload',
-  async ({ place }) => {
+  async (context) => {
+    const place = await createPlace(context);
     const run = place.runTool('bench', ['--quick', '--rounds', '1', '--seconds', '0.05']);
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output).toMatch(
@@ -45,7 +46,8 @@ test.concurrent(
 
 test.concurrent(
   'npm run bench -- --changes reports the cost for writes, the latency and the fan-out',
-  async ({ place }) => {
+  async (context) => {
+    const place = await createPlace(context);
     const run = place.runTool('bench', [
       '--changes',
       '--quick',
@@ -66,14 +68,16 @@ test.concurrent(
   },
 );
 
-test.concurrent('npm run bench -- --filters gets rows with and without indexes', async ({ place }) => {
+test.concurrent('npm run bench -- --filters gets rows with and without indexes', async (context) => {
+  const place = await createPlace(context);
   const run = place.runTool('bench', ['--filters', '--rounds', '1']);
   expect(await run.exit(), run.output).toBe(0);
   for (const name of ['search in two fields, 10 rows', 'thenBy, 100,000 rows'])
     expect(run.output).toMatch(new RegExp(String.raw`^${name}( +[\d.]+ ms){4}$`, 'm'));
 });
 
-test.concurrent('npm run bench -- --shards reports the CPU time of each leader', async ({ place }) => {
+test.concurrent('npm run bench -- --shards reports the CPU time of each leader', async (context) => {
+  const place = await createPlace(context);
   const run = place.runTool('bench', ['--shards', '--quick', '--rounds', '1', '--seconds', '0.05']);
   expect(await run.exit(), run.output).toBe(0);
   expect(run.output.match(/^two shards .+ [\d,]+ \+ [\d,]+ +[\d,]+$/gm)).toHaveLength(3);
@@ -81,7 +85,8 @@ test.concurrent('npm run bench -- --shards reports the CPU time of each leader',
 
 test.concurrent(
   'npm run bench -- --writes reports each kind of write on many rows, and the updates on one',
-  async ({ place }) => {
+  async (context) => {
+    const place = await createPlace(context);
     const run = place.runTool('bench', ['--writes', '--quick', '--rounds', '1', '--seconds', '0.05']);
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(26);
@@ -92,7 +97,8 @@ test.concurrent(
 test.concurrent(
   'npm run bench -- --archive reports the cost for writes, the lag and a restore',
   needs('Tarantool 3'),
-  async ({ place }) => {
+  async (context) => {
+    const place = await createPlace(context);
     const run = place.runTool('bench', ['--archive', '--rounds', '1', '--seconds', '0.05', '--rows', '1500']);
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output.match(/^(no|with) archive +[\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+$/gm)).toHaveLength(2);
@@ -102,28 +108,25 @@ test.concurrent(
   },
 );
 
-test.concurrent(
-  'npm run bench -- --archive refuses Tarantool 2.6',
-  needs('Tarantool 2'),
-  async ({ place }) => {
-    const run = place.runTool('bench', ['--archive']);
-    expect(await run.exit(), run.output).toBe(1);
-    expect(run.output).toContain('--archive needs Tarantool 3');
-  },
-);
+test.concurrent('npm run bench -- --archive refuses Tarantool 2.6', needs('Tarantool 2'), async (context) => {
+  const place = await createPlace(context);
+  const run = place.runTool('bench', ['--archive']);
+  expect(await run.exit(), run.output).toBe(1);
+  expect(run.output).toContain('--archive needs Tarantool 3');
+});
 
 test.concurrent(
   'npm run bench -- --tasks reports the delay and the rate of tasks, also beside waiting ones',
-  async ({ place }) => {
+  async (context) => {
+    const place = await createPlace(context);
     const run = place.runTool('bench', ['--tasks', '--rounds', '1', '--seconds', '0.05', '--rows', '100']);
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output).toMatch(/^100 +[\d.]+ +[\d.]+ +[\d,]+ +[\d,]+ +[\d.]+ \(/m);
   },
 );
 
-test('npm run bench -- --chat reports each scenario, and finds the results of the model', async ({
-  place,
-}) => {
+test('npm run bench -- --chat reports each scenario, and finds the results of the model', async (context) => {
+  const place = await createPlace(context);
   const sizes = '--users 10 --messages 300 --sends 1 --warm-up 0 --idle 0.1 --seconds 1'.split(' ');
   const run = place.runTool('bench', ['--chat', '--parts', 'gateway,growth,rate', ...sizes]);
   expect(await run.exit(), run.output).toBe(0);
@@ -135,7 +138,8 @@ test('npm run bench -- --chat reports each scenario, and finds the results of th
 test(
   'npm run bench -- --size completes each step, and finds all rows',
   needs('Tarantool 3'),
-  async ({ place }) => {
+  async (context) => {
+    const place = await createPlace(context);
     const run = place.runTool('bench', ['--size', '--quick', '--rows', '25000']);
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output).toMatch(/25,000 orders and [\d,]+ writes: all rows are correct\n$/);
