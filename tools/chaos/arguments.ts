@@ -64,19 +64,24 @@ ${Object.entries(faultDescriptions)
   --disturbances LIST
                  some of ${disturbanceNames.join()} (default: all)
 ${commonUsage}`,
-  drill: `Usage: npm run drill -- [--kills N] [--signal NAME] [--seconds S] [--json FILE] [--keep DIR]
+  drill: `Usage: npm run drill -- [--kills N] [--signal NAME] [--seconds S] [--limit] [--half-load]
+                        [--megabytes N] [--json FILE] [--keep DIR]
 
-Kills the leader under load, shows the timeline of the failover, and runs the checks of
-npm run chaos.
+Kills the leader, first with one light writer, then under the clients of npm run chaos.
+Shows how long writes pause, and the timeline of a failover, and runs all checks.
 
 If the nodes of CLUSTER_CONFIG run on this machine, such as those of npm start, their leader
 is killed and started again, and the data stays unchanged. If no node is reachable, the drill
 starts three private ones.
 
-  --kills N      number of leaders to kill, one after another, up to 100 (default 1)
+  --kills N      number of leaders to kill under each load, up to 100 (default 1)
   --signal NAME  SIGKILL (default), SIGTERM, or SIGSTOP, which freezes the leader until
                  another one is elected
   --seconds S    duration of the writes before each kill and after it, up to 60 (default 1)
+  --limit        also kills the leaders of three bare nodes, where a script promotes the best
+                 follower. Uses private nodes, and needs Tarantool 3
+  --half-load    also kills the leader under updates at half of the gateway's capacity
+  --megabytes N  first gives private nodes this many MB of rows, up to 10,000
 ${commonUsage}`,
 } as const;
 
@@ -87,7 +92,7 @@ const optionsByMode = {
   },
   scans: { withValue: ['minutes', 'seed', 'rows'], flags: ['scans'] },
   overload: { withValue: ['workloads', 'disturbances'], flags: ['overload'] },
-  drill: { withValue: ['kills', 'signal', 'seconds'], flags: [] },
+  drill: { withValue: ['kills', 'signal', 'seconds', 'megabytes'], flags: ['limit', 'half-load'] },
 };
 
 /** @throws ConfigError with every problem in it */
@@ -124,6 +129,9 @@ function readPlan(
       kills: readInteger(given, 'kills', { usual: 1, from: 1, to: 100 }, problems),
       kind: readSignal(given.get('signal'), problems),
       writingMs: readPositiveNumber(given, 'seconds', { usual: 1, upTo: 60 }, problems) * 1_000,
+      measuresHalfLoad: given.has('half-load'),
+      measuresLimit: given.has('limit'),
+      megabytes: readInteger(given, 'megabytes', { usual: 0, from: 0, to: 10_000 }, problems),
     };
   const durationMs = readPositiveNumber(given, 'minutes', { usual: 2, upTo: 600 }, problems) * 60_000;
   const seed = readInteger(given, 'seed', { usual: newSeed(), from: 0, to: maxSeed }, problems);

@@ -23,7 +23,7 @@ import { counterPosition } from './clients/counters.js';
 import { registerPosition } from './clients/registers.js';
 import { writerPosition } from './clients/writers.js';
 import type { FinalState, RowsByNode } from './final-state.js';
-import type { Run } from './run.js';
+import { listSeries, type Run } from './run.js';
 import { measureWriteGaps } from './faults/write-gaps.js';
 
 /** A response arrives within 50 ms of the deadline; the rest is for clients that share the CPU with all nodes. */
@@ -52,7 +52,9 @@ export function evaluate(run: Run): readonly Check[] {
       basis: `exits of nodes, and their logs${run.logErrors.repairs === 0 ? '' : `; ${run.logErrors.repairs} repairs by a restart`}`,
       problems: [...run.deaths, ...run.logErrors.lines],
     },
-    { name: 'failover', basis: `${run.faults.length} faults`, problems: run.problems },
+    checkFailovers(run),
+    checkTimedWriters(run),
+    ...run.lighter.checks,
     run.comparison,
     ...run.rebuildChecks,
     ...run.taskChecks,
@@ -166,6 +168,26 @@ function checkLiveQueries({ liveQueries }: Run): Check {
   };
 }
 
+function checkFailovers(run: Run): Check {
+  const series = listSeries(run);
+  const basis = `${series.flatMap(({ faults }) => faults).length} faults`;
+  return { name: 'failover', basis, problems: series.flatMap(({ problems }) => problems) };
+}
+
+function checkTimedWriters(run: Run): Check {
+  const writers = listSeries(run).map(({ writer }) => writer);
+  const failed = writers.reduce((sum, { failedRequests }) => sum + failedRequests, 0);
+  return {
+    name: 'timed writes',
+    basis: `${writers.flatMap(({ writes }) => writes).length} increments`,
+    problems: [
+      ...writers.flatMap(({ problems }) => problems),
+      ...(run.mode === 'drill' && failed > 0 ? [`${failed} requests failed`] : []),
+    ],
+  };
+}
+
+/** A write of any client counts as progress. */
 function checkWriteGaps({ faults, api, endedAt }: Run): Check {
   const gaps = measureWriteGaps(faults, api.acknowledgedAt, endedAt);
   return {

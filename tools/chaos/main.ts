@@ -8,6 +8,7 @@ import { type Terminal, openTerminal } from '../../src/base/terminal.js';
 import { assertCanArchive } from '../testkit/archive/commands.js';
 import { type ChaosArguments, parseArguments, usage } from './arguments.js';
 import type { Check } from './checks/check.js';
+import { withRoomFor } from './drill/ballast.js';
 import { evaluate } from './evaluation.js';
 import { type Target, findBinary, findRunningCluster, startPrivateCluster } from './open-cluster.js';
 import { type OverloadPlan, runOverloadTrial } from './overload/overload-trial.js';
@@ -40,7 +41,7 @@ await runCommand(async (shutdown) => {
   let isEvidence = wanted.directory !== null;
   try {
     const target = await openTarget(plan, { terminal, shutdown, directory });
-    const progress = { describe: () => 'starting the clients' };
+    const progress = { describe: () => 'starting the gateway' };
     const running = runFaults({ plan, target, directory, signal, progress });
     const run = await terminal
       .showProgress(() => progress.describe(), running)
@@ -98,12 +99,14 @@ async function runTrial(
   return passed ? 0 : 1;
 }
 
-/** Leaves out the faults that the engine is not meant to handle. Rejects with OperatorError if none remains, or if the engine cannot have the archive or the rebuild. */
+/** Leaves out the faults that the engine is not meant to handle. Rejects with OperatorError if none remains, or if the engine lacks what an option needs. */
 async function fitToEngine(plan: RunPlan, terminal: Terminal, signal: AbortSignal): Promise<RunPlan> {
-  if (plan.mode === 'drill') return plan;
+  if (plan.mode === 'drill') {
+    if (plan.measuresLimit) await assertTarantool3('--limit', terminal, signal);
+    return plan;
+  }
   if (plan.hasArchive) assertCanArchive(await findBinary(terminal, signal));
-  if (plan.hasRebuild && (await findBinary(terminal, signal)).engine !== 'tarantool3')
-    throw new OperatorError('--rebuild needs Tarantool 3', ['name its binary in TARANTOOL']);
+  if (plan.hasRebuild) await assertTarantool3('--rebuild', terminal, signal);
   const omitted = plan.kinds.filter((kind) => tarantool3Kinds.includes(kind));
   if (omitted.length === 0) return plan;
   const { engine } = await findBinary(terminal, signal);
@@ -116,6 +119,11 @@ async function fitToEngine(plan: RunPlan, terminal: Terminal, signal: AbortSigna
   return { ...plan, kinds };
 }
 
+async function assertTarantool3(option: string, terminal: Terminal, signal: AbortSignal): Promise<void> {
+  if ((await findBinary(terminal, signal)).engine === 'tarantool3') return;
+  throw new OperatorError(`${option} needs Tarantool 3`, ['name its binary in TARANTOOL']);
+}
+
 interface OpenOptions {
   readonly terminal: Terminal;
   readonly shutdown: Shutdown;
@@ -125,7 +133,8 @@ interface OpenOptions {
 async function openTarget(plan: RunPlan, { terminal, shutdown, directory }: OpenOptions): Promise<Target> {
   const { signal } = shutdown;
   const { mode } = plan;
-  const running = mode === 'drill' ? await findRunningCluster(terminal, signal) : null;
+  const canUseRunningNodes = plan.mode === 'drill' && !plan.measuresLimit && plan.megabytes === 0;
+  const running = canUseRunningNodes ? await findRunningCluster(terminal, signal) : null;
   if (running !== null) {
     shutdown.onForced = () => running.cluster.recoverNow();
     return running;
@@ -137,6 +146,7 @@ async function openTarget(plan: RunPlan, { terminal, shutdown, directory }: Open
     links: mode === 'drill' ? 'direct' : 'proxied',
     hasRebuild: plan.mode === 'chaos' && plan.hasRebuild,
     hasOwnClocks: plan.mode === 'chaos' && plan.stepsClocks,
+    ...(plan.mode === 'drill' && { settings: withRoomFor(plan.megabytes) }),
   });
   return terminal.showProgress(`Starting three nodes of Tarantool ${tarantool.version}`, starting);
 }

@@ -18,6 +18,8 @@ import { paymentSpaces } from './tasks/payments.js';
 /** A cluster, and the configuration of the gateway in front of it. */
 export interface Target<Cluster extends TargetCluster = TargetCluster> {
   readonly cluster: Cluster;
+  /** The variables of a gateway, and what they result in. */
+  readonly environment: NodeJS.ProcessEnv;
   readonly configuration: Configuration;
 }
 
@@ -34,23 +36,26 @@ export async function startPrivateCluster(
   options: Omit<PrivateClusterOptions, 'adjust'> & {
     readonly directory: string;
     readonly hasRebuild?: boolean;
+    /** Replaces the settings for faults, whose frequent snapshots would disturb the times of a drill. */
+    readonly settings?: Adjust;
   },
 ): Promise<Target<PrivateCluster>> {
   const adjust: Adjust = (config) => {
     declareSpaces(config);
-    sectionOf(config, 'roles_cfg', 'roles.records')['changes'] = { max_bytes: changeLogBytes };
-    sectionOf(config, 'snapshot', 'by')['wal_size'] = logBytes;
+    (options.settings ?? withSettingsForFaults)(config);
     if (options.hasRebuild === true) withHeldRebuilds(options.directory)(config);
   };
   const cluster = await PrivateCluster.start({ ...options, adjust });
   await writeOperations(cluster.gatewayDefinition.path, shopOperations);
   // Default settings, whatever the environment of this command says.
-  const configuration = await readConfiguration({
-    PORT: '0',
-    CLUSTER_CONFIG: cluster.gatewayDefinition.path,
-  });
-  return { cluster, configuration };
+  const environment = { PORT: '0', CLUSTER_CONFIG: cluster.gatewayDefinition.path };
+  return { cluster, environment, configuration: await readConfiguration(environment) };
 }
+
+const withSettingsForFaults: Adjust = (config) => {
+  sectionOf(config, 'roles_cfg', 'roles.records')['changes'] = { max_bytes: changeLogBytes };
+  sectionOf(config, 'snapshot', 'by')['wal_size'] = logBytes;
+};
 
 function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
@@ -87,7 +92,8 @@ export async function findRunningCluster(
   // Of the environment, only what leads to the nodes: the clients of the drill need a gateway with default settings.
   const { CLUSTER_CONFIG, TARANTOOL_USER, TARANTOOL_PASSWORD, TARANTOOL_PASSWORD_FILE } = process.env;
   const login = { TARANTOOL_USER, TARANTOOL_PASSWORD, TARANTOOL_PASSWORD_FILE };
-  const configuration = await readConfiguration({ PORT: '0', CLUSTER_CONFIG, ...login });
+  const environment = { PORT: '0', CLUSTER_CONFIG, ...login };
+  const configuration = await readConfiguration(environment);
   const path = relative(process.cwd(), configuration.cluster.path);
   const cluster = new RunningCluster(configuration, (name) =>
     terminal.say(`Start ${name} again with the command that had started it`),
@@ -109,5 +115,5 @@ export async function findRunningCluster(
   });
   signal.throwIfAborted();
   terminal.say(`Using the ${nodes.length} nodes of ${path}`);
-  return { cluster, configuration };
+  return { cluster, environment, configuration };
 }

@@ -4,8 +4,8 @@ import type { PrivateCluster } from '../testkit/private-cluster.js';
 import { waitFor } from '../testkit/wait-for.js';
 import type { Check } from './checks/check.js';
 import { compareRows } from './compare-rows.js';
-import type { RunContext } from './drill.js';
 import { spareField, type Target } from './open-cluster.js';
+import type { ClientsContext } from './run-context.js';
 
 /** Enough for four failovers and restarts on a busy machine. */
 const rebuildTimeoutMs = 180_000;
@@ -21,7 +21,7 @@ const isRebuilt = `local space = box.space.employees
   return space.id ~= ... and space.index.${spareField} ~= nil and box.space['records.rebuild'] == nil`;
 
 /** Rebuilds `employees` under the load of the clients, and kills the leader in each phase. The other checks compare the rows. */
-export async function killInRebuild(target: Target<PrivateCluster>, context: RunContext): Promise<Check> {
+export async function killInRebuild(target: Target<PrivateCluster>, context: ClientsContext): Promise<Check> {
   const { cluster, configuration } = target;
   const { injector, clients, signal } = context;
   const killedIn: RebuildPhase[] = [];
@@ -56,7 +56,9 @@ export async function killInRebuild(target: Target<PrivateCluster>, context: Run
     } as const;
     await injector.inject(fault, leader, async (injected) => {
       await cluster.waitForLeader({ not: leader });
-      injected.replacedAt = performance.now();
+      injected.replacedAt = await waitFor('the gateway has the new leader', () =>
+        context.gateway.findReplacement(injected),
+      );
     });
     killedIn.push(phase);
     if (!(await clients.waitForWrites(writesPerLeader)))

@@ -1,31 +1,27 @@
 import { type Paint, alignColumns } from '../../src/base/terminal.js';
 import { renderTopology } from '../../src/cli/topology-text.js';
 import type { Check } from './checks/check.js';
-import type { Percentiles, Results } from './results.js';
+import type { Pauses, Percentiles, Results } from './results.js';
 import type { Run } from './run.js';
 import { findEvents, renderTimeline } from './timeline.js';
 
 /** Problems shown per check; the evidence has all. */
 const shown = 5;
 
+const loadTitles = {
+  limit: 'the limit: bare nodes',
+  light: 'one light writer',
+  half: 'half of the capacity',
+  clients: 'all checked clients',
+} as const;
+
 /** The timeline of a drill, then write gaps, responses and checks. */
 export function renderReport(run: Run, results: Results, checks: readonly Check[], paint: Paint): string {
   const { degradedView } = run;
-  const faults = results.faults.map(({ fault, count, worstRecoveryMs, replacements, ...gaps }) => [
-    fault,
-    String(count),
-    ...inMs(gaps),
-    `${worstRecoveryMs} ms`,
-    replacements.count === 0 ? '' : `${replacements.count} after ${replacements.p50Ms} ms`,
-  ]);
   return [
     ...(run.mode === 'drill' ? [renderTimeline(findEvents(run), paint), ''] : []),
     ...(degradedView === null ? [] : [renderTopology(run.clusterName, degradedView, paint), '']),
-    ...renderTable(paint, [
-      ['fault', 'times', 'write gap p50', 'p99', 'worst', 'worst during recovery', 'new leaders, p50'],
-      ...faults,
-      ['baseline: before each fault', '', ...inMs(results.baseline), '', ''],
-    ]),
+    ...renderTable(paint, run.mode === 'drill' ? tabulatePauses(results.pauses) : tabulateFaults(results)),
     '',
     ...renderTable(paint, [
       ['response', 'requests'],
@@ -36,18 +32,59 @@ export function renderReport(run: Run, results: Results, checks: readonly Check[
   ].join('\n');
 }
 
+function tabulateFaults({ faults, baseline }: Results): string[][] {
+  return [
+    ['fault', 'times', 'write gap p50', 'p99', 'worst', 'worst during recovery', 'new leaders, p50'],
+    ...faults.map(({ fault, count, worstRecoveryMs, replacements, ...gaps }) => [
+      fault,
+      String(count),
+      ...inMs(gaps),
+      `${worstRecoveryMs} ms`,
+      replacements.count === 0 ? '' : `${replacements.count} after ${replacements.p50Ms} ms`,
+    ]),
+    ['baseline: before each fault', '', ...inMs(baseline), '', ''],
+  ];
+}
+
+const formatMs = (ms: number): string => `${ms.toFixed(1)} ms`;
+
+function tabulatePauses(pauses: readonly Pauses[]): string[][] {
+  const limitMs = pauses.find(({ load }) => load === 'limit')?.p50Ms;
+  const formatPause = (ms: number) =>
+    limitMs === undefined ? formatMs(ms) : `${formatMs(ms)} (${(ms / limitMs).toFixed(1)}×)`;
+  return [
+    ['load', 'faults', 'write gap p50', 'worst', 'without a fault: p50', 'worst'],
+    ...pauses.map(({ load, count, p50Ms, worstMs, baseline }) => [
+      loadTitles[load],
+      String(count),
+      ...[p50Ms, worstMs].map(formatPause),
+      ...(baseline === null ? ['', ''] : [baseline.p50Ms, baseline.worstMs].map(formatMs)),
+    ]),
+  ];
+}
+
 /** The last line. */
-export function renderSummary({ passed, checks, ...results }: Results, paint: Paint): string {
-  const faults = results.faults.reduce((sum, { count }) => sum + count, 0);
-  const { p50Ms, worstMs } = results.gaps;
-  const gaps = faults === 1 ? `write gap ${worstMs} ms` : `write gaps ${p50Ms} ms (p50) to ${worstMs} ms`;
+export function renderSummary(results: Results, paint: Paint): string {
+  const { passed, checks, pauses } = results;
+  const faults = pauses.reduce((sum, { load, count }) => sum + (load === 'limit' ? 0 : count), 0);
   const summary =
-    `${faults} ${faults === 1 ? 'fault' : 'faults'}, ${gaps}; ${results.acknowledgedWrites} writes acknowledged, ` +
+    `${faults} ${faults === 1 ? 'fault' : 'faults'}, ${describeGaps(results)}; ${results.acknowledgedWrites} writes acknowledged, ` +
     `${checks['lost'] ?? '?'} lost, ${checks['duplicated'] ?? '?'} duplicated, ${results.failedRequests} requests failed`;
   const violated = Object.keys(checks).filter((name) => checks[name] !== 0);
   return passed
     ? paint('green', `Passed: ${summary}`)
     : paint('red', `Failed (${violated.join(', ')}): ${summary}`);
+}
+
+/** For a drill, the gaps of the light writer. */
+function describeGaps({ pauses, gaps }: Results): string {
+  const light = pauses.find(({ load }) => load === 'light');
+  const { p50Ms, worstMs } = light ?? gaps;
+  const isSingle = (light ?? pauses[0])?.count === 1;
+  const text = isSingle
+    ? `write gap ${Math.round(worstMs)} ms`
+    : `write gaps ${Math.round(p50Ms)} ms (p50) to ${Math.round(worstMs)} ms`;
+  return light === undefined ? text : `${text} for a light writer`;
 }
 
 const inMs = ({ p50Ms, p99Ms, worstMs }: Percentiles): string[] =>

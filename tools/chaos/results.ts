@@ -1,8 +1,9 @@
 import { percentile } from '../testkit/percentile.js';
 import type { Check } from './checks/check.js';
 import type { InjectedFault } from './faults/injector.js';
-import type { Run } from './run.js';
-import { type WriteGap, measureWriteGaps } from './faults/write-gaps.js';
+import { listSeries, type Run } from './run.js';
+import type { Load } from './timed-faults.js';
+import { type WriteGap, measurePauses } from './faults/write-gaps.js';
 
 export interface Percentiles {
   readonly p50Ms: number;
@@ -19,12 +20,22 @@ interface FaultResults extends Percentiles {
   readonly replacements: { readonly count: number; readonly p50Ms: number };
 }
 
+/** The pauses of all faults under one load, or of the bare nodes, to a tenth of a millisecond. */
+export interface Pauses extends Percentiles {
+  readonly load: Load | 'limit';
+  readonly count: number;
+  /** The longest gaps in the half seconds before the faults; null for the bare nodes. */
+  readonly baseline: Percentiles | null;
+}
+
 export type Results = ReturnType<typeof summarize>;
 
 /** A run in numbers, for the report and for `--json`. */
 export function summarize(run: Run, checks: readonly Check[]) {
   const { acknowledgedAt, responses } = run.api;
-  const gaps = measureWriteGaps(run.faults, acknowledgedAt, run.endedAt);
+  const gaps = measurePauses(run);
+  const writers = listSeries(run).map(({ writer }) => writer);
+  const timedWrites = writers.flatMap(({ writes }) => writes).filter(({ outcome }) => outcome.kind === 'ok');
   return {
     mode: run.mode,
     engine: run.engine,
@@ -33,11 +44,12 @@ export function summarize(run: Run, checks: readonly Check[]) {
     /** Of all faults, and of the half seconds before them. */
     gaps: percentilesOf(gaps.map(({ gapMs }) => gapMs)),
     baseline: percentilesOf(gaps.map(({ baselineMs }) => baselineMs)),
+    pauses: listPauses(run),
     elections: run.elections,
     operations: run.history.operations.length,
-    acknowledgedWrites: acknowledgedAt.length,
+    acknowledgedWrites: acknowledgedAt.length + timedWrites.length,
     checkedChanges: run.feed?.lists[0]?.subscriber.changes.length ?? 0,
-    failedRequests: responses.failed,
+    failedRequests: writers.reduce((sum, { failedRequests }) => sum + failedRequests, responses.failed),
     /** Number of requests by the code of their response; `ok` without an error. */
     responses: Object.fromEntries(responses.byCode),
     slowestMs: Math.round(responses.slowestMs),
@@ -49,6 +61,30 @@ export function summarize(run: Run, checks: readonly Check[]) {
     missingAfterRestore: run.archive?.missingWrites ?? null,
     remainingRows: run.remainingRows,
   };
+}
+
+const toExactPercentiles = (values: readonly number[]) =>
+  percentilesOf(values, (ms) => Math.round(ms * 10) / 10);
+
+function listPauses(run: Run): readonly Pauses[] {
+  const { limitsMs } = run.lighter;
+  const limit: Pauses = {
+    load: 'limit',
+    count: limitsMs.length,
+    ...toExactPercentiles(limitsMs),
+    baseline: null,
+  };
+  const timed = listSeries(run).map((series): Pauses => {
+    const gaps = measurePauses(series);
+    const baseline = toExactPercentiles(gaps.map(({ baselineMs }) => baselineMs));
+    return {
+      load: series.load,
+      count: gaps.length,
+      ...toExactPercentiles(gaps.map(({ gapMs }) => gapMs)),
+      baseline,
+    };
+  });
+  return [limit, ...timed].filter(({ count }) => count > 0);
 }
 
 /** One row for each fault at each kind of target, in alphabetical order. */
@@ -74,10 +110,8 @@ function summarizeReplacements(gaps: readonly WriteGap[]): FaultResults['replace
   return { count: times.length, p50Ms: percentilesOf(times).p50Ms };
 }
 
-function percentilesOf(values: readonly number[]): Percentiles {
-  const [p50Ms = 0, p99Ms = 0, worstMs = 0] = [0.5, 0.99, 1].map((share) =>
-    Math.round(percentile(values, share)),
-  );
+function percentilesOf(values: readonly number[], round = Math.round): Percentiles {
+  const [p50Ms = 0, p99Ms = 0, worstMs = 0] = [0.5, 0.99, 1].map((share) => round(percentile(values, share)));
   return { p50Ms, p99Ms, worstMs };
 }
 

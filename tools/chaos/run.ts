@@ -1,11 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createGateway } from '../../src/gateway.js';
-import { isElection } from '../../src/leadership/elections.js';
-import { getFirstShard } from '../../src/shards/shards.js';
-import { openLogFile } from '../../src/observability/log.js';
 import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { EmployeesApi } from '../testkit/employees-api.js';
 import { GraphQLClient } from '../testkit/graphql-client.js';
@@ -23,16 +18,20 @@ import { checkSameRows } from './compare-rows.js';
 import { LiveLists } from './clients/live-lists.js';
 import { startLiveQueries } from './clients/live-queries.js';
 import { ClockTrial, gatewayHost } from './clocks/clock-trial.js';
-import { type DrillPlan, type RunContext, type TimelineEvent, runDrill } from './drill.js';
+import { checkSurvivors, type DrillPlan, runDrill } from './drill/drill.js';
+import { type LighterDrills, noLighterDrills, runLighterDrills } from './drill/lighter-drills.js';
 import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
 import { BurstFaults } from './faults/burst-faults.js';
-import { type InjectedFault, Injector } from './faults/injector.js';
+import type { InjectedFault } from './faults/injector.js';
 import { LargeWriteTrial } from './large/large-trial.js';
 import type { Target } from './open-cluster.js';
 import { type SchedulePlan, planFaults, tarantool3Kinds } from './faults/schedule.js';
+import { SeparateGateway } from './processes/separate-gateway.js';
 import { killInRebuild } from './rebuild.js';
+import type { RunContext } from './run-context.js';
 import { starve } from './starvation.js';
 import { TaskTrial } from './tasks/task-trial.js';
+import { FaultSeries, type FaultSite, type TimedFaults } from './timed-faults.js';
 
 /** Faults from a seed, or the drill. */
 export type RunPlan =
@@ -62,12 +61,15 @@ interface RunOptions {
 /** Everything that a run has recorded, for the checks and the report. */
 export type Run = Awaited<ReturnType<typeof runFaults>>;
 
+/** Returns the faults of a run by their load. The last are those under all clients. */
+export const listSeries = (run: Run): readonly TimedFaults[] => [...run.lighter.series, run];
+
 /**
- * Starts a gateway and its clients, injects the planned faults, recovers, and reads the final state of the nodes. Every
+ * Starts the gateways and their clients, injects the planned faults, recovers, and reads the final state of the nodes. Every
  * wait has a time limit.
  */
 export async function runFaults(options: RunOptions) {
-  const { plan, target } = options;
+  const { plan, target, signal } = options;
   const { cluster } = target;
   const releases = new DisposeStack();
   releases.push(() => cluster.stop());
@@ -81,6 +83,17 @@ export async function runFaults(options: RunOptions) {
         remainingRows = await removeRows(served.createApi(), () => cluster.leader());
       });
     }
+    const site: FaultSite = {
+      target,
+      gateway: served.gateway,
+      api: served.createApi(),
+      releases,
+      signal,
+      showProgress: (describe) => showProgress(options, describe),
+    };
+    const lighter = plan.mode === 'drill' ? await runLighterDrills(plan, site) : noLighterDrills;
+
+    showProgress(options, () => 'starting the clients');
     // A running cluster may record no changes, or have other writers.
     const liveLists = cluster.directory === null ? null : await LiveLists.start(served.url);
     releases.push(async () => liveLists?.stop());
@@ -91,23 +104,25 @@ export async function runFaults(options: RunOptions) {
     const trial = other && (await startArchiveTrial(options, other, releases));
     const taskTrials = await startTaskTrials(options, releases);
     const large = await startLargeWrites(options, releases);
-    let injecting = injectFaults(options, load, large?.bursts ?? null);
+    const series = await FaultSeries.start('clients', site, large?.bursts ?? null);
+    let injecting = injectFaults(options, series, load, lighter);
     injecting = large?.writes.writeDuring(injecting) ?? injecting;
     for (const taskTrial of taskTrials) injecting = taskTrial.disturbDuring(injecting);
     const injected = await (trial?.disturbDuring(injecting) ?? injecting);
     await cluster.restart(...cluster.names);
     const largeChecks = large === null ? [] : [await large.writes.finish(), large.bursts.checkBackups()];
-    const recovered = await recover(target, load);
+    const recovered = await recover(target, load, series);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
     const liveQueries = (await queries?.finish(served.client)) ?? [];
     const counts = await readFinalCounts(served);
     const taskChecks = (await Promise.all(taskTrials.map(async (taskTrial) => taskTrial.finish()))).flat();
     const comparison = await checkSameRows(target);
-    const archive = (await trial?.finish((phase) => showPhase(options, phase))) ?? null;
+    const archive = (await trial?.finish((phase) => showProgress(options, () => phase))) ?? null;
     await releases.releaseAll();
     const { history, clients, api } = load;
     const atEnd = {
       ...recovered,
+      lighter,
       feed,
       liveQueries,
       counts,
@@ -124,23 +139,28 @@ export async function runFaults(options: RunOptions) {
 }
 
 type Served = Awaited<ReturnType<typeof startGateway>>;
-type Load = Awaited<ReturnType<typeof startLoad>>;
+type Clients = Awaited<ReturnType<typeof startLoad>>;
 
 async function startGateway(
   name: string,
-  { target: { configuration }, directory }: RunOptions,
+  { plan, target: { configuration, environment }, directory }: RunOptions,
   releases: DisposeStack,
 ) {
   const { requestTimeoutMs } = configuration.settings;
-  const { logger } = openLogFile(join(directory, `${name}.log`), configuration.settings);
-  const gateway = await createGateway(configuration, logger);
-  releases.push(() => gateway.stop());
-  const { url } = await gateway.start();
+  const isSaturated = plan.mode === 'drill' && plan.measuresHalfLoad;
+  const gateway = await SeparateGateway.start(
+    {
+      environment: { ...environment, ...(isSaturated && { RATE_LIMIT: '0' }) },
+      logPath: join(directory, `${name}.log`),
+    },
+    releases,
+  );
+  const { url } = gateway;
   const client = new GraphQLClient(url);
   const prefix = `Chaos ${randomBytes(3).toString('hex')} `;
   releases.push(() => client.stop());
   return {
-    shard: getFirstShard(gateway.shards),
+    gateway,
     url,
     client,
     createApi: () => new EmployeesApi(client, requestTimeoutMs, prefix),
@@ -148,7 +168,7 @@ async function startGateway(
 }
 
 async function startLoad({ plan, target }: RunOptions, served: Served, releases: DisposeStack) {
-  const { shard, client } = served;
+  const { gateway, client } = served;
   const api = served.createApi();
   const history = new History<Action>(() => performance.now());
   const clientsEnd = new AbortController();
@@ -163,9 +183,9 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
   };
   releases.push(async () => {
     await stopClients();
-    await clients.unsubscribe(shard.replicaSet.view.leader);
+    await clients.unsubscribe((await gateway.readView()).leader);
   });
-  return { shard, client, api, history, isPrivate, clients, stopClients };
+  return { gateway, client, api, history, isPrivate, clients, stopClients };
 }
 
 /** Resolves to null for a run without `--archive`. */
@@ -174,7 +194,7 @@ async function startArchiveTrial(options: RunOptions, { client }: Served, releas
   const { cluster } = options.target;
   if (plan.mode !== 'chaos' || !plan.hasArchive) return null;
   if (!(cluster instanceof PrivateCluster)) throw new Error('Only a private cluster may be destroyed');
-  showPhase(options, 'starting the archive');
+  showProgress(options, () => 'starting the archive');
   return ArchiveTrial.start({ cluster, client, seed: plan.seed, signal, releases });
 }
 
@@ -195,66 +215,44 @@ async function startLargeWrites({ plan, target: { cluster } }: RunOptions, relea
   return { writes, bursts: new BurstFaults(cluster, () => writes.startBurst()) };
 }
 
-function showPhase({ progress }: RunOptions, phase: string): void {
-  if (progress !== undefined) progress.describe = () => phase;
+function showProgress({ progress }: RunOptions, describe: () => string): void {
+  if (progress !== undefined) progress.describe = describe;
 }
 
+/** Resolves to the checks of a rebuild. */
 async function injectFaults(
-  { plan, target, signal, progress }: RunOptions,
-  load: Load,
-  bursts: BurstFaults | null,
+  { plan, target }: RunOptions,
+  series: FaultSeries,
+  { api, clients }: Clients,
+  lighter: LighterDrills,
 ) {
-  const { cluster, configuration } = target;
-  const { shard, api, clients, history } = load;
-  // Each step of a drill adds one until its time limit.
-  setMaxListeners(0, signal);
-  const events: TimelineEvent[] = [];
-  let phase: string | (() => string) = '';
-  const context: RunContext = {
-    cluster,
-    observer: shard.replicaSet,
-    api,
-    clients,
-    injector: new Injector(cluster, bursts),
-    signal,
-    problems: [],
-    degradedView: null,
-    record: (what, severity = 'neutral') => void events.push({ at: performance.now(), what, severity }),
-    setPhase: (next) => {
-      phase = next;
-    },
-  };
-  const { injector } = context;
-  const describe = () => {
-    const { leader, term } = shard.replicaSet.view;
-    const counts = `${injector.injected.length} faults, ${history.operations.length} operations`;
-    return `${typeof phase === 'string' ? phase : phase()}; ${counts}, ${leader ?? 'no leader'} in term ${term}`;
-  };
-  if (progress !== undefined) progress.describe = describe;
+  const { cluster } = target;
   const rebuildChecks: Check[] = [];
   const endStarvation = starve(plan.mode === 'chaos' ? plan.busyProcesses : 0);
   try {
-    await (plan.mode === 'drill' ? runDrill(plan, context) : runSchedule(plan, context));
-    if (plan.mode === 'chaos' && plan.hasRebuild && cluster instanceof PrivateCluster)
-      rebuildChecks.push(await killInRebuild({ cluster, configuration }, context));
-  } catch (error) {
-    if (!signal.aborted) throw error;
+    await series.inject(async (context) => {
+      if (lighter.series.some(({ problems }) => problems.length > 0)) return;
+      const withClients = { ...context, api, clients };
+      if (plan.mode === 'drill')
+        return runDrill(plan, context, { afterElection: (fault) => checkSurvivors(fault, withClients) });
+      await runSchedule(plan, context);
+      if (plan.hasRebuild && cluster instanceof PrivateCluster)
+        rebuildChecks.push(await killInRebuild({ ...target, cluster }, withClients));
+    });
   } finally {
     endStarvation();
   }
-
-  context.setPhase('recovering and checking');
-  const { problems, degradedView } = context;
-  return { faults: injector.injected, events, problems, degradedView, rebuildChecks };
+  series.context.setPhase('recovering and checking');
+  return { rebuildChecks };
 }
 
 /** Stops the clients, and reads the final state. */
-async function recover({ cluster, configuration }: Target, load: Load) {
-  const { shard, clients } = load;
+async function recover({ cluster, configuration }: Target, load: Clients, series: FaultSeries) {
+  const { gateway, clients } = load;
   const { requestTimeoutMs } = configuration.settings;
   const recoveredAt = performance.now();
   const hasWrites = await clients.waitForWrites(100);
-  await load.stopClients();
+  const [timed] = await Promise.all([series.finish(), load.stopClients()]);
   const endedAt = performance.now();
   const finalState = await readFinalState({ ...load, cluster, recoveredAt, requestTimeoutMs });
   const brokenRequests = [
@@ -262,9 +260,11 @@ async function recover({ cluster, configuration }: Target, load: Load) {
     ...(await findBrokenReads(load.api, clients.counterId)),
   ];
   await clients.unsubscribe(finalState.kind === 'read' ? finalState.topology.leader : null);
+  const { clusterName, view, elections } = await gateway.readState();
   return {
-    clusterName: shard.name,
-    engine: `Tarantool ${shard.replicaSet.view.nodes[0]?.status?.version}`,
+    ...timed,
+    clusterName,
+    engine: `Tarantool ${view.nodes[0]?.status?.version}`,
     /** When the clients stopped. */
     endedAt,
     requestTimeoutMs,
@@ -274,23 +274,24 @@ async function recover({ cluster, configuration }: Target, load: Load) {
     /** Nodes that exited without a signal from the run. */
     deaths: cluster.deaths,
     logErrors: await findLogErrors(cluster.directory, cluster.names),
-    elections: shard.replicaSet.history.filter((event, _, history) => isElection(event, history)).length,
+    elections,
   };
 }
 
 /** A read that waits for changes outlasts its last subscriber. The checks report a request that does not end. */
-async function readFinalCounts({ shard }: Served) {
-  await waitFor('all requests have ended', () => shard.replicaSet.counts.requests.inFlight === 0).catch(
-    () => undefined,
-  );
-  return shard.replicaSet.counts;
+async function readFinalCounts({ gateway }: Served) {
+  const readCounts = async () => (await gateway.readState()).counts;
+  const isIdle = async () => (await readCounts()).requests.inFlight === 0;
+  await waitFor('all requests have ended', isIdle).catch(() => undefined);
+  return readCounts();
 }
 
 /** Injects the faults of a seed at their times. A wait for healthy nodes postpones the later faults. */
 async function runSchedule(plan: SchedulePlan, context: RunContext): Promise<void> {
   const { injector, signal, setPhase } = context;
   const endsAt = performance.now() + plan.durationMs;
-  setPhase(() => `${Math.ceil(Math.max(0, endsAt - performance.now()) / 1_000)} s left`);
+  const countSecondsLeft = () => Math.ceil(Math.max(0, endsAt - performance.now()) / 1_000);
+  setPhase(() => `${countSecondsLeft()} s left; ${injector.injected.length} faults`);
   let lastEndMs = 0;
   await injector.findLeader();
   for (const fault of planFaults(plan)) {
@@ -308,9 +309,10 @@ async function runSchedule(plan: SchedulePlan, context: RunContext): Promise<voi
 }
 
 /** Resolves when the fault has lasted as planned. Notes when the leader is replaced. */
-async function observeFault(fault: InjectedFault, { observer, signal }: RunContext): Promise<void> {
-  const stopListening = observer.onLeadership(({ leader }) => {
-    if (leader !== null && leader !== fault.leader) fault.replacedAt ??= performance.now();
-  });
-  await delay(fault.planned.durationMs, undefined, { signal }).finally(stopListening);
+async function observeFault(fault: InjectedFault, { gateway, signal }: RunContext): Promise<void> {
+  try {
+    await delay(fault.planned.durationMs, undefined, { signal });
+  } finally {
+    fault.replacedAt = await gateway.findReplacement(fault);
+  }
 }

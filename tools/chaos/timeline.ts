@@ -1,14 +1,14 @@
 import type { Paint } from '../../src/base/terminal.js';
-import type { TimelineEvent } from './drill.js';
+import type { TimelineEvent } from './run-context.js';
 import type { Run } from './run.js';
-import { measureWriteGaps } from './faults/write-gaps.js';
+import { measurePauses } from './faults/write-gaps.js';
 
 const signals = { kill: 'SIGKILL', stop: 'SIGTERM', freeze: 'SIGSTOP' } as const;
 
-/** What the drill, its clients and its subscribers have seen of the first fault, in order. */
+/** What the drill, its clients and its subscribers have seen of the first fault under load, in order. */
 export function findEvents(run: Run): readonly TimelineEvent[] {
-  const { api, clients, endedAt, faults, degradedView } = run;
-  const [gap] = measureWriteGaps(faults, api.acknowledgedAt, endedAt);
+  const { clients, endedAt, faults, degradedView } = run;
+  const [gap] = measurePauses(run);
   if (gap === undefined) return [];
   const { leader, injectedAt, recoveredAt, planned } = gap.fault;
   const until = faults[1]?.injectedAt ?? endedAt;

@@ -1,4 +1,5 @@
 import { type Client, createClient } from 'graphql-ws';
+import { Agent, request } from 'undici';
 import { WebSocket } from 'ws';
 
 /** An error as a client sees it. */
@@ -42,6 +43,8 @@ export class GraphQLClient {
   readonly #url: string;
   readonly #socketUrl: string;
   readonly #sockets = new Set<Client>();
+  /** `fetch` would need several times the CPU time for each request. */
+  readonly #dispatcher = new Agent();
 
   /** `url` is that of the gateway, such as `http://127.0.0.1:4000`. */
   constructor(url: string) {
@@ -52,13 +55,14 @@ export class GraphQLClient {
   /** Sends a request without retries. Never rejects. */
   async ask({ query, variables, headers, signal }: GraphQLRequest): Promise<GraphQLResult> {
     try {
-      const response = await fetch(this.#url, {
+      const response = await request(this.#url, {
+        dispatcher: this.#dispatcher,
         method: 'POST',
         headers: { 'content-type': 'application/json', ...headers },
         body: JSON.stringify({ query, variables }),
         ...(signal && { signal }),
       });
-      return parseResult(await response.text());
+      return parseResult(await response.body.text());
     } catch (error) {
       return { kind: 'unanswered', problem: describe(error) };
     }
@@ -120,7 +124,6 @@ function parseProblem(error: unknown): GraphQLProblem {
 
 const asMap = (value: unknown): Readonly<Record<string, unknown>> => ({ ...Object(value) });
 
-/** The reason for a failure of fetch() is in its cause. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return JSON.stringify(error);
   return error.cause instanceof Error ? `${error.message}: ${error.cause.message}` : error.message;

@@ -86,6 +86,11 @@ export class Traffic {
     }, arrivalTickMs);
   }
 
+  /** No request arrives until the next `setRate`. */
+  pause(): void {
+    clearInterval(this.#timer);
+  }
+
   /** Resolves when the requests that are open now have been acknowledged or given up. */
   async waitForOpenRequests(): Promise<void> {
     await Promise.all(this.#open.values());

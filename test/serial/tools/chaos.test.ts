@@ -158,7 +158,7 @@ describe('npm run chaos', () => {
 
   test('runs the checks when it is interrupted, and removes its files', async () => {
     const launched = launch('--minutes', '10', '--seed', '1', '--faults', 'reset');
-    await launched.waitForOutput(/[1-9]\d* operations/);
+    await launched.waitForOutput(/ s left; \d+ faults/);
     launched.signal('SIGINT');
     expect(await launched.exit(), launched.output).toBe(0);
     expect(launched.output).toMatch(

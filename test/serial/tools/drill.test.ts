@@ -5,6 +5,7 @@ import { packageRoot } from '../../../src/base/package-root.js';
 import { stateOf } from '../../../tools/chaos/faults/processes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster } from '../../support/cluster.js';
+import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { Place } from '../../support/processes/place.js';
 
@@ -16,7 +17,7 @@ afterAll(() => place?.leave());
 
 const short = ['--seconds', '0.3'];
 const passed =
-  /\nPassed: 1 fault, write gap \d+ ms; \d+ writes acknowledged, 0 lost, 0 duplicated, 0 requests failed\n$/;
+  /\nPassed: 2 faults, write gap \d+ ms for a light writer; \d+ writes acknowledged, 0 lost, 0 duplicated, 0 requests failed\n$/;
 const dataAndTopology = '{ employees { nodes { name } } topology { nodes { name reachable } } }';
 const initialData = { nodes: [{ name: 'John Doe' }, { name: 'Jane Smith' }] };
 
@@ -57,6 +58,10 @@ describe('npm run drill without a cluster', () => {
       passed: true,
       failedRequests: 0,
       faults: [{ fault: 'kill leader', count: 1 }],
+      pauses: [
+        { load: 'light', count: 1 },
+        { load: 'clients', count: 1 },
+      ],
     });
     expect((await readdir(place.directory)).filter((name) => name.startsWith('chaos-'))).toEqual([]);
   });
@@ -64,9 +69,23 @@ describe('npm run drill without a cluster', () => {
   test('kills several leaders, one after another', async () => {
     const run = drill(...short, '--kills', '2', '--signal', 'SIGTERM');
     expect(await run.exit(), run.output).toBe(0);
-    expect(run.output).toMatch(/\nstop leader +2 +\d+ ms +\d+ ms +\d+ ms/);
-    expect(run.output).toMatch(/\nPassed: 2 faults, write gaps .+ 0 requests failed\n$/);
+    expect(run.output).toMatch(
+      /\none light writer +2( +[\d.]+ ms){4}\nall checked clients +2( +[\d.]+ ms){4}\n/,
+    );
+    expect(run.output).toMatch(/\nPassed: 4 faults, write gaps .+ 0 requests failed\n$/);
   });
+
+  test(
+    'measures the limit, and the pause at half of the capacity, with further rows',
+    needs('Tarantool 3'),
+    async () => {
+      const run = drill(...short, '--limit', '--half-load', '--megabytes', '2');
+      expect(await run.exit(), run.output).toBe(0);
+      expect(run.output).toMatch(/\nthe limit: bare nodes +1 +[\d.]+ ms \(1\.0×\)/);
+      expect(run.output).toMatch(/\nhalf of the capacity +1 +[\d.]+ ms \([\d.]+×\)/);
+      expect(run.output).toMatch(/\nhalf load +passed +\d{3,} increments/);
+    },
+  );
 });
 
 describe('npm run drill beside npm start', () => {
@@ -113,7 +132,7 @@ describe('npm run drill beside npm start', () => {
     const before = await place.nodeProcesses();
     const run = drill(...short);
     expect(await run.exit()).toBe(1);
-    expect(run.output).toMatch(/Nothing was killed: instance00\d of 3 nodes is unreachable/);
+    expect(run.output).toMatch(/The leader was not killed: instance00\d of 3 nodes is unreachable/);
     expect(await place.nodeProcesses()).toEqual(before);
   });
 });
@@ -126,8 +145,12 @@ test('npm run drill waits for an operator if no launcher starts the node again',
       [process.execPath, join(packageRoot, 'dist/tools/chaos/main.js'), 'drill', ...short],
       environment,
     );
-    await run.waitForOutput(/Start instance00\d again with the command that had started it/);
-    await cluster.restart(...cluster.names);
+    for (const kills of [1, 2]) {
+      await run.waitForOutput(
+        new RegExp(`(Start instance00\\d again with the command that had started it.*){${kills}}`, 's'),
+      );
+      await cluster.restart(...cluster.names);
+    }
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output).toMatch(passed);
   } finally {

@@ -6,8 +6,8 @@ import { type ClientContext, retryUntilKnown } from './client-context.js';
 /** `never`: a write of unknown outcome stays so. `twice`: each request is sent two times at once. */
 type RetryMode = 'never' | 'until-known' | 'twice';
 
-/** Often enough to measure a write gap of milliseconds, and seldom enough not to saturate the machine. */
-const pauseMs = 8;
+/** Seldom enough not to saturate the machine. */
+const pauseMs = 16;
 const readerPauseMs = 12;
 
 export const writerPosition = 'Added';

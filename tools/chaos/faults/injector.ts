@@ -183,6 +183,8 @@ export class Injector {
       }
       case 'join':
         return { target, apply: () => cluster.kill(node), recover: () => this.#join(node) };
+      case 'reload':
+        return { target, apply: () => this.#reload(node), recover: async () => {} };
       case 'down-frozen':
         return {
           target,
@@ -229,6 +231,10 @@ export class Injector {
     // After an earlier fault, the node can still be starting, or lack the quorum that a snapshot needs.
     await Promise.allSettled([stall, snapshot]);
     await this.#cluster.kill(node);
+  }
+
+  async #reload(node: string): Promise<void> {
+    await this.#cluster.evaluate(node, "require('config'):reload()");
   }
 
   /** The next fault must wait for the copy: a node without data has forgotten the writes that it has acknowledged. */

@@ -17,6 +17,7 @@ export const faultDescriptions = {
   'throttle-all': 'all nodes run half of the time (Tarantool 3)',
   hide: 'the gateways cannot reach the leader, but the nodes can (Tarantool 3)',
   join: 'a follower loses its data, and joins again (Tarantool 3)',
+  reload: 'a node reloads its configuration (Tarantool 3)',
   'down-frozen': 'a follower is down, and the other frozen, during a burst (Tarantool 3)',
   'burst-snapshot':
     'the leader takes a snapshot while a burst waits for frozen followers, and is restarted (Tarantool 3)',
@@ -44,6 +45,7 @@ export const tarantool3Kinds: readonly FaultKind[] = [
   'throttle-all',
   'hide',
   'join',
+  'reload',
   ...burstKinds,
 ];
 
@@ -136,6 +138,8 @@ function draw(kind: FaultKind, random: SeededRandom): Drawn {
       return { ...nothing, link: ['gateway', 'leader'], durationMs: drawSicknessMs(random) };
     case 'join':
       return { ...nothing, victim: drawFollower(random), durationMs: 100 };
+    case 'reload':
+      return { ...nothing, victim: drawRole(random), durationMs: 1_000 };
     case 'down-frozen': {
       // The leader resigns after two heartbeats.
       const amount = random.between(4 * replicationTimeoutMs, 10 * replicationTimeoutMs);

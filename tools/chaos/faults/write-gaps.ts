@@ -1,3 +1,5 @@
+import type { WriterResults } from '../processes/timed-writer.js';
+import type { TimedWrite } from '../processes/writer-service.js';
 import type { InjectedFault } from './injector.js';
 
 /** Longest times without an acknowledged write, around one fault. */
@@ -14,6 +16,34 @@ export interface WriteGap {
 
 /** Shorter than the shortest interval between two faults. */
 const baselineWindowMs = 500;
+
+/** The gaps that the timed writer has seen. After the loss of a leader, a gap lasts until the first reply from the next leader. */
+export function measurePauses({
+  faults,
+  writer,
+}: {
+  readonly faults: readonly InjectedFault[];
+  readonly writer: WriterResults;
+}): readonly WriteGap[] {
+  const counted = writer.writes.filter(
+    (write) => write.outcome.kind === 'ok' && !faults.some((fault) => isLateReply(write, fault)),
+  );
+  return measureWriteGaps(
+    faults,
+    counted.map(({ answeredAt }) => answeredAt),
+    writer.endedAt,
+  );
+}
+
+/** True for a reply of the former leader that was on its way at the fault. It would hide the beginning of the pause. */
+function isLateReply(
+  { sentAt, answeredAt }: TimedWrite,
+  { injectedAt, reelectedAt, replacedAt }: InjectedFault,
+): boolean {
+  return (
+    sentAt < injectedAt && injectedAt < answeredAt && answeredAt < (replacedAt ?? reelectedAt ?? injectedAt)
+  );
+}
 
 /** From each fault to the next, or to the end. `acknowledgedAt` is sorted. */
 export function measureWriteGaps(

@@ -82,7 +82,7 @@ describe('The arguments of npm run chaos', () => {
       'Unknown argument "now"',
       '--minutes is "0": use a number above 0, up to 600',
       '--seed is "x": use an integer from 0 to 4294967295',
-      '--faults has "fire": use kill, stop, freeze, partition, partition-oneway, reset, delay, killall, snapshot, hang-disk, slow-disk, throttle, throttle-all, hide, join, down-frozen, burst-snapshot, burst-backup, burst-join, or all',
+      '--faults has "fire": use kill, stop, freeze, partition, partition-oneway, reset, delay, killall, snapshot, hang-disk, slow-disk, throttle, throttle-all, hide, join, reload, down-frozen, burst-snapshot, burst-backup, burst-join, or all',
     ]);
     expect(problemsOf('chaos', '--minutes')).toEqual(['--minutes needs a value']);
     expect(problemsOf('chaos', '--seed', '1', '--seed', '2')).toEqual(['--seed is given twice']);
@@ -91,7 +91,15 @@ describe('The arguments of npm run chaos', () => {
 
 describe('The arguments of npm run drill', () => {
   test('are optional', () => {
-    const plan = { mode: 'drill', kills: 1, kind: 'kill', writingMs: 1_000 };
+    const plan = {
+      mode: 'drill',
+      kills: 1,
+      kind: 'kill',
+      writingMs: 1_000,
+      measuresHalfLoad: false,
+      measuresLimit: false,
+      megabytes: 0,
+    };
     expect(parse('drill')).toEqual({ kind: 'run', plan, json: null, directory: null });
   });
 

@@ -90,6 +90,9 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
   };
   return {
     mode: 'drill',
+    load: 'clients',
+    writer: { writes: [], endedAt: 12_800, failedRequests: 0, problems: [] },
+    lighter: { series: [], limitsMs: [], checks: [] },
     clusterName: 'replicaset001',
     engine: 'Tarantool 3.3.0',
     faults: [injected(10_000, {}, { reelectedAt: 10_014, recoveredAt: 11_000 })],

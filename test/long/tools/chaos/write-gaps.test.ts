@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { nameOf, summarizeGaps } from '../../../../tools/chaos/results.js';
-import { measureWriteGaps } from '../../../../tools/chaos/faults/write-gaps.js';
+import { measurePauses, measureWriteGaps } from '../../../../tools/chaos/faults/write-gaps.js';
+import type { InjectedFault } from '../../../../tools/chaos/faults/injector.js';
 import { percentile } from '../../../../tools/testkit/percentile.js';
 import { injected } from './run-fixture.js';
 
@@ -39,6 +40,34 @@ describe('A write gap', () => {
     const fault = injected(1_000, {}, { reelectedAt: 1_020, recoveredAt: 2_000 });
     const [gap] = measureWriteGaps([fault], [990, 1_030, 1_040, 1_500], 1_600);
     expect(gap).toMatchObject({ gapMs: 30, endedAt: 1_030, recoveryMs: 460 });
+  });
+});
+
+describe('The pause of the timed writer', () => {
+  const outcome = { kind: 'ok', value: 1 } as const;
+  const pauseOf = (
+    fault: InjectedFault,
+    ...times: readonly (readonly [sentAt: number, answeredAt: number])[]
+  ) => {
+    const writes = times.map(([sentAt, answeredAt]) => ({ sentAt, answeredAt, outcome }));
+    const writer = { writes, endedAt: 190, failedRequests: 0, problems: [] };
+    return measurePauses({ faults: [fault], writer })[0]?.gapMs;
+  };
+
+  test('ends with the first reply from the new leader, although a reply of the killed leader arrives after the kill', () => {
+    expect(pauseOf(injected(100, {}, { reelectedAt: 180 }), [98, 117], [122, 186])).toBe(86);
+  });
+
+  test('ends with a write that the new leader has taken over', () => {
+    expect(pauseOf(injected(100, {}, { reelectedAt: 180 }), [98, 183], [188, 189])).toBe(83);
+  });
+
+  test('begins with the last reply of a leader that serves on for a while', () => {
+    expect(pauseOf(injected(100, {}, { replacedAt: 180 }), [98, 101], [106, 140], [145, 186])).toBe(46);
+  });
+
+  test('counts each reply if the leader stays', () => {
+    expect(pauseOf(injected(100, {}, { recoveredAt: 189 }), [98, 150], [155, 160])).toBe(50);
   });
 });
 
