@@ -49,8 +49,11 @@ interface MonitorOptions {
 export type PollArguments = (node: { readonly needsOutline: boolean }) => readonly unknown[];
 
 /**
- * Polls all nodes, each over its own connection, so that a frozen node does not delay the status of others. Without a leader
- * it polls at the highest rate. The polls of all nodes start at the same times, so that the process wakes up once for all.
+ * Polls all nodes, each over its own connection, so that a frozen node does not delay the status of others. The polls of all nodes
+ * start at the same times, so that the process wakes up once for all.
+ *
+ * Without a leader, one poll follows the other. A node holds each for `minIntervalMs`, but answers as soon as it is writable.
+ * Nodes before version 0.10.0 answer at once.
  */
 export class Monitor {
   readonly #loops = new Set<PollLoop>();
@@ -62,7 +65,8 @@ export class Monitor {
       timeoutMs,
       pollArguments,
       revision: () => tracker.revision,
-      intervalMs: () => (tracker.view.leader === null ? minIntervalMs : intervalMs()),
+      hasLeader: () => tracker.view.leader !== null,
+      intervalMs,
       epoch: clock.now(),
     };
   }
@@ -102,11 +106,19 @@ const timerTolerance = 0.25;
 
 interface PollLoopOptions extends MonitoredNode, Pick<MonitorOptions, 'clock' | 'intervalMs' | 'timeoutMs'> {
   readonly pollArguments: PollArguments;
+  readonly hasLeader: () => boolean;
   /** Returns the number of updates of the view so far. An observation carries it as `asOf`, so that the tracker can drop stale results. */
   readonly revision: () => number;
   /** A monotonic time that all loops share. Regular polls start at ticks: whole intervals after this time. */
   readonly epoch: number;
 }
+
+/** Adds the third argument of a poll: the seconds for which the node may hold it. The second argument is for tunnels. */
+const withHold = ([caller = null]: readonly unknown[]): readonly unknown[] => [
+  caller,
+  null,
+  minIntervalMs / 1_000,
+];
 
 /**
  * | state | meaning | ends |
@@ -200,7 +212,8 @@ class PollLoop {
   }
 
   #msUntilNextPoll(): number {
-    const { clock, epoch } = this.#options;
+    const { clock, epoch, hasLeader } = this.#options;
+    if (!hasLeader()) return 0;
     const intervalMs = this.#options.intervalMs();
     const msSinceEpoch = clock.now() - epoch;
     const nextTick = Math.ceil(msSinceEpoch / intervalMs + timerTolerance);
@@ -233,8 +246,9 @@ class PollLoop {
   }
 
   async #requestStatus({ needsOutline }: { needsOutline: boolean }): Promise<NodeStatus> {
-    const { clock, timeoutMs, pollArguments } = this.#options;
-    const args = pollArguments({ needsOutline });
+    const { clock, timeoutMs, pollArguments, hasLeader } = this.#options;
+    const usualArgs = pollArguments({ needsOutline });
+    const args = hasLeader() || needsOutline ? usualArgs : withHold(usualArgs);
     const reply = await this.#connection.call('replicaset.status', args, clock.now() + timeoutMs);
     return parseNodeStatus(reply);
   }

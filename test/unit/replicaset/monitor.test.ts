@@ -113,6 +113,22 @@ describe('the monitor', () => {
     expect(askedAt).toEqual([0, 10, 20, 30, 40]);
   });
 
+  it('lets a node hold each poll while there is no leader, and sends the next poll right after the reply', async () => {
+    const { monitor, node } = monitorThree();
+    monitor.start();
+    node('b').connect();
+    await vi.advanceTimersByTimeAsync(12);
+    expect(node('b').calls.map(({ args }) => args)).toEqual([[null, null, 0.01]]);
+
+    node('b').calls[0]?.answer(statusReply(followerOf('a', 'b')));
+    await vi.advanceTimersByTimeAsync(1);
+    expect(node('b').calls).toHaveLength(1);
+
+    node('b').calls[0]?.answer(statusReply(leaderOf('b', 6)));
+    await vi.advanceTimersByTimeAsync(100);
+    expect(node('b').calls.map(({ args }) => args)).toEqual([[]]);
+  });
+
   it('never has two polls of a node in flight', async () => {
     const { monitor, node } = monitorThree();
     monitor.start();

@@ -27,6 +27,7 @@ local version = require('records.releases.version')
 -- Changes with every start of the process, which tells a restart from a late reply.
 local boot_id = uuid.str()
 local MAX_PROBLEMS = 20
+local MAX_HOLD_SECONDS = 0.1
 -- Polls spend about a fiftieth of the time on comparing spaces.
 local REUSE_FACTOR = 50
 local MAX_REUSE_SECONDS = 2
@@ -158,9 +159,13 @@ end
 
 -- A gateway says which declaration it has: releases/gateways.lua.
 -- Tunnels have no function of their own, because an existing config.yaml would not grant it.
-local function status(caller, tunnel_request)
+-- A gateway without a leader gives `hold_seconds`. The reply then waits for that long, unless this node becomes the leader.
+local function status(caller, tunnel_request, hold_seconds)
     if type(tunnel_request) == 'table' then
         return tunnel(tunnel_request)
+    end
+    if type(hold_seconds) == 'number' and hold_seconds > 0 then
+        leadership.wait_until_writable(math.min(hold_seconds, MAX_HOLD_SECONDS))
     end
     local leader = leadership.info()
     local comparison = compare_spaces()

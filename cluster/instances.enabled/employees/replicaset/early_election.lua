@@ -17,7 +17,7 @@ local trusted_clock = require('replicaset.trusted_clock')
 -- Seconds.
 local STAGGER = 0.03
 local CALL_TIMEOUT = 0.1
-local ATTEMPT_INTERVAL = 0.005
+local ATTEMPT_INTERVAL = 0.001
 -- As a share of the election timeout. A backoff that begins then lasts until the rival has begun the next term.
 local SPLIT_VOTE_AFTER = 0.7
 
@@ -68,6 +68,9 @@ local function is_still_needed(leader, term)
         and not candidate_backoff.is_active()
 end
 
+-- An attempt can be repeated hundreds of times in one term.
+local logged_term
+
 -- Returns false if it must be tried again.
 local function replace(leader)
     if candidate_backoff.is_active() or not candidate_backoff.has_voters(leader) then
@@ -91,7 +94,10 @@ local function replace(leader)
     if rank > 0 and not is_still_needed(leader, term) then
         return true
     end
-    log.info('The process of leader %s has exited: starting an election', leader)
+    if logged_term ~= term then
+        logged_term = term
+        log.info('The process of leader %s has exited: starting an election', leader)
+    end
     return candidate_backoff.start_election(early_election.peers, term)
 end
 

@@ -150,6 +150,7 @@ local engine = native
 local is_suspended = false
 -- Callbacks of on_writable() in progress.
 local preparing = 0
+local became_writable = fiber.cond()
 
 -- Replaces Tarantool's own election.
 function leadership.use(other)
@@ -258,9 +259,24 @@ function leadership.read_here(read, timeout)
     return engine.read_here(read, timeout)
 end
 
--- Starts what read_as_leader() relies on. Returns a function that ends it.
+-- Starts what read_as_leader() and wait_until_writable() rely on. Returns a function that ends it.
 function leadership.start()
-    return engine.start()
+    local stop_engine = engine.start()
+    local stop_notifying = engine.on_writable(function()
+        became_writable:broadcast()
+        return true
+    end)
+    return function()
+        stop_notifying()
+        stop_engine()
+    end
+end
+
+-- Returns when this node is the writable leader, or after `timeout` seconds.
+function leadership.wait_until_writable(timeout)
+    if not engine.is_writable_leader() then
+        became_writable:wait(timeout)
+    end
 end
 
 -- Calls `callback` in a fiber each time this node becomes writable, and again until it returns true; also after an

@@ -7,22 +7,35 @@ function native.self()
     return box.info.name
 end
 
-function native.peer_names()
-    local names = {}
-    for name, instance in pairs(require('config'):instances()) do
+local function read_peers()
+    local config = require('config')
+    local peers = {}
+    for name, instance in pairs(config:instances()) do
         if instance.replicaset_name == box.info.replicaset.name and name ~= box.info.name then
-            table.insert(names, name)
+            local uri = config:instance_uri('peer', {instance = name}) or {}
+            table.insert(peers, {name = name, uri = uri.uri, login = uri.login, password = uri.password})
         end
     end
-    table.sort(names)
-    return names
+    table.sort(peers, function(a, b) return a.name < b.name end)
+    return peers
 end
 
+-- Reading the peers takes half a millisecond for each address, which a failover would spend several times.
+---@type {configuration: table, peers: table}?
+local kept
+
 function native.peers()
-    local peers = {}
-    for _, name in ipairs(native.peer_names()) do
-        local uri = require('config'):instance_uri('peer', {instance = name})
-        table.insert(peers, {name = name, uri = uri.uri, login = uri.login, password = uri.password})
+    -- Each reload makes a new one, also if a role then refuses its settings.
+    local configuration = require('config')._configdata_applied
+    if kept ~= nil and kept.configuration == configuration then
+        return kept.peers
+    end
+
+    local peers = read_peers()
+    -- A node of Tarantool 2 gets its names only some time after its upgrade.
+    local has_names = box.info.name ~= nil and box.info.replicaset.name ~= nil
+    if configuration ~= nil and has_names then
+        kept = {configuration = configuration, peers = peers}
     end
     return peers
 end
@@ -51,14 +64,18 @@ function members.self()
     return engine.self()
 end
 
--- The names of all other members, sorted. On Tarantool 3, members.peers() needs half a millisecond for each address.
-function members.peer_names()
-    return engine.peer_names()
-end
-
--- All other members, by name: {name, uri, login, password}, with the login of the replicator.
+-- All other members, by name: {name, uri, login, password}, with the login of the replicator. The caller must not change the list.
 function members.peers()
     return engine.peers()
+end
+
+-- The names of all other members, sorted.
+function members.peer_names()
+    local names = {}
+    for i, peer in ipairs(members.peers()) do
+        names[i] = peer.name
+    end
+    return names
 end
 
 -- {name -> {password, roles, privileges}}
@@ -83,7 +100,7 @@ end
 
 -- The smallest majority of the members.
 function members.quorum()
-    return math.floor((#members.peer_names() + 1) / 2) + 1
+    return math.floor((#members.peers() + 1) / 2) + 1
 end
 
 -- Describes the upstream of a peer that box.info.replication has none for.

@@ -9,7 +9,7 @@ local uri = require('uri')
 
 -- Seconds.
 local CONNECT_TIMEOUT = 0.5
--- Between two attempts to connect; doubled each time. The first is short because a process closes its port after its
+-- Between two failed attempts to connect; doubled each time. The first is short because a process closes its port after its
 -- connections.
 local SHORTEST_PAUSE, LONGEST_PAUSE = 0.001, 0.05
 
@@ -66,13 +66,13 @@ end
 
 function Peer:run()
     local address = uri.parse(self.uri)
-    local pause = SHORTEST_PAUSE
+    local pause = 0
     while true do
         local is_open, problem, is_refused = probe(address)
         if is_open and self:hold_connection() then
-            pause = SHORTEST_PAUSE
+            pause = 0
         else
-            pause = math.min(2 * pause, LONGEST_PAUSE)
+            pause = math.min(math.max(2 * pause, SHORTEST_PAUSE), LONGEST_PAUSE)
         end
         if not is_open then
             self.problem = ('connect to %s: %s'):format(self.uri, problem)

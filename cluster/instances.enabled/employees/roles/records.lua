@@ -296,12 +296,13 @@ function role.apply_as(name, config)
         return
     end
     trusted_clock.check_against_data(change_log.find_newest_time())
+    -- First, because on Tarantool 2 a held poll would otherwise wait for ensure_schema.
+    local stop_leadership = leadership.start()
     local stop_ensuring, ensure_again = leadership.on_writable(ensure_schema)
-    running.name, running.ensure_again, running.stops = name, ensure_again, {stop_ensuring, shard.stop}
+    running.name, running.ensure_again, running.stops = name, ensure_again, {stop_ensuring, shard.stop, stop_leadership}
     for fiber_name, job in pairs(SWEEPERS) do
         table.insert(running.stops, sweeper.start(fiber_name, job))
     end
-    table.insert(running.stops, leadership.start())
     table.insert(running.stops, clock_survey.start())
 end
 

@@ -70,9 +70,6 @@ local function replace_tarantool_3(configuration)
     transfer.use(election.transfer)
     members.use({
         self = function() return configuration.name end,
-        peer_names = function()
-            return require('fun').iter(peers_of(configuration)):map(function(peer) return peer.name end):totable()
-        end,
         peers = function() return peers_of(configuration) end,
         users = function() return configuration.users end,
         name_of = function(replica) return configuration.names[replica.uuid] end,

@@ -112,6 +112,7 @@ function extras.initialize(config)
     -- Tarantool stores the users, and vshard its schema, before the roles are loaded.
     require('replicaset.health.synchronous_schema').start()
     require('replicaset.log_order').guard_schema()
+    require('replicaset.head_start').install()
     require('replicaset.joins.unfinished_join').accept_snapshot(config._instance_name)
     -- A node can be elected, and take writes of other programs, before the roles are loaded.
     require('records.rebuild.mirror').start()
