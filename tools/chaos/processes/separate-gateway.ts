@@ -1,6 +1,5 @@
 import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { ReplicaSetView } from '../../../src/replicaset/view.js';
-import type { InjectedFault } from '../faults/injector.js';
 import type { GatewayService } from './gateway-service.js';
 import { ServiceProcess, toOwnTime, toSystemTime } from './messages.js';
 
@@ -35,7 +34,13 @@ export class SeparateGateway {
   }
 
   /** Resolves to the time at which the gateway first had another leader after a fault; null if it has had none. */
-  async findReplacement({ injectedAt, leader }: InjectedFault): Promise<number | null> {
+  async findReplacement({
+    injectedAt,
+    leader,
+  }: {
+    injectedAt: number;
+    leader: string;
+  }): Promise<number | null> {
     const found = await this.#process.call('findLeaderAfter', {
       since: toSystemTime(injectedAt),
       other: leader,

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { OperatorError } from '../../../src/base/errors.js';
-import type { ReplicaSetView } from '../../../src/replicaset/view.js';
-import { waitFor } from '../../testkit/wait-for.js';
-import { checkReplication } from '../checks/check-view.js';
-import type { InjectedFault } from '../faults/injector.js';
-import { findKillBlocker } from '../precheck.js';
-import type { ClientsContext, RunContext } from '../run-context.js';
+import { OperatorError } from '../../src/base/errors.js';
+import type { ReplicaSetView } from '../../src/replicaset/view.js';
+import { waitFor } from '../testkit/wait-for.js';
+import { checkReplication } from './checks/check-view.js';
+import type { InjectedFault } from './faults/injector.js';
+import { findKillBlocker } from './precheck.js';
+import type { ClientsContext, RunContext } from './run-context.js';
 
 export interface DrillPlan {
   /** Under each load. */

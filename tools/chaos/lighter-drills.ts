@@ -1,11 +1,11 @@
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
-import { PrivateCluster } from '../../testkit/private-cluster.js';
-import type { Check } from '../checks/check.js';
-import { FaultSeries, type FaultSite, type TimedFaults } from '../timed-faults.js';
-import { addBallast } from './ballast.js';
-import { BareCluster } from './bare-cluster.js';
+import { DisposeStack } from '../../src/base/dispose-stack.js';
+import { PrivateCluster } from '../testkit/private-cluster.js';
+import type { Check } from './checks/check.js';
+import { FaultSeries, type FaultSite, type TimedFaults } from './timed-faults.js';
+import { addBallast } from './drill/ballast.js';
+import { BareCluster } from './drill/bare-cluster.js';
 import { type DrillPlan, runDrill } from './drill.js';
-import { HalfLoad } from './half-load.js';
+import { HalfLoad } from './drill/half-load.js';
 
 export interface LighterDrills {
   readonly series: readonly TimedFaults[];
