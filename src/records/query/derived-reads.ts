@@ -1,13 +1,16 @@
 import { findSpace, isDerived, type Space, type SpaceField } from '../model/space.js';
+import { findUsedOperators } from '../values/filter-operators.js';
 import { DerivedDefinitions, type Viewpoint } from './derived-definitions.js';
 import {
   createCompoundFilter,
   everyRow,
+  hasConditions,
   intersectFilters,
   listTestedFields,
   isFlat,
   listSubfilters,
   mapFilter,
+  type FieldConditions,
   type RelationFilter,
   type RowFilter,
 } from './filter.js';
@@ -72,6 +75,17 @@ export function toDependencyFilter(read: Read): RowFilter {
   return intersectFilters([replaceDerived(read.filter, scope), ...mentions]);
 }
 
+/** Like `expand`, for a derived field that the read has. */
+export function expandConditions(
+  read: Read,
+  field: SpaceField,
+  conditions: FieldConditions,
+): RowFilter | null {
+  if (read.viewpoint === undefined) return null;
+  const scope = { space: read.space.name, definitions: defineDerivedFields(read, read.viewpoint) };
+  return expand(field.name, conditions, scope);
+}
+
 interface Scope {
   readonly space: string;
   readonly definitions: DerivedDefinitions;
@@ -108,13 +122,39 @@ const replaceInRelation = (related: RelationFilter, { definitions }: Scope): Rel
   filter: replaceDerived(related.filter, { space: related.space, definitions }),
 });
 
-/** Replaces each condition on a derived field by the constant that lets more rows match. */
+/**
+ * Returns a filter without derived fields that matches the same rows as some conditions on a field. Returns null unless the field
+ * only shows a stored value, through references and rules, and the conditions refuse null, which stands for a missing or hidden value.
+ */
+function expand(name: string, conditions: FieldConditions, scope: Scope): RowFilter | null {
+  const definition = scope.definitions.find(scope.space, name);
+  if (definition === undefined) {
+    const refusesNull = findUsedOperators(conditions).some(
+      ({ group, isNegation }) => group !== 'null' && !isNegation,
+    );
+    return refusesNull ? { [name]: conditions } : null;
+  }
+  if (definition.kind === 'visible') {
+    const onValue = expand(definition.field, conditions, scope);
+    return onValue && intersectFilters([definition.rule, onValue]);
+  }
+  if (definition.kind !== 'related' || definition.take !== 'value' || definition.field === undefined)
+    return null;
+
+  const { relation } = definition;
+  if (relation.is_list || relation.is_recursive !== undefined || hasConditions(relation.filter)) return null;
+  const filter = expand(definition.field, conditions, { ...scope, space: relation.space });
+  return filter && createCompoundFilter({ $related: [{ ...relation, filter }] });
+}
+
+/** Replaces each condition on a derived field by its expansion, or else by the constant that lets more rows match. */
 function replaceDerived(filter: RowFilter, scope: Scope): RowFilter {
   return mapFilter(filter, {
     field(name, conditions, { isNegated }) {
       if (scope.definitions.find(scope.space, name) === undefined) return { [name]: conditions };
       const always = mentionField(name, scope);
-      return isNegated ? createCompoundFilter({ $not: always }) : always;
+      if (isNegated) return createCompoundFilter({ $not: always });
+      return expand(name, conditions, scope) ?? always;
     },
     relation: (related) => createCompoundFilter({ $related: [replaceInRelation(related, scope)] }),
     simplifies: false,

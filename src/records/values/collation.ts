@@ -49,6 +49,17 @@ const isEitherPrefix = (a: string, b: string): boolean =>
 /** True if the collation treats the string as empty, as it does a lone accent. */
 const isIgnorable = (text: string): boolean => compareCollated(text, '') === 0;
 
+/** Matches the portable start of a string. It leaves out a letter before a combining mark, because the two can be another letter. */
+const portableStart = new RegExp(`^[ -~${portableLetters}]*(?!\\p{M})`, 'u');
+
+/** Like `compareCollated`, but returns null if the result depends on characters that versions of ICU can sort differently. */
+export function compareIfPortable(a: string, b: string): number | null {
+  if (a === b) return 0;
+  const [startOfA = '', startOfB = ''] = [a, b].map((text) => portableStart.exec(text)?.[0]);
+  const areWhole = startOfA === a && startOfB === b;
+  return areWhole || !isEitherPrefix(startOfA, startOfB) ? compareCollated(startOfA, startOfB) : null;
+}
+
 const printableAscii = /^[ -~]*$/;
 
 /** True if `part` occurs in `chars` at the index `start`, ignoring case and accents. */

@@ -3,7 +3,7 @@ import { Row } from '../../model/row.js';
 import type { ReadKind, ReadResults } from '../../query/read.js';
 import type { Change } from '../watches/journal.js';
 import type { LogStamps } from '../watches/log-stamps.js';
-import type { EndKey } from './page-bounds.js';
+import { unknownExtent } from './page-bounds.js';
 
 export type ReadResult = ReadResults[ReadKind];
 
@@ -25,8 +25,8 @@ export class Lookup {
   readonly group: LookupGroup;
   /** Undefined until it has arrived, after an error, and if it is not kept. */
   result: ReadResult | undefined;
-  /** Where the result ends, if it is a page. */
-  endKey: EndKey = null;
+  /** Known once the result has arrived, if that is a page. */
+  extent = unknownExtent;
   /** True if a change that the result does not include can have altered it. */
   isOutdated = false;
 

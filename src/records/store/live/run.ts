@@ -185,7 +185,7 @@ export class LiveRun {
     const receive = (result: ReadResult): ReadResult => {
       group.bytes = operation.bytes ?? 0;
       lookup.result = toKeptResult(read, result);
-      if (isPage(result)) lookup.endKey = watched.bounds?.findEndKey(result.rows) ?? null;
+      if (isPage(result) && watched.bounds !== null) lookup.extent = watched.bounds.measure(result.rows);
       return result;
     };
     const offer = { lookup, result: this.#scope.reader.read(read, operation).then(receive), isSent: true };

@@ -14,10 +14,9 @@ import { readJoinValue } from '../row-tests.js';
 import { listNeededFields } from '../tested-fields.js';
 import type { Impact, ImpactReceiver } from '../watches/router.js';
 import { toValueCode } from '../watches/value-codes.js';
-import type { FieldSpan } from '../watches/watch-keys.js';
-import { createWatches, type Watch } from '../watches/watch.js';
+import { createWatches, type Watch, type WatchedRows } from '../watches/watch.js';
 import type { Lookup } from './lookup.js';
-import { PageBounds } from './page-bounds.js';
+import { PageBounds, unknownExtent } from './page-bounds.js';
 
 /** Lookups by their keys. A key of several parts is serialized. */
 export type Lookups = ReadonlyMap<unknown, Lookup>;
@@ -66,7 +65,8 @@ export class WatchedRead implements ImpactReceiver {
   readonly #decidingFields: readonly number[];
   /** The indexes of the fields that the last run has accessed in the returned rows. */
   #usedFields: readonly number[] = [];
-  #span: FieldSpan | null = null;
+  /** What the ends of the page add to the filter. */
+  #range: Pick<WatchedRows, 'excluded' | 'span'> = { span: null, excluded: [] };
   /** The lookups by the code of the first part of their keys. Null until a change needs it. */
   #lookupsByCode: ReadonlyMap<string | null, readonly Lookup[]> | null = null;
 
@@ -105,15 +105,20 @@ export class WatchedRead implements ImpactReceiver {
     const hasSameKeys =
       lookups.size === this.lookups.size && [...lookups.keys()].every((key) => this.lookups.has(key));
     // Only a list without a parent has the key null, and so a single range.
-    const span = this.bounds?.findSpan(lookups.get(null)?.endKey ?? null) ?? null;
-    const hasSameSpan = span === this.#span || isDeepStrictEqual(span?.ends, this.#span?.ends);
+    const extent = lookups.get(null)?.extent ?? unknownExtent;
+    const span = this.bounds?.findSpan(extent) ?? null;
+    const excluded = this.bounds?.listOutsideFilters(extent) ?? [];
+    const hasSameRange = isDeepStrictEqual(
+      [span?.ends, excluded],
+      [this.#range.span?.ends, this.#range.excluded],
+    );
 
     if (!hasSameKeys) this.lookups.clear();
     for (const [key, lookup] of lookups) this.lookups.set(key, lookup);
     this.#lookupsByCode = null;
     this.#usedFields = [...usedFields];
-    this.#span = span;
-    if (!hasSameKeys || !hasSameSpan) this.watches = this.#createWatches();
+    this.#range = { span, excluded };
+    if (!hasSameKeys || !hasSameRange) this.watches = this.#createWatches();
   }
 
   receive(impact: Impact): void {
@@ -131,16 +136,20 @@ export class WatchedRead implements ImpactReceiver {
     const isSelected = changedFields?.some((field) => this.#isSelected(field)) ?? true;
     if (!isVisible && !isSelected) return { lookups: [], isVisible };
 
+    // Such an update moves no row into a page, so it concerns only the pages that have the row.
+    const keepsPlace = changedFields?.every((field) => !this.#decidingFields.includes(field)) ?? false;
     const lookups = rows.flatMap((row) => {
       const candidates = this.#findLookups(row, locator.keyField);
-      return locator.hasOwnRows ? candidates.filter((lookup) => this.#canContain(lookup, row)) : candidates;
+      if (!locator.hasOwnRows) return candidates;
+      const staysOutside = ({ extent }: Lookup) => keepsPlace && this.bounds?.lacks(row, extent) === true;
+      return candidates.filter((lookup) => !staysOutside(lookup) && this.#canContain(lookup, row));
     });
     return { lookups, isVisible };
   }
 
   /** False if a row sorts outside the page of a lookup, or if their composite keys differ after the first part. */
-  #canContain({ key, endKey }: Lookup, row: Row): boolean {
-    if (!Array.isArray(key)) return this.bounds?.excludes(row, endKey) !== true;
+  #canContain({ key, extent }: Lookup, row: Row): boolean {
+    if (!Array.isArray(key)) return this.bounds?.excludes(row, extent) !== true;
     return this.#keyFields.every((field, index) => {
       const ofRow = toValueCode(field, readJoinValue(row, field));
       const ofLookup = toValueCode(field, key[index]);
@@ -181,7 +190,7 @@ export class WatchedRead implements ImpactReceiver {
       filter: intersectFilters([...keyFilters, this.#filter]),
       keyField: this.#keyFields[0] ?? null,
       orderFields: this.bounds?.orderFields ?? [],
-      span: this.#span,
+      ...this.#range,
     };
     return createWatches(rows, this.#options.spaces);
   }

@@ -3,11 +3,14 @@ import type { SpaceField } from '../../model/space.js';
 import { hasType } from '../../model/values.js';
 import { getMisfitSortValue, hasMisfitValue } from '../../query/misfits.js';
 import type { Read } from '../../query/read.js';
-import { compareBytes } from '../../values/collation.js';
+import { compareBytes, compareIfPortable } from '../../values/collation.js';
 import { isFloat, fieldTypes } from '../../values/field-types.js';
 
 /** The values of the sort fields of one row. */
-type SortKey = readonly unknown[];
+export type SortKey = readonly unknown[];
+
+/** In a sort key, stands for a value that only a node could compute. */
+export const unknownValue = Symbol('unknown value');
 
 type Compare = (a: unknown, b: unknown) => number;
 
@@ -74,23 +77,30 @@ export class MergeOrder {
 
   /** True if `a` comes before `b`. False if it does not, or if only a node can tell. */
   isKnownBefore(a: SortKey, b: SortKey): boolean {
-    return this.#canCompare(a) && this.#canCompare(b) && this.#compare(a, b) < 0;
+    const difference = this.#compareIfKnown(a, b);
+    return difference !== null && difference < 0;
   }
 
   /** Like `isKnownBefore`, but also true for equal keys. */
   isKnownAtOrBefore(a: SortKey, b: SortKey): boolean {
-    return this.#canCompare(a) && this.#canCompare(b) && this.#compare(a, b) <= 0;
+    const difference = this.#compareIfKnown(a, b);
+    return difference !== null && difference <= 0;
   }
 
   #canCompare(key: SortKey): boolean {
-    return this.#sortFields.every(({ field, compare }, index) => {
-      if (compare === null) return false;
-      if (key[index] === null) return true;
+    return this.#sortFields.every(
+      ({ field, compare }, index) => compare !== null && isValid(key[index], field),
+    );
+  }
 
-      // A space that another application has created can hold values of another type, and a float can be NaN.
-      const canBeInvalid = field.isExisting || isFloat(field.type);
-      return !canBeInvalid || hasType(key[index], field.type);
-    });
+  /** The first field in which the keys differ decides, so the gateway need not know the later ones. */
+  #compareIfKnown(a: SortKey, b: SortKey): number | null {
+    for (const [index, sortField] of this.#sortFields.entries()) {
+      const difference = compareValuesIfKnown(a[index], b[index], sortField);
+      if (difference === null) return null;
+      if (difference !== 0) return sortField.sign * difference;
+    }
+    return 0;
   }
 
   #compare(a: SortKey, b: SortKey): number {
@@ -102,6 +112,22 @@ export class MergeOrder {
     }
     return 0;
   }
+}
+
+function isValid(value: unknown, field: SpaceField): boolean {
+  if (value === unknownValue) return false;
+  // A space that another application has created can hold values of another type, and a float can be NaN.
+  const canBeInvalid = field.isExisting || isFloat(field.type);
+  return value === null || !canBeInvalid || hasType(value, field.type);
+}
+
+function compareValuesIfKnown(a: unknown, b: unknown, { field, compare }: SortField): number | null {
+  if (!isValid(a, field) || !isValid(b, field)) return null;
+  if (field.collation !== null && typeof a === 'string' && typeof b === 'string')
+    return compareIfPortable(a, b);
+
+  const needsComparison = a !== null && b !== null;
+  return needsComparison && compare === null ? null : compareNullsFirst(a, b, compare);
 }
 
 function compareNullsFirst(a: unknown, b: unknown, compare: Compare | null): number {

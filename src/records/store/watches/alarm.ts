@@ -52,7 +52,10 @@ export class Alarm implements SpaceListener, ImpactReceiver {
   /** Starts to watch. `close` must be called. */
   constructor(options: AlarmOptions) {
     const { watcher, spaces, space, filter } = options;
-    const watches = createWatches({ space, filter, keyField: null, orderFields: [], span: null }, spaces);
+    const watches = createWatches(
+      { space, filter, keyField: null, orderFields: [], span: null, excluded: [] },
+      spaces,
+    );
     const watchedSpaces = new Set(watches.map((watch) => watch.space));
     this.#options = options;
     this.#followedSpaces = Array.from(watchedSpaces, (watched) => watcher.follow(watched, this));

@@ -7,6 +7,7 @@ import {
   noRow,
   hasConditions,
   mapFilter,
+  negateFilter,
   type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
@@ -50,6 +51,8 @@ export interface RowTest {
 /** One of the rows at the end of `path` must pass this test. */
 export interface LinkedTest extends RowTest {
   readonly path: readonly [Link, ...Link[]];
+  /** If true, the test also passes if the path leads to no row. Such a path has one link, and no link is ever put before it. */
+  readonly passesWithoutRow?: true;
 }
 
 export interface Pattern extends RowTest {
@@ -60,6 +63,8 @@ export interface Pattern extends RowTest {
 const maxPatterns = 32;
 
 const anyRow: Pattern = { filter: everyRow, locator: null, linked: [] };
+
+const matchesAnyRow = ({ filter, linked }: Pattern): boolean => !hasConditions(filter) && linked.length === 0;
 
 /** True if a link leads to at most one row on each level. */
 export const leadsToOneRow = ({ space, to }: Link): boolean => space.key.length === 1 && space.key[0] === to;
@@ -127,10 +132,7 @@ function buildClausePatterns(clause: RowFilter, scope: FilterScope): readonly Pa
   const alternatives: Pattern[] = [];
   for (const branch of clause.$or) {
     const patterns = narrowPatterns([anyRow], branch, scope);
-    const matchesAnyRow = patterns.some(
-      ({ filter, linked }) => !hasConditions(filter) && linked.length === 0,
-    );
-    if (matchesAnyRow) return [anyRow];
+    if (patterns.some(matchesAnyRow)) return [anyRow];
     alternatives.push(...patterns);
   }
   return alternatives;
@@ -148,6 +150,39 @@ function buildRelationPatterns(
   const { filter, forwards } = resolveRelation(space, related, spaces);
   const patterns = narrowPatterns([anyRow], filter, { space: forwards.space, spaces });
   return patterns.map((pattern) => prependLink(forwards, pattern));
+}
+
+/**
+ * Returns the patterns for the rows that match one of `patterns`, but not a filter. That filter must be exact, and not one that
+ * matches further rows. The result is only for changed rows, and not for `prependLink`.
+ */
+export function excludeFromPatterns(
+  patterns: readonly Pattern[],
+  excluded: RowFilter,
+  scope: FilterScope,
+): readonly Pattern[] {
+  const { $related = [], ...otherConditions } = excluded;
+  const alternatives = [
+    { ...anyRow, filter: removeRelations(negateFilter(otherConditions)) },
+    ...$related.flatMap((related) => buildFailingPatterns(related, scope)),
+  ].filter(({ filter }) => filter !== noRow);
+
+  if (alternatives.some(matchesAnyRow) || patterns.length * alternatives.length > maxPatterns)
+    return patterns;
+  return patterns.flatMap((pattern) => alternatives.map((other) => combinePatterns(pattern, other)));
+}
+
+/** Returns the patterns for the rows that fail a relation: their reference is null, or leads to no row, or to one that does not match. */
+function buildFailingPatterns(related: RelationFilter, { space, spaces }: FilterScope): readonly Pattern[] {
+  const { filter, forwards } = resolveRelation(space, related, spaces);
+  const failing = removeRelations(negateFilter(filter));
+  const isPlainReference =
+    !related.is_list && forwards.repeatsFrom === null && forwards.isExact && !space.isExisting;
+  if (!isPlainReference || !hasConditions(failing)) return [anyRow];
+  return [
+    { ...anyRow, filter: { [forwards.from.name]: { is_null: true } } },
+    { ...anyRow, linked: [{ path: [forwards], filter: failing, locator: null, passesWithoutRow: true }] },
+  ];
 }
 
 function combinePatterns(a: Pattern, b: Pattern): Pattern {

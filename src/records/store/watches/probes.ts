@@ -27,7 +27,7 @@ import type { Link, LinkedTest } from './patterns.js';
  */
 
 /** The way to some linked rows, and the values that are needed of them. */
-export interface ProbeTarget extends Pick<LinkedTest, 'path'> {
+export interface ProbeTarget extends Pick<LinkedTest, 'passesWithoutRow' | 'path'> {
   readonly fields: readonly SpaceField[];
   /** Equal for equal targets. */
   readonly key: string;

@@ -53,13 +53,19 @@ export interface Prober {
   find(target: ProbeTarget, value: StoredValue): Promise<ProbeResult>;
 }
 
+/** Some linked rows, and their tests. */
+interface Branch {
+  readonly target: ProbeTarget;
+  readonly level: TestLevel;
+}
+
 /** One test, and all that follows for a change which passes it. */
 class TestNode {
   readonly locator: Locator | null;
   /** The receivers whose patterns end here, each with the number of these patterns. */
   readonly receivers = new Map<ImpactReceiver, number>();
   /** The next tests, by the key of their target. */
-  readonly branches = new Map<string, { readonly target: ProbeTarget; readonly level: TestLevel }>();
+  readonly branches = new Map<string, Branch>();
   readonly #tested: IndexedFilter;
   #matcher: ((row: Row) => boolean) | null = null;
 
@@ -210,17 +216,17 @@ function passNode(node: TestNode, impacts: readonly Impact[], prober: Prober): r
   }
 
   const probings: Promise<unknown>[] = [];
-  for (const { target, level } of node.branches.values()) {
-    for (const [value, group] of groupByJoinValue(impacts, target.path[0].from)) {
-      const probing = prober.find(target, value);
-      probings.push(probing.then((linkedRows) => passLevel(level, { linkedRows, impacts: group }, prober)));
+  for (const branch of node.branches.values()) {
+    for (const [value, group] of groupByJoinValue(impacts, branch.target.path[0].from)) {
+      const probing = prober.find(branch.target, value);
+      probings.push(probing.then((linkedRows) => passBranch(branch, { linkedRows, impacts: group }, prober)));
     }
   }
   return probings;
 }
 
-function passLevel(
-  level: TestLevel,
+function passBranch(
+  { target, level }: Branch,
   { linkedRows, impacts }: { linkedRows: ProbeResult; impacts: readonly Impact[] },
   prober: Prober,
 ): Promise<unknown> {
@@ -228,6 +234,9 @@ function passLevel(
     const wideImpacts = impacts.map((impact) => ({ ...impact, wideReason: linkedRows }));
     return Promise.all(level.nodes.flatMap((node) => passNode(node, wideImpacts, prober)));
   }
+
+  if (linkedRows.length === 0 && target.passesWithoutRow)
+    return Promise.all(level.nodes.flatMap((node) => passNode(node, impacts, prober)));
 
   const probings = [...level.matchLinked(linkedRows)].flatMap(([node, rows]) => {
     const { locator } = node;
@@ -256,7 +265,7 @@ function groupByJoinValue(impacts: readonly Impact[], field: SpaceField): Readon
 function planLinkedSteps({ linked }: Pattern): readonly LinkedStep[] {
   const testsByKey = new Map<string, LinkedTest>();
   for (const test of linked) {
-    const key = `${buildPathKey(test.path)} ${JSON.stringify(test.filter)}`;
+    const key = `${buildPathKey(test.path)} ${JSON.stringify(test.filter)} ${test.passesWithoutRow}`;
     if (test.locator !== null || !testsByKey.has(key)) testsByKey.set(key, test);
   }
   const tests = [...testsByKey.values()].toSorted((a, b) => rankTest(a) - rankTest(b));
@@ -269,12 +278,14 @@ function rankTest({ path, filter }: LinkedTest): number {
   return path.filter((link) => !leadsToOneRow(link)).length;
 }
 
-function toLinkedStep({ path, filter, locator }: LinkedTest): LinkedStep {
+function toLinkedStep(test: LinkedTest): LinkedStep {
+  const { path, filter, locator, passesWithoutRow } = test;
   const { space } = path.at(-1) ?? path[0];
   const neededFields = new Set([...listNeededFields(space, filter), ...listLocatorFields(locator)]);
   const fields = space.fields.filter((field) => neededFields.has(field) && !field.isKey);
-  const key = `${buildPathKey(path)} ${fields.map(({ index }) => index).join()}`;
-  return { tested: { space, filter, onlyFields: null, span: null }, locator, target: { path, fields, key } };
+  const key = `${buildPathKey(path)} ${fields.map(({ index }) => index).join()} ${passesWithoutRow}`;
+  const target = { path, fields, key, ...(passesWithoutRow && { passesWithoutRow }) };
+  return { tested: { space, filter, onlyFields: null, span: null }, locator, target };
 }
 
 function listLocatorFields(locator: RowTest['locator']): readonly SpaceField[] {

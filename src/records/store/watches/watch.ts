@@ -1,7 +1,14 @@
 import type { Space, SpaceField } from '../../model/space.js';
 import { createCompoundFilter, everyRow, listRelationFilters, type RowFilter } from '../../query/filter.js';
 import { listNeededFields } from '../tested-fields.js';
-import { narrowPatterns, prependLink, resolveRelation, type Locator, type Pattern } from './patterns.js';
+import {
+  excludeFromPatterns,
+  narrowPatterns,
+  prependLink,
+  resolveRelation,
+  type Locator,
+  type Pattern,
+} from './patterns.js';
 import type { FieldSpan } from './watch-keys.js';
 
 /** Describes the rows of one space whose changes can alter a result. */
@@ -21,16 +28,19 @@ export interface WatchedRows extends Pick<Locator, 'keyField' | 'orderFields'> {
   /** Includes the rule. Has no derived fields, but mentions the relations on which they depend. */
   readonly filter: RowFilter;
   readonly span: FieldSpan | null;
+  /** Rows that match one of these are not in the result. `filter` must mention their relations. */
+  readonly excluded: readonly RowFilter[];
 }
 
 /** Creates the watch for the rows themselves, followed by those for the relations at any depth of their filter. */
 export function createWatches(
-  { space, filter, keyField, orderFields, span }: WatchedRows,
+  { space, filter, keyField, orderFields, span, excluded }: WatchedRows,
   spaces: readonly Space[],
 ): readonly Watch[] {
   const locator = { keyField, orderFields, hasOwnRows: true };
   const context = [{ filter: everyRow, locator, linked: [] }];
-  const patterns = narrowPatterns(context, filter, { space, spaces });
+  let patterns = narrowPatterns(context, filter, { space, spaces });
+  for (const each of excluded) patterns = excludeFromPatterns(patterns, each, { space, spaces });
   return [{ space, patterns, onlyFields: null, span }, ...watchRelations({ space, filter, context }, spaces)];
 }
 
