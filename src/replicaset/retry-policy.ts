@@ -48,6 +48,7 @@ const retryRules = {
   TRY_AGAIN: 'retry',
   QUORUM_UNCONFIRMED: 'retry',
   CONSTRAINT_PENDING: 'retry slowly',
+  TURN_PENDING: 'retry',
   // A follower lacks a write that the read must see. The next attempt goes to the leader, which knows whether that write exists.
   BEHIND: 'retry',
   // A new node opens its port before it has users and passwords.

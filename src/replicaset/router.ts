@@ -368,8 +368,8 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     if (error.code === 'READ_ONLY') {
       tracker.observe({ kind: 'refused', node: error.node, asOf: viewRevision, reason: error.message });
     }
-    // A pending constraint says nothing about the state of the node.
-    if (error.code !== 'CONSTRAINT_PENDING') probe(error.node);
+    // A pending constraint or turn says nothing about the state of the node.
+    if (error.code !== 'CONSTRAINT_PENDING' && error.code !== 'TURN_PENDING') probe(error.node);
   }
 
   /** Resolves when the request must be retried; else throws a RequestFailure. */

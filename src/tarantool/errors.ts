@@ -26,6 +26,8 @@ const nodeErrorCodes = [
   'TRY_AGAIN',
   /** The write could break a unique key or a reference whose index is not built yet. The message is meant for clients. */
   'CONSTRAINT_PENDING',
+  /** The write would change a row that the turn of a serializable call holds. The node ends this wait within a second. */
+  'TURN_PENDING',
   /** The node has no memory for the write. */
   'OUT_OF_MEMORY',
   /** The write reached the node after its deadline. */

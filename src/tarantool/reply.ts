@@ -51,7 +51,8 @@ function createReportedError(
 ): NodeError {
   const { code, message } = value;
   const text = typeof message === 'string' ? message.slice(0, maxTextLength) : 'No message';
-  // The code in such a reply is TRY_AGAIN, which older gateways know.
+  // The code in these two replies is TRY_AGAIN, which older gateways know.
+  if (value['pending_turn'] === true) return new NodeError('TURN_PENDING', { ...options, message: text });
   if (value['pending_constraint'] !== undefined)
     return new NodeError('CONSTRAINT_PENDING', { ...options, message: text });
   return isNodeErrorCode(code)

@@ -32,12 +32,13 @@ import { toOvertakingTicket, type Turn } from './turns.js';
  * write of another call, and reach its deadline in a run that cannot commit.
  *
  * A call with a turn sends its claims with its commit, so that the leader can let the gateways take turns too: write/turns.lua.
+ * If the call loses even then, its next turn there holds the rows of its reads against writes of any kind.
  * docs/decisions/0037-overload.md has the states of a call.
  */
 
 /**
  * The number of conflicts after which a call gives up. The limit is rarely reached, because a call that holds its turn
- * conflicts only with writers that do not wait for the turn, such as generated mutations.
+ * conflicts only with new rows, with other programs, and with writes that have waited long enough.
  */
 const maxConflicts = 100;
 /** The limit for the random pause between two attempts, which grows by 1 ms with each attempt. */
@@ -100,6 +101,7 @@ class SerializableCall<T> {
   /** The space in which the call has last met contention. */
   #contendedSpace = '';
   #conflictCount = 0;
+  #hasLostInTurn = false;
   #reads: SeenRead[] = [];
   #previousReads: readonly SeenRead[] = [];
   #finishedRun: FinishedRun<unknown> | undefined;
@@ -171,6 +173,7 @@ class SerializableCall<T> {
     return {
       gatewayId: this.#options.contention.gatewayId,
       claims: this.#collectClaims((key) => turn.claims.has(key)),
+      holdsRows: this.#hasLostInTurn,
       durationMs: 2 * runMs + leaderTurnMarginMs,
     };
   }
@@ -223,8 +226,11 @@ class SerializableCall<T> {
 
     const changedKey = toReadRowsKey(changedRead);
     const isHeld = (key: string) => this.#turn?.claims.has(key) === true;
-    // The other writer has not waited for this turn. A pause gives its write time to be confirmed.
-    if (isHeld(changedKey)) await sleep(Math.random() * Math.min(attemptIndex, maxPauseMs));
+    if (isHeld(changedKey)) {
+      this.#hasLostInTurn = true;
+      // The other writer has not waited for this turn. A pause gives its write time to be confirmed.
+      await sleep(Math.random() * Math.min(attemptIndex, maxPauseMs));
+    }
     const claims = this.#collectClaims((key) => key === changedKey || isHeld(key));
     this.#replaceTurn({ claims, isGuess: false });
     await this.#turnBegun;

@@ -1,8 +1,16 @@
 import { createHash } from 'node:crypto';
-import { parseRows, Row, type StoredColumnNumbers, createPartialRowParser } from '../model/row.js';
-import { findField, type Space } from '../model/space.js';
-import { everyRow } from '../query/filter.js';
-import { toPageRead, type ReadResults, type PlacedRead, type Read, type SeenRead } from '../query/read.js';
+import { listIdParts, type Id } from '../model/ids.js';
+import { parseRows, readRowId, Row, type StoredColumnNumbers, createPartialRowParser } from '../model/row.js';
+import { findField, type Space, type SpaceField } from '../model/space.js';
+import { everyRow, flattenFilter, listTestedFields } from '../query/filter.js';
+import {
+  toPageRead,
+  toReadRowsKey,
+  type ReadResults,
+  type PlacedRead,
+  type Read,
+  type SeenRead,
+} from '../query/read.js';
 import { buildCountRequest, buildDerivedKeys, buildPageRequest, buildRequestTarget } from './reads.js';
 
 /*
@@ -57,6 +65,39 @@ export function encodeRepeatedRead(placed: PlacedRead | SeenRead): EncodedRead {
   // Older nodes refuse this key.
   if (placed.stepCount > 0) encoded.step_count = placed.stepCount;
   return encoded;
+}
+
+/** The leader looks up each changed row in each turn, and the commits of a call carry these rows again and again. */
+const maxHeldRows = 1_000;
+
+/** Encodes the rows of some reads, with their used fields: write/held_rows.lua. A count and groups have no rows. */
+export function encodeHeldRows(reads: readonly SeenRead[]) {
+  let rowsLeft = maxHeldRows;
+  return reads.map((seen) => {
+    const { space } = seen.read;
+    const ids = listReadIds(seen).slice(0, rowsLeft);
+    rowsLeft -= ids.length;
+    const fields = listHeldFields(seen).map(({ name }) => name);
+    return { read: toReadRowsKey(seen.read), space: space.name, ids: ids.map(listIdParts), fields };
+  });
+}
+
+/** Lists the stored fields that the code has used, or by which the read has chosen its rows. A derived field can depend on any. */
+function listHeldFields({ read, use }: SeenRead): readonly SpaceField[] {
+  const { space, filter, rule = everyRow, viewpoint } = read;
+  const used = use?.fields ?? 'all';
+  if (used === 'all' || viewpoint !== undefined) return space.fields;
+
+  const tested = [filter, rule].flatMap(flattenFilter).flatMap((part) => listTestedFields(space, part));
+  const sorted = read.kind === 'page' ? read.order.parts : [];
+  return space.fields.filter(
+    (field) => used.has(field.index) || tested.includes(field) || sorted.includes(field),
+  );
+}
+
+function listReadIds({ read, use }: SeenRead): readonly Id[] {
+  if (read.kind === 'row') return [read.id];
+  return use?.rows.map((row) => readRowId(read.space, row)) ?? [];
 }
 
 function encodeKindAndRequest(read: Read) {

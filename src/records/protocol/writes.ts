@@ -9,6 +9,7 @@ import { encodeBookmark } from '../query/bookmark.js';
 import type { FieldSet } from '../query/field-use.js';
 import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
+import type { SeenRead } from '../query/read.js';
 import {
   collectPresets,
   getCompletion,
@@ -25,7 +26,7 @@ import {
   type WriteTransaction,
 } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { encodeRepeatedRead, encodeUsedFields } from './repeated-reads.js';
+import { encodeHeldRows, encodeRepeatedRead, encodeUsedFields } from './repeated-reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 import { encodeTaskStarts, encodeWriteTasks } from './task-calls.js';
 import {
@@ -212,7 +213,7 @@ function encodeExtras(write: Write): object {
     ...(verifiesReads && { used_fields: write.reads.map(encodeUsedFields) }),
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
     ...(closedRunId !== undefined && { closes_run: closedRunId }),
-    ...('turn' in write && write.turn !== undefined && { turn: encodeTurn(write.turn) }),
+    ...('turn' in write && write.turn !== undefined && { turn: encodeTurn(write.turn, write.reads) }),
     ...(write.mode === 'dryRun' && write.openRun !== undefined && { open_run: write.openRun }),
     ...('keepsTimes' in write && write.keepsTimes && { keeps_times: true }),
     ...(write.mode === 'code' && encodeTaskExtras(write)),
@@ -232,7 +233,10 @@ function encodeTaskExtras({ enqueued = [], completes }: CodeWrite): object {
 
 const encodeFieldSet = (fields: FieldSet) => fields === 'all' || [...fields];
 
-const encodeTurn = ({ gatewayId, claims, durationMs }: LeaderTurn) => ({
+const encodeTurn = (
+  { gatewayId, claims, holdsRows, durationMs }: LeaderTurn,
+  reads: readonly SeenRead[],
+) => ({
   gateway: gatewayId,
   claims: Array.from(claims, ([read, { uses, changes }]) => ({
     read,
@@ -240,6 +244,7 @@ const encodeTurn = ({ gatewayId, claims, durationMs }: LeaderTurn) => ({
     changes: encodeFieldSet(changes),
   })),
   seconds: durationMs / 1_000,
+  ...(holdsRows && { rows: encodeHeldRows(reads) }),
 });
 
 const encodeImportExtras = (write: ImportWrite): object => ({

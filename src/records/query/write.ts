@@ -171,6 +171,8 @@ export interface LeaderTurn {
   readonly gatewayId: string;
   /** By the key of the read: `toReadRowsKey`. */
   readonly claims: ReadonlyMap<string, { readonly uses: FieldSet; readonly changes: FieldSet }>;
+  /** True if the call has lost in spite of a turn. Its next turn then keeps writes of any kind from the rows that it has read. */
+  readonly holdsRows: boolean;
   /** How long other gateways wait for the next commit of this call, if the leader refuses this commit. */
   readonly durationMs: number;
 }

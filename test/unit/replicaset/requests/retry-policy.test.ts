@@ -13,6 +13,7 @@ const table = {
   READ_ONLY: 'retry',
   TRY_AGAIN: 'retry',
   CONSTRAINT_PENDING: 'retry',
+  TURN_PENDING: 'retry',
   OUT_OF_MEMORY: 'refused',
   DEADLINE_PASSED: 'retry',
   QUORUM_UNCONFIRMED: 'retry',

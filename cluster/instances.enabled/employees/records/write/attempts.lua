@@ -133,7 +133,7 @@ local function attempt_in_vinyl(write)
         return unconfirmed(tostring(err)), stage == 'request' or type(err) == 'cdata' and err.code == box.error.TUPLE_FOUND
     end
     local reply = reply_to_error(err, stage)
-    return reply, reply.code == 'TRY_AGAIN'
+    return reply, reply.code == 'TRY_AGAIN' and not reply.pending_turn
 end
 
 -- Like attempt(), for write/dry_runs.lua.

@@ -6,6 +6,7 @@
 local authors = require('records.values.authors')
 local binary = require('records.values.binary')
 local constraints = require('records.write.constraints')
+local held_rows = require('records.write.held_rows')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
 local pending_constraints = require('records.catalog.pending_constraints')
@@ -111,6 +112,7 @@ local function clear_reference(space, planned_row, field, removal)
     local changed = spaces.change(row, changes)
     local obstacle = row_constraints.find_obstacle_to_clearing(space, changed, row)
     if obstacle == nil then
+        held_rows.note_change(space, row, changed)
         box.space[space.name]:replace(changed)
     end
     return obstacle
@@ -121,6 +123,7 @@ local function delete_row(space, row)
     if space.pending_referrers[1] ~= nil then
         pending_constraints.refuse(space.pending_referrers[1])
     end
+    held_rows.note_change(space, row, nil)
     -- Vinyl finds the row only by the bytes that it has stored.
     box.space[space.name]:delete(space.key_definition:extract_key(row))
 end

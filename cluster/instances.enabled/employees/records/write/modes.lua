@@ -115,11 +115,17 @@ local function apply_trial(write)
     return reply
 end
 
-local CLIENT = {apply = apply_client_write, run = attempts.commit}
-local CODE = {apply = apply_code_write, run = attempts.commit}
+local function respecting_turns(apply)
+    return function(write)
+        return turns.respect(write, apply)
+    end
+end
+
+local CLIENT = {apply = respecting_turns(apply_client_write), run = attempts.commit}
+local CODE = {apply = respecting_turns(apply_code_write), run = attempts.commit}
 local PROBE = {apply = apply_probe, run = attempts.commit}
 local DRY_RUN = {apply = apply_dry_run, run = attempts.roll_back}
-local IMPORT = {apply = apply_import, run = attempts.commit}
+local IMPORT = {apply = respecting_turns(apply_import), run = attempts.commit}
 local TRIAL = {apply = apply_trial, run = attempts.check}
 
 ---@param request table

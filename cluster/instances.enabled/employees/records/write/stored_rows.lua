@@ -7,6 +7,7 @@ local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local dependents = require('records.write.dependents')
 local field_values = require('records.constraints.field_values')
+local held_rows = require('records.write.held_rows')
 local increments = require('records.write.increments')
 local indexes = require('records.catalog.indexes')
 local rejections = require('records.write.rejections')
@@ -193,6 +194,7 @@ local function update_row(space, write, found)
     elseif write.is_trial then
         return changed
     end
+    held_rows.note_change(space, row, changed)
     return box.space[space.name]:replace(changed)
 end
 

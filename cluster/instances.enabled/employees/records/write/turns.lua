@@ -3,14 +3,23 @@
 --
 -- A commit that is refused because its reads have changed queues here, and gets its reply when its turn begins. Until that gateway
 -- commits again, commits of other gateways that would make the call run again are refused, and queue in the same way.
--- Turns only prevent starvation. They need not survive a failover, and a write without `extras.turn` ignores them.
+--
+-- If a call loses a claimed read in spite of its turn, the other writer has no turn, or finds the row in another way. The next turn of that
+-- call then holds the rows of all its reads. A write that would change their used fields is rolled back, and waits: write/turn_waits.lua.
+--
+-- Turns only prevent starvation. They need not survive a failover.
 local clock = require('clock')
 local fiber = require('fiber')
+local held_rows = require('records.write.held_rows')
+local leadership = require('replicaset.leadership')
+local turn_waits = require('records.write.turn_waits')
 
 local turns = {}
 
 -- A gateway has one turn for each contended row. With more turns, the waiting commits could fill the 256 write slots of a gateway.
 local MAX_TURNS = 128
+-- Seconds for which a turn that holds rows waits for the quorum of earlier writes.
+local QUORUM_TIMEOUT = 0.05
 
 ---@alias FieldSet integer[]|true The indexes of fields. True stands for all fields.
 
@@ -23,12 +32,15 @@ local MAX_TURNS = 128
 ---@field gateway string
 ---@field claims TurnClaim[]
 ---@field seconds number The time within which the call commits again, once its turn has begun.
+---@field rows WantedRows[]? One for each read of the write. Set if the call has lost during an earlier turn.
 
 ---@class Turn
 ---@field request_id string
 ---@field wanted WantedTurn
 ---@field ends_at number? On the monotonic clock. Nil until the turn begins.
 ---@field begun table A condition variable.
+---@field rows HeldRows?
+---@field expires_at number The deadline of the call, at which its rows are free.
 
 ---@type Turn[] In the order of their arrival.
 local queue = {}
@@ -95,11 +107,55 @@ local function advance()
     end
 end
 
+---@param turn Turn
+local function is_running(turn, now)
+    return turn.ends_at ~= nil and turn.ends_at > now
+end
+
+---@param turn Turn
+local function holds_rows(turn, now)
+    return turn.rows ~= nil and is_running(turn, now) and turn.expires_at > now
+end
+
+---@param wanted WantedTurn
+---@param read string
+local function is_claimed(wanted, read)
+    for _, claim in ipairs(wanted.claims) do
+        if claim.read == read then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns the rows that the next turn of a refused write holds, or nil.
+---@param write Write
+---@return HeldRows?
+local function choose_held_rows(write, reply)
+    local wanted = write.extras.turn
+    local lost = wanted.rows ~= nil and reply.code == 'READS_CHANGED' and wanted.rows[reply.place + 1]
+    if lost and is_claimed(wanted, lost.read) then
+        return held_rows.parse(wanted.rows, write.step.catalog)
+    end
+    return nil
+end
+
+-- Waits for the writes that the turn does not stop: the next run must see them, or it would lose again.
+---@param turn Turn
+local function settle_held_rows(turn)
+    turn_waits.let_pass()
+    leadership.read_linearizable(function() end, QUORUM_TIMEOUT)
+    if is_running(turn, clock.monotonic()) then
+        turn.ends_at = clock.monotonic() + turn.wanted.seconds
+    end
+end
+
 -- Waits until the turn begins, or until too little time is left to use it.
 ---@param write Write
----@param wanted WantedTurn
-local function wait_for_turn(write, wanted)
-    local turn = {request_id = write.id, wanted = wanted, begun = fiber.cond()}
+---@param rows HeldRows?
+local function wait_for_turn(write, rows)
+    local wanted = write.extras.turn
+    local turn = {request_id = write.id, wanted = wanted, begun = fiber.cond(), rows = rows, expires_at = write.expires_at}
     table.insert(queue, turn)
     advance()
     -- A repeated run usually needs less than half of its turn.
@@ -112,6 +168,8 @@ local function wait_for_turn(write, wanted)
     if turn.ends_at == nil then
         turn.ends_at = clock.monotonic()
         advance()
+    elseif turn.rows ~= nil then
+        settle_held_rows(turn)
     end
 end
 
@@ -135,19 +193,89 @@ function turns.check(write)
     end
     local now = clock.monotonic()
     for _, turn in ipairs(queue) do
-        local is_running = turn.ends_at ~= nil and turn.ends_at > now
         local is_foreign = turn.wanted.gateway ~= wanted.gateway
-        local read = is_running and is_foreign and find_invalidated_read(wanted, turn.wanted)
+        local read = is_running(turn, now) and is_foreign and find_invalidated_read(wanted, turn.wanted)
         if read then
             error({status = 'rejected', code = 'TURN_TAKEN', read = read}, 0)
         end
     end
 end
 
+-- True if the gateway of a turn orders a write itself. The call of the turn can be waiting for that write there.
+---@param wanted WantedTurn That of the write.
+---@param turn Turn Holds rows.
+local function is_ordered_by_gateway(wanted, turn)
+    if wanted.gateway ~= turn.wanted.gateway then
+        return false
+    end
+    for _, rows in ipairs(turn.wanted.rows) do
+        if is_claimed(wanted, rows.read) then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns the turns whose rows a write must leave alone. A write with a turn respects only earlier turns, so that no two wait for each other.
+---@param write Write
+---@return Turn[]
+local function list_holders(write)
+    local now = clock.monotonic()
+    local wanted = write.extras.turn
+    local holders = {}
+    for _, turn in ipairs(queue) do
+        if wanted ~= nil and uses_turn(write, turn) then
+            break
+        elseif holds_rows(turn, now) and not (wanted ~= nil and is_ordered_by_gateway(wanted, turn)) then
+            table.insert(holders, turn)
+        end
+    end
+    return holders
+end
+
+---@param write Write
+---@param turn Turn?
+local function refuse_while_held(write, turn)
+    if turn ~= nil and holds_rows(turn, clock.monotonic()) and turn_waits.prolong(write, turn) then
+        error({status = 'not_applied', code = 'TRY_AGAIN', message = 'Another call has its turn on a row', pending_turn = true}, 0)
+    end
+end
+
+--- Returns the reply of `apply(write)`. Raises a reply with `pending_turn` if the write must wait. The caller then rolls back.
+---@param write Write
+---@param apply fun(write: Write): table
+function turns.respect(write, apply)
+    if queue[1] == nil then
+        return apply(write)
+    end
+    -- Removes the turns that were never used.
+    advance()
+    local holders = list_holders(write)
+    if holders[1] == nil then
+        return apply(write)
+    end
+
+    -- Saves the work of a write that is sent again.
+    refuse_while_held(write, turn_waits.find_turn(write))
+    local reply, disturbed = held_rows.watch(holders, apply, write)
+    if reply.status == 'ok' then
+        refuse_while_held(write, disturbed)
+    end
+    return reply
+end
+
 --- Ends the turn of a write that has got its reply. If its code must run again, waits for its next turn.
 ---@param write Write
 ---@param reply table
 function turns.finish(write, reply)
+    if reply.pending_turn then
+        return
+    end
+    local must_run_again = reply.code == 'READS_CHANGED' or reply.code == 'TURN_TAKEN'
+    local is_final = reply.status == 'ok' or reply.status == 'rejected' and not must_run_again
+    if is_final then
+        turn_waits.forget(write.id)
+    end
     local wanted = write.extras.turn
     if wanted == nil then
         return
@@ -159,9 +287,8 @@ function turns.finish(write, reply)
     end
     advance()
 
-    local must_run_again = reply.code == 'READS_CHANGED' or reply.code == 'TURN_TAKEN'
     if must_run_again and #queue < MAX_TURNS then
-        wait_for_turn(write, wanted)
+        wait_for_turn(write, choose_held_rows(write, reply))
     end
 end
 
