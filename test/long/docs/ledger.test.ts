@@ -1,6 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { onLeader } from '../../support/changes.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -33,18 +34,17 @@ test(
     const gateway = await startGateway(cluster(), { RATE_LIMIT: '0' });
     onTestFinished(() => gateway.stop());
 
-    let isPaying = true;
+    const ending = new AbortController();
     let payments = 0;
-    async function pay(from: number, to: number): Promise<void> {
-      do {
+    const pay = (from: number, to: number) =>
+      repeatUntilAborted(ending.signal, 0, async () => {
         await gateway.ask(`mutation { transfer(from: ${from}, to: ${to}, amount: ${from}) }`);
         payments += 1;
-      } while (isPaying);
-    }
+      });
     const payers = [pay(1, 2), pay(1, 2), pay(1, 2), pay(2, 3), pay(2, 3), pay(2, 1)];
     const results: unknown[] = [];
     for (let round = 0; round < 20; round += 1) results.push(await gateway.ask('{ discrepancy(id: 2) }'));
-    isPaying = false;
+    ending.abort();
     await Promise.all(payers);
     expect(results).toEqual(results.map(() => ({ discrepancy: 0 })));
     expect(payments).toBeGreaterThan(results.length);

@@ -216,7 +216,8 @@ local function is_ordered_by_gateway(wanted, turn)
     return false
 end
 
--- Returns the turns whose rows a write must leave alone. A write with a turn respects only earlier turns, so that no two wait for each other.
+-- Returns the turns whose rows a write must leave alone. A write with a turn respects only earlier turns, so that no two
+-- wait for each other.
 ---@param write Write
 ---@return Turn[]
 local function list_holders(write)
