@@ -32,6 +32,20 @@ describe('idempotency records', () => {
     }
   });
 
+  test('keep a repeated request from running while its first attempt waits for the quorum', async () => {
+    const leader = await cluster().waitForLeader();
+    const readLastId = async () =>
+      Number(await cluster().evaluate(leader, 'return box.sequence.employee_ids:current()'));
+    const request = addition(0, Date.now() + 10_000);
+    await write(cluster(), leader, addition(1, request.deadline));
+    const idBefore = await readLastId();
+
+    const replies = await Promise.all(Array.from({ length: 20 }, () => write(cluster(), leader, request)));
+    expect(replies).toEqual(replies.map(() => replies[0]));
+    // An attempt that is rolled back would have drawn an id.
+    expect(await readLastId()).toBe(idBefore + 1);
+  });
+
   test('the role rejects unknown settings', async () => {
     // The gateway, which reads the file first, rejects them, too.
     const validate = `return select(2, pcall(require('roles.records').validate, {keep_outcomes = 5}))`;

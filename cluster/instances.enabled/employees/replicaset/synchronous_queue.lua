@@ -9,6 +9,7 @@
 --
 -- So this file lifts the limit, unless config.yaml sets one. The writes of this application wait for room before they begin instead.
 local box_options = require('replicaset.box_options')
+local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local log = require('log')
@@ -22,9 +23,12 @@ local NO_LIMIT = 0
 -- No write of this application begins while the queue has more. That is room for thousands of ordinary writes, and a follower
 -- receives as much within a heartbeat. src/config/options/unsafe-options.ts relies on this number.
 local ROOM_BYTES = 8 * 2 ^ 20
+-- Reading the size of the queue creates two tables. In this time, a node adds at most one large write.
+local ROOM_LASTS_SECONDS = 0.001
 local POLL_SECONDS = 0.01
 
 local is_started = false
+local has_room_until = 0
 
 local function lift_default_limit(bytes)
     local config = require('config')
@@ -66,7 +70,11 @@ function synchronous_queue.has_room()
     if not IS_SUPPORTED then
         return true
     end
-    return box.info.synchro.queue.size < ROOM_BYTES and not synchronous_queue.is_at_limit()
+    local now = clock.monotonic()
+    if now >= has_room_until and box.info.synchro.queue.size < ROOM_BYTES then
+        has_room_until = now + ROOM_LASTS_SECONDS
+    end
+    return now < has_room_until and not synchronous_queue.is_at_limit()
 end
 
 ---@return boolean

@@ -84,6 +84,11 @@ function indexes.lookup(handle, key)
     return ((handle.get_luac or handle.get)(handle, key))
 end
 
+-- Like handle:select(), but in C, for the same reason.
+function indexes.select(handle, key, options)
+    return ((handle.select_luac or handle.select)(handle, key, options))
+end
+
 -- Spares the finalizer of the row, which costs more than finding it. Not in a tree, whose counts look at all recent transactions.
 function indexes.has(handle, key)
     if handle.type ~= 'HASH' then

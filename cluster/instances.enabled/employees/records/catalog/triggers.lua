@@ -19,7 +19,7 @@ local ADMIN = 1
 
 -- A client that may write a space needs no privilege for what the trigger writes.
 local function notify(on_change, previous, row)
-    if previous == nil and row == nil then
+    if not previous and not row then
         return
     elseif box.session.euid() == ADMIN then
         on_change(previous, row)

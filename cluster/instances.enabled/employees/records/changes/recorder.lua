@@ -126,7 +126,7 @@ end
 local function attach(name)
     triggers.set(name, recorder.is_recorded(name) and function(previous, row)
         if not buckets.moving() then
-            (row == nil and record_or_invalidate or record)(name, log.append_change, previous, row)
+            (row and record or record_or_invalidate)(name, log.append_change, previous, row)
         end
     end or nil)
 end

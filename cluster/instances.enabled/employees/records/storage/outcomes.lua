@@ -6,6 +6,7 @@
 local ages = require('records.storage.outcome_ages')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
+local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local ownership = require('records.catalog.ownership')
@@ -42,6 +43,8 @@ local SOFT_LIMIT, HARD_LIMIT = 1 / 4, 1 / 2
 -- Large outcomes are refused earlier, so that they leave room for all other writes. This limit must exceed the soft limit, at
 -- which the outcomes of a busy cluster stay.
 local LARGE_LIMIT = 3 / 8
+
+local NEXT_ROW = {iterator = 'GT', limit = 1}
 
 -- {ttl, max_records}; `ttl` is in seconds.
 local settings
@@ -80,7 +83,7 @@ local function newest_applied_at()
 end
 
 local function has_outcome_after(requests, applied_at)
-    return requests ~= nil and #requests.index.applied_at:select(applied_at, {iterator = 'GT', limit = 1}) > 0
+    return requests ~= nil and #indexes.select(requests.index.applied_at, applied_at, NEXT_ROW) > 0
 end
 
 -- Returns `applied_at` for the next write: the wall clock in milliseconds, but above all earlier values. The caller
@@ -128,7 +131,7 @@ end
 
 -- Returns the row of an outcome, or nil. A node without `sharding` has no bucket for a write, but can lead after one with it.
 function outcomes.find(id, bucket)
-    local found, sharded = ownership.requests():get(id), of_buckets()
+    local found, sharded = indexes.lookup(ownership.requests().index[0], id), of_buckets()
     if sharded == nil then
         return found
     end
@@ -179,24 +182,15 @@ local function part_id(request_id, number)
     return request_id .. PART_SEPARATOR .. number
 end
 
--- Inserts the row of a write, {id, fingerprint, bucket, space}, without a reply. `time_left` is in seconds.
-function outcomes.reserve(write, applied_at, time_left)
-    local deadline = applied_at + math.floor(1000 * time_left)
-    space_for(write.bucket):insert({write.id, write.fingerprint, {}, applied_at, deadline, write.bucket or box.NULL, write.space})
+--- True if an attempt at a write has stored its outcome. The open transaction must be `read-committed`, to see an unconfirmed one.
+---@param write {id: string, bucket: integer?}
+function outcomes.is_taken(write)
+    return indexes.lookup(space_for(write.bucket).index[0], key_of(write.id, write.bucket)) and true or false
 end
 
 --- Which space each row of a reply is from, by stored names. One name: `rows` has rows of that space. With `rows`: a name for each
 --- row. With `lists`: the reply has a list for each step, and this has the same for each list.
 ---@alias RowSpaces string|{rows: string[]}|{lists: RowSpaces[]}
-
--- Moves `row_spaces` from a reply into the reserved row, unless that has the name of its only space.
-local function store_row_spaces(write, reply)
-    local row_spaces = reply.row_spaces
-    reply.row_spaces = nil
-    if row_spaces ~= nil and write.space == nil and next(reply.rows) ~= nil then
-        space_for(write.bucket):update(key_of(write.id, write.bucket), {{'=', 7, box.NULL}, {'=', 8, row_spaces}})
-    end
-end
 
 -- The RowSpaces of an outcome. Nil if a version before 0.6 has stored it for a transaction, or for vinyl.
 function outcomes.row_spaces(row)
@@ -227,19 +221,29 @@ function outcomes.collect_rows(rows, row_spaces, name, found)
     return found
 end
 
--- Stores a reply in the row that the open transaction has reserved. A large reply is split into parts, because tuples
--- have a maximum size. Returns false if its rows exceed MAX_BYTES. Raises an error for a large reply above LARGE_LIMIT.
-function outcomes.store(write, reply)
-    local requests, key = space_for(write.bucket), key_of(write.id, write.bucket)
+--- Inserts the outcome of a write in the open transaction. A large reply is split into parts, because tuples have a maximum size.
+--- Returns false, and inserts nothing, if its rows exceed MAX_BYTES. Raises an error for a large reply above LARGE_LIMIT.
+---@param write {id: string, fingerprint: string, bucket: integer?, space: string?}
+---@param reply table Has `applied_at`. Loses its `row_spaces`, and gets the `shard` of a bucket.
+---@param time_left number Seconds until the deadline of the write.
+function outcomes.store(write, reply, time_left)
+    local requests = space_for(write.bucket)
+    local applied_at = reply.applied_at
+    local deadline = applied_at + math.floor(1000 * time_left)
+    local row = {write.id, write.fingerprint, reply, applied_at, deadline, write.bucket or box.NULL, write.space}
+    if reply.row_spaces ~= nil and write.space == nil and next(reply.rows) ~= nil then
+        row[7], row[8] = box.NULL, reply.row_spaces
+    end
+    reply.row_spaces = nil
     if write.bucket ~= nil then
         reply.shard = buckets.shard_name()
     end
-    store_row_spaces(write, reply)
+
     local content_key = reply.result ~= nil and 'result' or 'rows'
     local rows = reply[content_key] ~= nil and msgpack.encode(reply[content_key]) or ''
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     if #rows <= size then
-        requests:update(key, {{'=', 'reply', reply}})
+        requests:insert(row)
         return true
     elseif #rows > outcomes.MAX_BYTES then
         return false
@@ -248,10 +252,11 @@ function outcomes.store(write, reply)
     end
     local head = table.copy(reply)
     head[content_key], head.parts = nil, math.ceil(#rows / size)
-    local row = requests:update(key, {{'=', 'reply', head}})
+    row[3] = head
+    requests:insert(row)
     for i = 1, head.parts do
         local part = rows:sub((i - 1) * size + 1, i * size)
-        requests:insert({part_id(write.id, i), '', part, row.applied_at, row.deadline, write.bucket})
+        requests:insert({part_id(write.id, i), '', part, applied_at, deadline, write.bucket})
     end
     return true
 end

@@ -18,6 +18,8 @@ local attempts = {}
 
 -- Seconds.
 local PENDING_PAUSE = 0.001
+-- The checks of a write must see the writes that wait for their quorum.
+local TRANSACTION_OPTIONS = {txn_isolation = 'read-committed'}
 
 local function not_applied(code, message)
     return {status = 'not_applied', code = code, message = message}
@@ -27,7 +29,7 @@ local function unconfirmed(message)
     return {status = 'unknown', code = 'QUORUM_UNCONFIRMED', message = message}
 end
 
--- Returns the reply for a failed transaction, and true to retry it on this node. `stage` is 'request', 'row' or 'commit'.
+-- Returns the reply for a failed transaction, and true to retry it on this node. `stage` is 'row' or 'commit'.
 local function reply_to_error(err, stage)
     local code, kind
     if type(err) == 'cdata' then
@@ -37,9 +39,7 @@ local function reply_to_error(err, stage)
     end
     local reason = transient_errors[code] or 'NODE_FAILURE'
     -- A duplicate key that get() did not find belongs to an unconfirmed transaction, which MVCC hides on Tarantool 3.
-    if code == box.error.TUPLE_FOUND and stage == 'request' then
-        return unconfirmed('An earlier attempt at this request is not confirmed yet'), true
-    elseif code == box.error.TUPLE_FOUND and stage == 'row' then
+    if code == box.error.TUPLE_FOUND and stage == 'row' then
         return not_applied('TRY_AGAIN', 'Another request for the same row is not confirmed yet'), true
     elseif code == box.error.MEMTX_MAX_TUPLE_SIZE then
         return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.memtx_max_tuple_size}, false
@@ -79,10 +79,25 @@ local function apply(write, applied_at)
         box.rollback_to_savepoint(before)
     end
     reply.applied_at = applied_at
-    if not outcomes.store(write, reply) then
+    if not outcomes.store(write, reply, write.time_left) then
         box.rollback_to_savepoint(before)
         reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES, applied_at = applied_at}
-        outcomes.store(write, reply)
+        outcomes.store(write, reply, write.time_left)
+    end
+    return reply
+end
+
+-- Does the work of the open transaction, and commits it. Returns the reply, or nil if an earlier attempt waits for its quorum.
+local function apply_and_commit(write, transaction, applied_at)
+    if outcomes.is_taken(write) then
+        return nil
+    end
+    local reply = long_writes.apply(write, apply, applied_at)
+    write.stage = 'commit'
+    if reply.status == 'ok' then
+        recorder.commit(transaction, write.time_left)
+    else
+        leadership.commit(write.time_left)
     end
     return reply
 end
@@ -99,27 +114,18 @@ local function attempt(write)
         return not_applied('OUT_OF_MEMORY', 'memtx.memory is full'), false
     end
     local applied_at = outcomes.next_applied_at()
-    local time_left = math.max(0, write.expires_at - clock.monotonic())
-    local stage = 'request'
-    local transaction = recorder.begin(write.author)
-    local done, reply = pcall(function()
-        -- Inserted first, so that a concurrent attempt at the same request fails here.
-        outcomes.reserve(write, applied_at, time_left)
-        stage = 'row'
-        local outcome = long_writes.apply(write, apply, applied_at)
-        stage = 'commit'
-        if outcome.status == 'ok' then
-            recorder.commit(transaction, time_left)
-        else
-            leadership.commit(time_left)
-        end
-        return outcome
-    end)
-    if done then
+    write.time_left = math.max(0, write.expires_at - clock.monotonic())
+    write.stage = 'row'
+    local transaction = recorder.begin(write.author, TRANSACTION_OPTIONS)
+    local done, reply = pcall(apply_and_commit, write, transaction, applied_at)
+    if done and reply ~= nil then
         return reply, false
     end
     box.rollback()
-    return reply_to_error(reply, stage)
+    if done then
+        return unconfirmed('An earlier attempt at this request is not confirmed yet'), true
+    end
+    return reply_to_error(reply, write.stage)
 end
 
 -- Like attempt(), in the two transactions of write/vinyl_writes.lua.

@@ -15,6 +15,7 @@ local children = require('records.write.children')
 local constraints = require('records.write.constraints')
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
+local msgpack = require('msgpack')
 local rejections = require('records.write.rejections')
 local relations = require('records.read.relations')
 local rules = require('records.read.rules')
@@ -23,6 +24,7 @@ local validation = require('records.values.validation')
 local guards = {}
 
 local ACCESS_KEYS = validation.set({'read', 'write', 'rows', 'cases'})
+local NO_FILTERS = {}
 local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = rules.MAX_ROWS}
 
 ---@class WriteRules The state that all guards of one write share.
@@ -32,6 +34,7 @@ local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = ru
 ---@field is_restricting table<table, boolean> by rule: false if it has no condition
 ---@field rules_with_relations table[]
 ---@field reads_other_engine boolean? true if a rule reads vinyl while the write is to memtx, or the reverse: no transaction can do both
+---@field has_clauses boolean? true if a rule is more than a list of conditions on stored fields, and so needs a meter
 ---@field meter table? has the results of the relations from before the first change
 
 ---@class Guard
@@ -276,6 +279,7 @@ end
 local function register_rule(shared, space, given_filter)
     local rule = filter.compile_rule(space, given_filter)
     shared.is_restricting[rule] = next(given_filter) ~= nil
+    shared.has_clauses = shared.has_clauses or rule.clauses ~= nil
     if rule.has_relations then
         table.insert(shared.rules_with_relations, rule)
         local is_other_engine_vinyl = not shared.targets[1].space.is_vinyl
@@ -317,11 +321,22 @@ local function register_inherited_reference(shared, target, field, read_filters)
     end
 end
 
--- Returns the rule at a position of `write_filters`, which is compiled once for each space.
-local function register_write_rule(shared, space, write_filters, position)
+-- Returns the compiled read rule of a space if it has this filter, or nil. Most spaces have one rule for reading and writing.
+local function find_equal_read_rule(shared, space, access, given_filter)
+    local rule = shared.read_rules[space.name]
+    if rule == nil or rule.space ~= space then
+        return nil
+    end
+    local read_filter = find_read_filter(space.catalog.declared[space.name], access.read)
+    return msgpack.encode(read_filter) == msgpack.encode(given_filter) and rule or nil
+end
+
+-- Returns the rule at a position of `access.write`, which is compiled once for each space.
+local function register_write_rule(shared, space, access, position)
     local key = position .. space.name
     if shared.write_rules[key] == nil then
-        shared.write_rules[key] = register_rule(shared, space, write_filters[position])
+        local given_filter = access.write[position]
+        shared.write_rules[key] = find_equal_read_rule(shared, space, access, given_filter) or register_rule(shared, space, given_filter)
     end
     return shared.write_rules[key]
 end
@@ -329,7 +344,7 @@ end
 ---@return Guard
 local function new_guard(shared, space, access, target_number)
     local function register(position)
-        return register_write_rule(shared, space, access.write, position)
+        return register_write_rule(shared, space, access, position)
     end
 
     local cases = {}
@@ -344,37 +359,43 @@ local function new_guard(shared, space, access, target_number)
     return setmetatable({shared = shared, rule = register(positions[1]), new_row_rule = new_row_rule, cases = cases}, Guard)
 end
 
--- Sets `write.guard` of each target; must be called before the transaction. `access` may be nil only if none of the spaces has rules.
--- Returns the function to call in the transaction before the first change, which returns a rejection or nil.
-function guards.parse(access, targets)
-    validation.check_keys(access, ACCESS_KEYS, 'the access of a write')
-    local shared = {targets = targets, read_rules = {}, write_rules = {}, is_restricting = {}, rules_with_relations = {}}
-    local access_or_empty = access or {read = {}}
-    for i, target in ipairs(targets) do
-        local space = target.space
-        register_read_rule(shared, space.catalog, space.name, access_or_empty.read)
-        for _, field in ipairs(list_given_references(target)) do
-            register_read_rule(shared, space.catalog, field.references, access_or_empty.read)
-        end
-        for _, pair in ipairs(children.list_inherited(space, target.values, target.write.reference)) do
-            if pair.own.references ~= nil then
-                register_inherited_reference(shared, target, pair.own, access_or_empty.read)
-            end
-        end
-        if access ~= nil then
-            target.write.guard = new_guard(shared, space, access, i)
+-- Adds the read rules of the space of a target, and of the spaces to which it refers. With NO_FILTERS, `shared` is not used.
+local function register_read_rules(shared, target, read_filters)
+    local space = target.space
+    register_read_rule(shared, space.catalog, space.name, read_filters)
+    for _, field in ipairs(list_given_references(target)) do
+        register_read_rule(shared, space.catalog, field.references, read_filters)
+    end
+    for _, pair in ipairs(children.list_inherited(space, target.values, target.write.reference)) do
+        if pair.own.references ~= nil then
+            register_inherited_reference(shared, target, pair.own, read_filters)
         end
     end
+end
+
+-- Sets `write.guard` of each target; must be called before the transaction. Returns the function to call in the transaction before
+-- the first change, which returns a rejection or nil. Without `access`, only refuses spaces with rules, and returns nil.
+function guards.parse(access, targets)
     if access == nil then
-        return function() return nil end
+        for _, target in ipairs(targets) do
+            register_read_rules(nil, target, NO_FILTERS)
+        end
+        return nil
+    end
+
+    validation.check_keys(access, ACCESS_KEYS, 'the access of a write')
+    local shared = {targets = targets, read_rules = {}, write_rules = {}, is_restricting = {}, rules_with_relations = {}}
+    for i, target in ipairs(targets) do
+        register_read_rules(shared, target, access.read)
+        target.write.guard = new_guard(shared, target.space, access, i)
     end
 
     local early_rejection = catch_row_limit(evaluate_before_transaction, shared)
     return function()
         if early_rejection ~= nil then
             return early_rejection
-        elseif shared.reads_other_engine then
-            -- The relations are already cached.
+        elseif shared.reads_other_engine or not shared.has_clauses then
+            -- The relations are already cached, or there are none.
             return nil
         end
         return catch_row_limit(cache_all_relations, shared)

@@ -21,6 +21,8 @@ local modes = {}
 ---@field given_ids table write/given_ids.lua.
 ---@field apply fun(): table Does the work of the mode.
 ---@field new_ids any[]? Set by write/dry_runs.lua if the steps have got these ids.
+---@field time_left number? Seconds from the start of the current attempt until the deadline.
+---@field stage string? How far the current attempt has come.
 ---@field bucket integer? Set by write/placement.lua.
 
 ---@class WriteMode

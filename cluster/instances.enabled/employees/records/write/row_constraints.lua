@@ -38,7 +38,7 @@ end
 ---@param write ConstrainedWrite
 function row_constraints.can_change(fields, previous, write)
     local changes = write.applied_changes
-    if previous == nil or changes == nil then
+    if not previous or changes == nil then
         return true
     end
     for _, field in ipairs(fields) do

@@ -46,7 +46,8 @@ local KINDS = {
     sequence = sequence,
 }
 
--- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch. A sequence adds its `targets`.
+-- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch. A write or a sequence adds
+-- its `targets`.
 function steps.parse(given, hash, is_trial)
     local catalog = spaces.catalog(hash)
     if given.space ~= nil and write_pause.wait(catalog.stored_names[given.space] or given.space) then

@@ -139,7 +139,7 @@ end
 local function check_rules(space, row, write, changes)
     if write.guard == nil then
         return nil
-    elseif row == nil then
+    elseif not row then
         return rejections.of_row(space, '_NOT_FOUND', {id = write.id})
     elseif changes ~= nil then
         return write.guard:check_update(space, row, spaces.change(row, changes), write.id)
@@ -148,7 +148,7 @@ local function check_rules(space, row, write, changes)
 end
 
 local function check_expected(space, row, write)
-    if row == nil or not has_values(row, write.expected) then
+    if not row or not has_values(row, write.expected) then
         return rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
     end
 end

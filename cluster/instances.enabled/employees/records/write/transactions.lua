@@ -34,7 +34,7 @@ local KEYS = validation.set({'now', 'drawn_ids', 'has_failed', 'result', 'read_r
 ---@return CodeTransaction
 function transactions.parse(given, step, catalog)
     validation.check_keys(given, KEYS, 'the transaction of a write')
-    local targets = steps.targets(step, {})
+    local targets = step.targets
     if step.parsed.rejection == nil then
         drawn_ids.mark(given.drawn_ids, targets)
     end

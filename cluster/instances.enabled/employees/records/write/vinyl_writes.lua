@@ -42,8 +42,7 @@ local function copy(entry, timeout)
     if outcomes.find(write.id, write.bucket) == nil then
         reply.applied_at = outcomes.next_applied_at()
         box.begin()
-        outcomes.reserve(write, reply.applied_at, time_left)
-        outcomes.store(write, reply)
+        outcomes.store(write, reply, time_left)
         leadership.commit(timeout)
     end
 end

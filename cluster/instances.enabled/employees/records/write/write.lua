@@ -38,6 +38,8 @@ local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
     'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks', 'response', 'transaction', 'dry_run', 'authors',
 })
+-- The keys of `extras` that the steps read from the state of a row.
+local ROW_EXTRAS = {'keeps_times', 'keeps_unchanged_authors', 'skips_transitions', 'completes_references', 'traversal_id'}
 -- Seconds for which a dry run can wait for other writes. A late one does no harm, so it needs no deadline from the gateway.
 local DRY_RUN_TIMEOUT = 5
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
@@ -66,7 +68,8 @@ local function parse(request, options, hash)
     end
     -- Not looked up in the transaction: building a catalog reads memtx, which a transaction in vinyl cannot.
     step.catalog = spaces.catalog(hash)
-    step.authorize = (request.access ~= nil or catalog.have_rules) and guards.parse(request.access, steps.targets(step, {}))
+    step.targets = steps.targets(step, {})
+    step.authorize = (request.access ~= nil or catalog.have_rules) and guards.parse(request.access, step.targets)
     step.authors = request.authors and authors.parse(request.authors, step.catalog)
     step.transaction = request.transaction and transactions.parse(request.transaction, step, step.catalog)
     if request.dry_run ~= nil then
@@ -120,12 +123,10 @@ local function prepare_tasks(is_vinyl)
     return task_storage.open()
 end
 
--- Copies the settings of a write to the state of each row. Leaves out nil and false, which would only enlarge these tables.
-local function share_settings(targets, settings)
-    for name, value in pairs(settings) do
-        for i = 1, value and #targets or 0 do
-            targets[i].write[name] = value
-        end
+-- Copies a setting of a write to the state of each row. Leaves out nil and false, which would only enlarge these tables.
+local function share_setting(targets, name, value)
+    for i = 1, value and #targets or 0 do
+        targets[i].write[name] = value
     end
 end
 
@@ -157,7 +158,7 @@ local function serve(request, options, hash, author, extras)
     if #step.parsed > MANY_ROWS then
         fiber.yield()
     end
-    local targets = steps.targets(step, {})
+    local targets = step.targets
     local chosen_ids = reserved_ids.prepare(targets)
     refusal = pass_gate(expires_at)
     if refusal ~= nil then
@@ -171,12 +172,11 @@ local function serve(request, options, hash, author, extras)
     if task_refusal then
         return task_refusal
     end
-    share_settings(targets, {
-        authors = step.authors, is_trial = request.is_trial, keeps_times = extras.keeps_times,
-        keeps_unchanged_authors = extras.keeps_unchanged_authors,
-        skips_transitions = extras.skips_transitions, completes_references = extras.completes_references,
-        traversal_id = extras.traversal_id,
-    })
+    share_setting(targets, 'authors', step.authors)
+    share_setting(targets, 'is_trial', request.is_trial)
+    for _, name in ipairs(ROW_EXTRAS) do
+        share_setting(targets, name, extras[name])
+    end
     local mode = modes.choose(request)
     local write = {
         id = key, request = request, step = step, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
