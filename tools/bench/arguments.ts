@@ -28,6 +28,7 @@ export type BenchArguments =
   | ({ readonly kind: 'size' } & SizePlan)
   | ({ readonly kind: 'spaces' } & SpacesPlan)
   | ({ readonly kind: 'tasks' } & TasksPlan)
+  | ({ readonly kind: 'transfers' } & ComparePlan)
   | ({ readonly kind: 'writes' } & ScalablePlan)
   | { readonly kind: 'soak'; readonly minutes: number }
   | { readonly kind: 'help' };
@@ -37,6 +38,7 @@ const full = { rounds: 15, seconds: 0.5, warmUpFactor: 10 };
 const quick = { rounds: 3, seconds: 0.25, warmUpFactor: 2 };
 /** A round must be far longer than a response to one of 64 clients. At 100 requests a second, V8 needs two minutes to optimize a server. */
 const orders = { rounds: 5, seconds: 3, warmUpFactor: 40 };
+const transfers = { rounds: 7, seconds: 2, warmUpFactor: 5 };
 
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
        npm run bench -- --archive [--rounds N] [--seconds S] [--rows N]
@@ -54,6 +56,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --size [--quick] [--rows N] [--kill-in-release]
        npm run bench -- --spaces [--count N] [--rounds N]
        npm run bench -- --tasks [--rounds N] [--seconds S] [--rows N]
+       npm run bench -- --transfers [--rounds N] [--seconds S]
        npm run bench -- --writes [--quick] [--rounds N] [--seconds S]
        npm run bench -- --soak [--minutes N]
 
@@ -79,6 +82,7 @@ Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
   --shards        compares requests by key without sharding, on one shard and on two, instead
   --spaces        compares starts, requests, releases and failovers of a project with many spaces to one with 16, instead
   --count N       those spaces, from 16 to 600 (default 400); together they have up to 5,000 fields
+  --transfers     compares transfers between accounts with PostgreSQL instead, in ${transfers.rounds} rounds of ${transfers.seconds} s
   --writes        compares increments, upserts, transactions, cascades and custom mutations with an update, instead
   --soak          runs a long load instead; fails if the heap of the gateway grows
   --minutes N     its duration, up to 600 (default 10); under 3, the warm-up counts as growth
@@ -109,6 +113,7 @@ const optionsByMode = {
   orders: ['rounds', 'seconds'],
   shards: ['rounds', 'seconds'],
   spaces: ['count', 'rounds'],
+  transfers: ['rounds', 'seconds'],
   writes: ['rounds', 'seconds'],
   soak: ['minutes'],
 };
@@ -138,6 +143,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
         'shards',
         'spaces',
         'tasks',
+        'transfers',
         'writes',
       ] as const
     ).find((name) => args.includes(`--${name}`)) ?? 'compare';
@@ -145,7 +151,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const flags = [`--${mode}`, ...(isQuick ? ['--quick'] : [])];
   const rest = args.filter((arg) => !flags.includes(arg));
   const given = readOptions(rest, { withValue: optionsByMode[mode] }, problems);
-  const defaults = mode === 'orders' ? orders : full;
+  const defaults = mode === 'orders' || mode === 'transfers' ? { orders, transfers }[mode] : full;
   const { rounds: usualRounds, seconds: usualSeconds, warmUpFactor } = isQuick ? quick : defaults;
   const usual = mode === 'fan-out' || mode === 'spaces' ? 5 : usualRounds;
   const rounds = readInteger(given, 'rounds', { usual, from: 1, to: 100 }, problems);
@@ -166,7 +172,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const measureMs = seconds * 1_000;
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
   if (mode === 'archive' || mode === 'tasks') return { kind: mode, ...plan, rows };
-  if (mode === 'orders') return { kind: mode, ...plan };
+  if (mode === 'orders' || mode === 'transfers') return { kind: mode, ...plan };
   if (mode === 'shards' || mode === 'writes') return { kind: mode, ...plan, isQuick };
   const changes = { ...plan, isQuick, subscribers };
   return mode === 'changes' || mode === 'live'

@@ -40,9 +40,11 @@ import { measureSize } from './size/measure-size.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { measureSpaces } from './spaces/measure-spaces.js';
 import { measureTasks } from './tasks/measure-tasks.js';
+import { measureTransfers } from './transfers/measure-transfers.js';
 import { workloads } from './harness/workloads.js';
 import { measureEach } from './writes/each.js';
 import { fileSpaces, measureFiles } from './writes/files.js';
+import { measureLeaderCost } from './writes/leader-cost.js';
 import { measureLoops } from './writes/loops.js';
 import { measureWrites, writeSpaces } from './writes/write-kinds.js';
 
@@ -107,6 +109,7 @@ function measure(
   if (plan.kind === 'size') return measureSize(plan, options, output);
   if (plan.kind === 'spaces') return measureSpaces(plan, options, output);
   if (plan.kind === 'tasks') return measureTasks(plan, options, output);
+  if (plan.kind === 'transfers') return measureTransfers(plan, options, output);
   if (plan.kind === 'memory') return measureMemory(options, output);
   return measureOnCluster(plan, options, output);
 }
@@ -117,7 +120,17 @@ async function measureOnCluster(
     BenchArguments,
     {
       kind:
-        'help' | 'chat' | 'orders' | 'pages' | 'scans' | 'archive' | 'memory' | 'size' | 'spaces' | 'tasks';
+        | 'help'
+        | 'chat'
+        | 'orders'
+        | 'pages'
+        | 'scans'
+        | 'archive'
+        | 'memory'
+        | 'size'
+        | 'spaces'
+        | 'tasks'
+        | 'transfers';
     }
   >,
   { tarantool, directory, releases }: ClusterOptions,
@@ -141,7 +154,9 @@ async function measureOnCluster(
   if (plan.kind === 'writes') {
     const kindsReport = renderByWorkload(await measureWrites(options, plan, output));
     const loopsReport = await measureLoops(options, plan, output);
-    return [kindsReport, loopsReport, await measureEach(options, plan, output)].join('\n');
+    const eachReport = await measureEach(options, plan, output);
+    const costReport = await measureLeaderCost({ tarantool, directory, releases }, plan, output);
+    return [kindsReport, loopsReport, eachReport, costReport].join('\n');
   }
   if (plan.kind === 'soak') {
     const results = await soak(options, plan.minutes * 60_000, output);

@@ -1,9 +1,9 @@
 import { DisposeStack } from '../../src/base/dispose-stack.js';
+import { BareCluster } from '../testkit/bare-cluster.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
 import type { Check } from './checks/check.js';
 import { FaultSeries, type FaultSite, type TimedFaults } from './timed-faults.js';
-import { addBallast } from './drill/ballast.js';
-import { BareCluster } from './drill/bare-cluster.js';
+import { addBallast, toMemoryBytes } from './drill/ballast.js';
 import { type DrillPlan, runDrill } from './drill.js';
 import { HalfLoad } from './drill/half-load.js';
 
@@ -49,11 +49,11 @@ async function drillWithLightWriter(plan: DrillPlan, site: FaultSite) {
         ? await BareCluster.start({
             tarantool: cluster.tarantool,
             directory: cluster.directory,
-            megabytes: plan.megabytes,
+            memoryBytes: toMemoryBytes(plan.megabytes),
             releases,
-            signal: site.signal,
           })
         : null;
+    if (bare !== null) await addBallast(plan.megabytes, (chunk) => bare.leader.run(chunk), site.signal);
     const series = await FaultSeries.start('light', site);
     await series.inject((context) => runDrill(plan, context, { afterRecovery: () => bare?.killLeader() }));
     return { light: await series.finish(), limitsMs: bare?.pausesMs ?? [] };

@@ -144,9 +144,9 @@ function environmentFor(cluster: BenchCluster): NodeJS.ProcessEnv {
 export async function waitUntilCorrect(
   server: NodeProcess,
   url: string,
-  { body, expected }: CheckedRequest,
+  { body, expected, headers: addedHeaders }: CheckedRequest,
 ): Promise<void> {
-  const headers = { 'content-type': 'application/json' };
+  const headers = { 'content-type': 'application/json', ...addedHeaders };
   const isReady = async (): Promise<boolean> => {
     if (server.hasExited()) return true;
     const response = await fetch(`${url}/graphql`, { method: 'POST', headers, body });

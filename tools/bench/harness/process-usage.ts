@@ -28,7 +28,12 @@ export async function readUsage(pid: number): Promise<ProcessUsage> {
 
 /** The CPU time of the first thread of a process. In Tarantool, that thread runs all transactions. */
 export async function readMainThreadCpuMs(pid: number): Promise<number> {
-  return parseUsage(await readFile(`/proc/${pid}/task/${pid}/stat`, 'utf8'), '').cpuMs;
+  return readThreadCpuMs(`/proc/${pid}/task/${pid}`);
+}
+
+async function readThreadCpuMs(folder: string): Promise<number> {
+  const [nanoseconds] = (await readFile(`${folder}/schedstat`, 'utf8')).split(' ');
+  return Number(nanoseconds) / 1e6;
 }
 
 export function parseUsage(stat: string, status: string): ProcessUsage {
@@ -67,8 +72,7 @@ export class ExactCpuTime {
 
   async #readThread(pid: string, thread: string): Promise<void> {
     const folder = `/proc/${pid}/task/${thread}`;
-    const [nanoseconds] = (await readFile(`${folder}/schedstat`, 'utf8')).split(' ');
-    this.#msByThread.set(thread, Number(nanoseconds) / 1e6);
+    this.#msByThread.set(thread, await readThreadCpuMs(folder));
     const children = (await readFile(`${folder}/children`, 'utf8')).match(/\d+/g) ?? [];
     await Promise.allSettled(children.map((child) => this.#readProcess(child)));
   }

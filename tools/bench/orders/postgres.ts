@@ -31,8 +31,8 @@ const settings = [
 ];
 const probe = { body: '{"query":"{ __typename }"}', expected: '{"data":{"__typename":"Query"}}' };
 
-/** Starts one PostgreSQL with the first rows, and one server for both kinds of isolation. */
-export async function startPeers(options: ClusterOptions): Promise<Peers> {
+/** Starts an empty PostgreSQL, and a server in front of it. `script` is below `dist/tools/bench`. */
+export async function startPostgresPeer(script: string, options: ClusterOptions) {
   const { releases } = options;
   const postgres = await startPostgres(await findPostgres(process.env), { releases, settings });
   const client = new Client({
@@ -46,21 +46,24 @@ export async function startPeers(options: ClusterOptions): Promise<Peers> {
   client.on('error', () => {});
   await client.connect();
   releases.push(() => client.end());
-  await loadTables(client);
 
   const password = randomUUID();
   await client.query(`alter user postgres password '${password}'`);
   // Over TCP, as a gateway reaches its nodes.
-  const server = await startServer(
-    `postgres://postgres:${password}@127.0.0.1:${postgres.port}/postgres`,
-    options,
-  );
+  const databaseUrl = `postgres://postgres:${password}@127.0.0.1:${postgres.port}/postgres`;
+  return { client, databasePid: postgres.pid, ...(await startServer(script, databaseUrl, options)) };
+}
+
+/** Starts one PostgreSQL with the first rows, and one server for both kinds of isolation. */
+export async function startPeers(options: ClusterOptions): Promise<Peers> {
+  const { client, ...server } = await startPostgresPeer('orders/peer/server.js', options);
+  await loadTables(client);
+
   const ledger = createLedger();
   const systems = ['serializable', 'row locks'].map((isolation) => ({
     ...server,
     name: `PostgreSQL, ${isolation}`,
     headers: { 'x-isolation': isolation },
-    databasePid: postgres.pid,
     requests: generateRequests(),
     ledger,
   }));
@@ -82,6 +85,7 @@ async function loadTables(client: Client): Promise<void> {
 }
 
 async function startServer(
+  script: string,
   databaseUrl: string,
   { directory, releases }: ClusterOptions,
 ): Promise<Pick<OrderSystem, 'url' | 'serverPid'>> {
@@ -89,7 +93,7 @@ async function startServer(
   const command = {
     name: 'The peer',
     program: process.execPath,
-    args: [join(packageRoot, 'dist/tools/bench/orders/peer/server.js')],
+    args: [join(packageRoot, 'dist/tools/bench', script)],
     cwd: directory,
     environment: {
       PATH: process.env['PATH'],

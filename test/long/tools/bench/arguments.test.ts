@@ -29,6 +29,7 @@ describe('The arguments of npm run bench', () => {
     ],
     [['--archive'], { kind: 'archive', ...full, rows: 1_000_000 }],
     [['--orders'], { kind: 'orders', rounds: 5, measureMs: 3_000, warmUpMs: 120_000 }],
+    [['--transfers'], { kind: 'transfers', rounds: 7, measureMs: 2_000, warmUpMs: 10_000 }],
     [['--archive', '--rows=5'], { kind: 'archive', ...full, rows: 5 }],
     [['--writes'], { kind: 'writes', ...full, isQuick: false }],
     [['--shards', '--quick'], { kind: 'shards', rounds: 3, measureMs: 250, warmUpMs: 500, isQuick: true }],

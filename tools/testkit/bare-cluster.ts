@@ -1,22 +1,20 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { systemClock } from '../../../src/base/clock.js';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
-import { type NodeProcess, startNode } from '../../../src/local/node-process.js';
-import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
-import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
-import { TarantoolNode } from '../../../src/tarantool/node.js';
-import { findFreePorts } from '../../testkit/free-ports.js';
-import { waitFor } from '../../testkit/wait-for.js';
-import { addBallast, toMemoryBytes } from './ballast.js';
+import { systemClock } from '../../src/base/clock.js';
+import type { DisposeStack } from '../../src/base/dispose-stack.js';
+import { type NodeProcess, startNode } from '../../src/local/node-process.js';
+import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
+import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
+import { TarantoolNode } from '../../src/tarantool/node.js';
+import { findFreePorts } from './free-ports.js';
+import { waitFor } from './wait-for.js';
 
 interface BareSite {
   readonly tarantool: TarantoolBinary;
   /** For data and logs. */
   readonly directory: string;
-  readonly megabytes: number;
+  readonly memoryBytes: number;
   readonly releases: DisposeStack;
-  readonly signal: AbortSignal;
 }
 
 const host = '127.0.0.1';
@@ -28,7 +26,7 @@ const writesBeforeKill = 20;
 const writePauseMs = 5;
 
 /** Lua: a node without our roles, whose elections begin only with `promote`. */
-const printScript = (port: number, ports: readonly number[], megabytes: number) => `
+const printScript = (port: number, ports: readonly number[], memoryBytes: number) => `
   local function to_uri(port) return '${login.user}:${login.password}@${host}:' .. port end
   function run(chunk) return {status = 'ok', value = assert(loadstring(chunk))()} end
   box.cfg({
@@ -40,7 +38,7 @@ const printScript = (port: number, ports: readonly number[], megabytes: number) 
     election_fencing_mode = 'off',
     replication_timeout = 0.25,
     memtx_use_mvcc_engine = true,
-    memtx_memory = ${toMemoryBytes(megabytes)},
+    memtx_memory = ${memoryBytes},
   })
   if not box.info.ro and box.space.rows == nil then
     box.schema.user.passwd('${login.user}', '${login.password}')
@@ -68,7 +66,7 @@ class BareNode {
   constructor(site: BareSite, port: number, ports: readonly number[]) {
     this.#site = site;
     this.#port = port;
-    this.#script = printScript(port, ports, site.megabytes);
+    this.#script = printScript(port, ports, site.memoryBytes);
     this.#connection = new TarantoolNode({
       name: `bare node ${port}`,
       host,
@@ -89,8 +87,18 @@ class BareNode {
     this.#process = await startNode({ ...command, environment: {}, logPath }, await findParentDeathWrapper());
   }
 
-  async run(chunk: string): Promise<unknown> {
-    const reply = await this.#connection.call('run', [chunk], systemClock.now() + callTimeoutMs);
+  get pid(): number {
+    if (this.#process === undefined) throw new Error('The node has not been started');
+    return this.#process.pid;
+  }
+
+  run(chunk: string): Promise<unknown> {
+    return this.call('run', [chunk]);
+  }
+
+  /** The global function must return `{status = 'ok', value = ...}`. */
+  async call(name: string, args: readonly unknown[]): Promise<unknown> {
+    const reply = await this.#connection.call(name, args, systemClock.now() + callTimeoutMs);
     return reply.status === 'ok' ? reply['value'] : undefined;
   }
 
@@ -106,10 +114,7 @@ class BareNode {
   }
 }
 
-/**
- * The limit of a failover: three nodes of Tarantool 3, without a gateway and without any check. When the socket of the leader closes,
- * this script promotes the follower with the longest log, and writes to it.
- */
+/** Three nodes of Tarantool 3, without a gateway and without any check: the limit of what this project can reach. */
 export class BareCluster {
   /** From each kill to the reply of the first write. */
   readonly pausesMs: number[] = [];
@@ -133,11 +138,17 @@ export class BareCluster {
     if (founder === undefined) throw new Error('There is no node');
     const cluster = new BareCluster(nodes, founder);
     await cluster.#waitForLinks();
-    await addBallast(site.megabytes, (chunk) => founder.run(chunk), site.signal);
     return cluster;
   }
 
-  /** Kills the leader, notes the pause, and resolves when all nodes replicate again. */
+  get leader(): Pick<BareNode, 'pid' | 'run' | 'call'> {
+    return this.#leader;
+  }
+
+  /**
+   * Kills the leader. When its socket closes, promotes the follower with the longest log, writes to it, and notes the pause. Resolves
+   * when all nodes replicate again.
+   */
   async killLeader(): Promise<void> {
     const killed = this.#leader;
     for (let count = 0; count < writesBeforeKill; count += 1) {

@@ -1,0 +1,157 @@
+import { alignColumns } from '../../../src/base/terminal.js';
+import { writeOperations } from '../../testkit/private-config.js';
+import { SeededRandom } from '../../testkit/random.js';
+import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
+import {
+  type BenchTarget,
+  LoadError,
+  createTarget,
+  gatewayName,
+  startGateway,
+  startLoadProcess,
+} from '../harness/bench-targets.js';
+import { type ComparePlan, type Output, compare } from '../harness/compare.js';
+import { format, formatRatio } from '../harness/format-results.js';
+import { type Results, summarize } from '../harness/results.js';
+import { type Workload, many } from '../harness/workloads.js';
+import { startPostgresPeer } from '../orders/postgres.js';
+
+/* `npm run bench -- --transfers`: money moves between two accounts, on one node and on one PostgreSQL with row locks. */
+
+const accountCount = 20_000;
+/** No account can run out of money during a run. */
+const firstBalance = 1_000_000_000;
+const clientCount = 64;
+const requestCount = 10_000;
+/** With 1.5, the first account is in more than half of all transfers. */
+const zipfExponents = { 'even accounts': 0, 'hot accounts': 1.5 };
+const mutations = { code: 'transferInCode', increments: 'transferByIncrements' };
+const peerName = 'PostgreSQL';
+
+const accounts = {
+  fields: [
+    { name: 'id', type: 'unsigned' },
+    { name: 'balance', type: 'integer', min: 0 },
+  ],
+};
+
+const operations = `
+import { mutation, t } from 'employee-gateway';
+const transfer = { args: { from: t.id, to: t.id, amount: t.int }, returns: t.boolean, writes: ['accounts'], isolation: 'serializable' };
+
+export const transferInCode = mutation(transfer, async ({ from, to, amount }, db) => {
+  const [payer, payee] = await Promise.all([db.accounts.get(from), db.accounts.get(to)]);
+  if (payer === null || payee === null || payer.balance < amount) return false;
+  await db.accounts.update(from, { balance: payer.balance - amount });
+  await db.accounts.update(to, { balance: payee.balance + amount });
+  return true;
+});
+
+export const transferByIncrements = mutation(transfer, async ({ from, to, amount }, db) => {
+  await db.accounts.update(from, {}, { increment: { balance: -amount } });
+  await db.accounts.update(to, {}, { increment: { balance: amount } });
+  return true;
+});`;
+
+const createAccounts = `
+  create table accounts (id int primary key, balance int not null check (balance >= 0));
+  insert into accounts select generate_series(1, ${accountCount}), ${firstBalance};
+  analyze`;
+
+interface Bank {
+  readonly server: Omit<BenchTarget, 'run'>;
+  readonly sumBalances: () => Promise<number>;
+}
+
+/** Resolves to the report. Rejects with LoadError if a transfer fails, or if the sum of the balances changes. */
+export async function measureTransfers(
+  plan: ComparePlan,
+  options: ClusterOptions,
+  output: Output,
+): Promise<string> {
+  const { terminal } = output;
+  const peer = await terminal.showProgress('Loading PostgreSQL', startPeerBank(options));
+  const banks = [await terminal.showProgress('Loading one node', startOwnBank(options)), peer];
+
+  const load = await startLoadProcess(options.releases);
+  const targets = banks.map(({ server }) => createTarget(server, load, clientCount));
+  const measurements = await compare(targets, { ...plan, workloads: listWorkloads() }, output);
+
+  for (const { server, sumBalances } of banks) {
+    const surplus = (await sumBalances()) - accountCount * firstBalance;
+    if (surplus !== 0) throw new LoadError(`the balances of ${server.name} have changed by ${surplus}`);
+  }
+  return render(summarize(measurements, peerName));
+}
+
+async function startOwnBank({ tarantool, directory, releases }: ClusterOptions): Promise<Bank> {
+  const cluster = await BenchCluster.start(tarantool, directory, {
+    names: ['instance001'],
+    spaces: { accounts },
+  });
+  releases.push(() => cluster.stop());
+  await cluster.addRows('accounts', accountCount, `{id, ${firstBalance}}`);
+  await writeOperations(cluster.configPath, operations);
+
+  const sum = 'return box.space.accounts:pairs():map(function(row) return row.balance end):sum()';
+  return {
+    server: await startGateway({ cluster, directory, releases }),
+    sumBalances: async () => Number(await cluster.evaluate(sum)),
+  };
+}
+
+async function startPeerBank(options: ClusterOptions): Promise<Bank> {
+  const { client, url, serverPid } = await startPostgresPeer('transfers/peer-server.js', options);
+  await client.query(createAccounts);
+
+  async function sumBalances(): Promise<number> {
+    const { rows } = await client.query<{ sum: string }>('select sum(balance) from accounts');
+    return Number(rows[0]?.sum);
+  }
+  return { server: { name: peerName, url, pid: serverPid }, sumBalances };
+}
+
+function listWorkloads(): readonly Workload[] {
+  return Object.entries(mutations).flatMap(([style, mutation]) =>
+    Object.entries(zipfExponents).map(([spread, exponent]) => {
+      const drawAccount = createZipfDraw(exponent);
+      return {
+        name: `${style}, ${spread}`,
+        requests: many(() => drawRequest(mutation, drawAccount), requestCount),
+      };
+    }),
+  );
+}
+
+function drawRequest(mutation: string, drawAccount: () => number) {
+  const from = drawAccount();
+  let to = drawAccount();
+  while (to === from) to = drawAccount();
+  const query = `mutation ($from: ID!, $to: ID!) { done: ${mutation}(from: $from, to: $to, amount: 1) }`;
+  return { body: JSON.stringify({ query, variables: { from, to } }), expected: '{"data":{"done":true}}' };
+}
+
+/** Returns a function that draws the id of an account. The weight of an id is `id ** -exponent`. */
+function createZipfDraw(exponent: number): () => number {
+  const random = new SeededRandom(1);
+  let totalWeight = 0;
+  const runningTotals = Array.from({ length: accountCount }, (_, index) => {
+    totalWeight += (index + 1) ** -exponent;
+    return totalWeight;
+  });
+  return () => {
+    const drawn = random.next() * totalWeight;
+    return runningTotals.findIndex((total) => total > drawn) + 1;
+  };
+}
+
+function render(results: readonly Results[]): string {
+  const table = [['', 'server', 'transfers/s', `x ${peerName}`, 'p50 ms', 'p99 ms']];
+  for (const { workload, target, perSecond, ratio, p50Ms, p99Ms } of results) {
+    const relative = target === gatewayName ? formatRatio(ratio) : '';
+    table.push([workload, target, format(perSecond), relative, format(p50Ms), format(p99Ms)]);
+  }
+  return ['', ...alignColumns(table), '', 'The sum of the balances is unchanged in both databases.'].join(
+    '\n',
+  );
+}
