@@ -34,6 +34,7 @@ const electionTimeoutMs = 20_000;
 const replicationTimeoutMs = 5_000;
 /** The drill asks no process for this long after a signal, so that it takes no CPU time from the failover. */
 const silenceMs = 150;
+const maxJitterMs = 10;
 /** Writes without which a write gap could not be measured. */
 const minWrites = 20;
 /** The latest acknowledged rows are those that a failover could lose; the final check reads all. */
@@ -90,7 +91,8 @@ async function prepareKill(title: string, writingMs: number, run: RunContext): P
   await cluster.locate?.(leader);
   if (checkLeader(await gateway.readView()) !== leader)
     throw new OperatorError(notKilled, ['the leader changed']);
-  signal.throwIfAborted();
+  // The gateway answers between its other work, so a signal right after that answer would always meet the same phase of the load.
+  await delay(Math.random() * maxJitterMs, undefined, { signal });
   return leader;
 }
 

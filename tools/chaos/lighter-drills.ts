@@ -12,22 +12,25 @@ export interface LighterDrills {
   /** The pauses of bare nodes; empty unless they were measured. */
   readonly limitsMs: readonly number[];
   readonly checks: readonly Check[];
+  /** Of the rows that were added to each node, also to a bare one. */
+  readonly megabytes: number;
 }
 
-export const noLighterDrills: LighterDrills = { series: [], limitsMs: [], checks: [] };
+export const noLighterDrills: LighterDrills = { series: [], limitsMs: [], checks: [], megabytes: 0 };
 
 /** Runs the kills that come before the clients of the checks start. */
 export async function runLighterDrills(plan: DrillPlan, site: FaultSite): Promise<LighterDrills> {
   const { cluster } = site.target;
-  if (cluster instanceof PrivateCluster && plan.megabytes > 0) {
-    site.showProgress(() => `adding ${plan.megabytes} MB of rows`);
+  const { megabytes } = plan;
+  if (cluster instanceof PrivateCluster && megabytes > 0) {
+    site.showProgress(() => `adding ${megabytes} MB of rows`);
     const leader = await cluster.waitForLeader();
-    await addBallast(plan.megabytes, (chunk) => cluster.evaluate(leader, chunk), site.signal);
+    await addBallast(megabytes, (chunk) => cluster.evaluate(leader, chunk), site.signal);
   }
 
   const { light, limitsMs } = await drillWithLightWriter(plan, site);
   const goesOn = plan.measuresHalfLoad && light.problems.length === 0 && !site.signal.aborted;
-  if (!goesOn) return { series: [light], limitsMs, checks: [] };
+  if (!goesOn) return { series: [light], limitsMs, checks: [], megabytes };
 
   site.showProgress(() => 'measuring the capacity of the gateway');
   const load = await HalfLoad.start(site.gateway.url, site.api, site.signal);
@@ -36,7 +39,7 @@ export async function runLighterDrills(plan: DrillPlan, site: FaultSite): Promis
   // Otherwise the stored results of the load would grow with each restart, and the pause with them.
   const steps = { afterElection: () => load.pause(), afterRecovery: () => load.resume() };
   await series.inject((context) => runDrill(plan, context, steps));
-  return { series: [light, await series.finish()], limitsMs, checks: [await load.finish()] };
+  return { series: [light, await series.finish()], limitsMs, checks: [await load.finish()], megabytes };
 }
 
 /** The two clusters lose their leaders in turn, so that other load on the machine affects them alike. */

@@ -17,12 +17,12 @@ const loadTitles = {
 
 /** The timeline of a drill, then write gaps, responses and checks. */
 export function renderReport(run: Run, results: Results, checks: readonly Check[], paint: Paint): string {
-  const { degradedView } = run;
   return [
-    ...(run.mode === 'drill' ? [renderTimeline(findEvents(run), paint), ''] : []),
-    ...(degradedView === null ? [] : [renderTopology(run.clusterName, degradedView, paint), '']),
-    ...renderTable(paint, run.mode === 'drill' ? tabulatePauses(results.pauses) : tabulateFaults(results)),
+    ...(run.mode === 'drill'
+      ? renderDrill(run, results, paint)
+      : renderTable(paint, tabulateFaults(results))),
     '',
+    'The responses to the checked clients, which provoke rejections on purpose:',
     ...renderTable(paint, [
       ['response', 'requests'],
       ...Object.entries(results.responses).map(([code, count]) => [code, String(count)]),
@@ -30,6 +30,24 @@ export function renderReport(run: Run, results: Results, checks: readonly Check[
     '',
     ...renderChecks(checks, paint),
   ].join('\n');
+}
+
+function renderDrill(run: Run, { pauses }: Results, paint: Paint): string[] {
+  const { degradedView, clusterName, lighter } = run;
+  const lines = ['The first fault under all checked clients:', renderTimeline(findEvents(run), paint), ''];
+  if (degradedView !== null)
+    lines.push('The nodes while that leader was down:', renderTopology(clusterName, degradedView, paint), '');
+
+  lines.push(
+    ...renderTable(paint, tabulatePauses(pauses)),
+    'A write gap is the pause of one client, from the signal until its first reply from the new leader.',
+    'Without a fault, it is the longest time between two of its replies in the half second before a signal.',
+  );
+  if (lighter.limitsMs.length > 0)
+    lines.push('The limit is the shortest pause that Tarantool allows. Each × is relative to its p50.');
+  if (lighter.megabytes > 0)
+    lines.push(`Each node had ${lighter.megabytes} MB of rows in the space ballast.`);
+  return lines;
 }
 
 function tabulateFaults({ faults, baseline }: Results): string[][] {
@@ -83,7 +101,7 @@ function describeGaps({ pauses, gaps }: Results): string {
   const isSingle = (light ?? pauses[0])?.count === 1;
   const text = isSingle
     ? `write gap ${Math.round(worstMs)} ms`
-    : `write gaps ${Math.round(p50Ms)} ms (p50) to ${Math.round(worstMs)} ms`;
+    : `write gaps ${Math.round(p50Ms)} ms (p50) to ${Math.round(worstMs)} ms (worst)`;
   return light === undefined ? text : `${text} for a light writer`;
 }
 

@@ -10,6 +10,8 @@ import type { RunContext, TimelineEvent } from './run-context.js';
 /** What runs beside the timed writer: nothing, updates at half of the gateway's capacity, or the clients of all checks. */
 export type Load = 'light' | 'half' | 'clients';
 
+const phasePrefixes = { light: 'one light writer: ', half: 'half of the capacity: ', clients: '' };
+
 export interface FaultSite {
   readonly target: Target;
   readonly gateway: SeparateGateway;
@@ -42,7 +44,8 @@ export class FaultSeries {
       degradedView: null,
       record: (what, severity = 'neutral') =>
         void this.#events.push({ at: performance.now(), what, severity }),
-      setPhase: (phase) => showProgress(typeof phase === 'string' ? () => phase : phase),
+      setPhase: (phase) =>
+        showProgress(() => phasePrefixes[load] + (typeof phase === 'string' ? phase : phase())),
     };
   }
 

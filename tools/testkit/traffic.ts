@@ -7,7 +7,7 @@ import { defaultRetryForMs, defaultTimeoutMs } from '../../src/client/time.js';
 
 /** Each open request needs a socket. Further arrivals are dropped, as by a full load balancer, and count as failed. */
 const maxOpenRequests = 8_000;
-const arrivalTickMs = 5;
+const usualTickMs = 5;
 
 export interface LoadRequest {
   readonly path: string;
@@ -77,13 +77,13 @@ export class Traffic {
     return this.arrivals.length - countBefore;
   }
 
-  /** From now on, requests arrive at this rate, whether or not responses have come. */
-  setRate(perSecond: number): void {
+  /** From now on, requests arrive at this rate, whether or not responses have come. Those of one tick arrive together. */
+  setRate(perSecond: number, tickMs = usualTickMs): void {
     clearInterval(this.#timer);
     let dueAt = performance.now();
     this.#timer = setInterval(() => {
       for (const now = performance.now(); dueAt <= now; dueAt += 1_000 / perSecond) void this.#arrive(dueAt);
-    }, arrivalTickMs);
+    }, tickMs);
   }
 
   /** No request arrives until the next `setRate`. */

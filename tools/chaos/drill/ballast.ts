@@ -8,8 +8,9 @@ const rowsPerMegabyte = 1_000;
 const addMegabyte = `local space = box.schema.space.create('ballast', {is_sync = box.info.synchro ~= nil, if_not_exists = true})
   space:create_index('id', {if_not_exists = true})
   local text = ('x'):rep(1e6 / ${rowsPerMegabyte})
+  local last = (space.index.id:max() or {0})[1]
   box.atomic(function()
-    for _ = 1, ${rowsPerMegabyte} do space:insert({space:len() + 1, text}) end
+    for id = last + 1, last + ${rowsPerMegabyte} do space:insert({id, text}) end
   end)`;
 
 /** Returns the `memtx.memory` of a node with that ballast. */

@@ -8,6 +8,8 @@ const saturatingClients = 32;
 const saturationMs = 2_000;
 /** The best round counts, because the first ones warm up the compilers. */
 const saturationRounds = 6;
+/** A failover takes few milliseconds, so a longer tick would turn the steady load into bursts. */
+const arrivalTickMs = 1;
 
 const query = `mutation ($id: ID!) { updateEmployee(input: { id: $id, increment: { salary: 1 } }) { employee { id } } }`;
 
@@ -52,7 +54,7 @@ export class HalfLoad {
   }
 
   resume(): void {
-    this.#traffic.setRate(this.#perSecond);
+    this.#traffic.setRate(this.#perSecond, arrivalTickMs);
   }
 
   /** Idempotent. */
@@ -71,7 +73,7 @@ export class HalfLoad {
     }
     return {
       name: 'half load',
-      basis: `${arrivals.length} increments, ${this.#perSecond} a second during the faults`,
+      basis: `${arrivals.length} increments, ${this.#perSecond} a second during the faults: half of the measured capacity`,
       problems: [
         ...(sum === arrivals.length ? [] : [`the rows have ${sum} increments`]),
         ...[...failures].map(([code, count]) => `${count} requests failed: ${code}`),

@@ -92,7 +92,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
     mode: 'drill',
     load: 'clients',
     writer: { writes: [], endedAt: 12_800, failedRequests: 0, problems: [] },
-    lighter: { series: [], limitsMs: [], checks: [] },
+    lighter: { series: [], limitsMs: [], checks: [], megabytes: 0 },
     clusterName: 'replicaset001',
     engine: 'Tarantool 3.3.0',
     faults: [injected(10_000, {}, { reelectedAt: 10_014, recoveredAt: 11_000 })],
