@@ -83,7 +83,7 @@ export async function measureLeaderCost(
   return ['', ...alignColumns([header, ...sides.map((side) => toCells(side, limit))])].join('\n');
 }
 
-export async function startOwnSides({ tarantool, directory, releases }: ClusterOptions): Promise<Side[]> {
+async function startOwnSides({ tarantool, directory, releases }: ClusterOptions): Promise<Side[]> {
   const cluster = await BenchCluster.start(tarantool, directory, { spaces });
   releases.push(() => cluster.stop());
   for (const space of Object.keys(spaces)) await cluster.addRows(space, rowCount, `{id, '${owner}', 0}`);
@@ -150,9 +150,13 @@ function createSide(name: string, leader: Leader, load: (limits: LoadLimits) => 
   return { name, pid: leader.pid, url: '', run, costs };
 }
 
-async function readTotals({ pid, run }: Leader): Promise<Cost> {
-  const [storedRows = NaN, garbageBytes = NaN] = [await run(readCounters)].flat().map(Number);
-  return { cpuMicros: 1_000 * (await readMainThreadCpuMs(pid)), storedRows, garbageKb: garbageBytes / 1_000 };
+async function readTotals(leader: Leader): Promise<Cost> {
+  const [storedRows = NaN, garbageBytes = NaN] = [await leader.run(readCounters)].flat().map(Number);
+  return {
+    cpuMicros: 1_000 * (await readMainThreadCpuMs(leader.pid)),
+    storedRows,
+    garbageKb: garbageBytes / 1_000,
+  };
 }
 
 function toCells({ name, costs }: Side, limit: Side | null): string[] {
