@@ -15,7 +15,7 @@ export interface DrillPlan {
   readonly writingMs: number;
   readonly measuresHalfLoad: boolean;
   readonly measuresLimit: boolean;
-  /** Of further rows on each node. */
+  /** The size of the rows that each node gets before the first fault. */
   readonly megabytes: number;
 }
 

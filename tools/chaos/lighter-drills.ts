@@ -12,7 +12,7 @@ export interface LighterDrills {
   /** The pauses of bare nodes; empty unless they were measured. */
   readonly limitsMs: readonly number[];
   readonly checks: readonly Check[];
-  /** Of the rows that were added to each node, also to a bare one. */
+  /** The size of the rows that each node got before the first fault. Bare nodes got them too. */
   readonly megabytes: number;
 }
 

@@ -111,8 +111,11 @@ function summarizeReplacements(gaps: readonly WriteGap[]): FaultResults['replace
 }
 
 function percentilesOf(values: readonly number[], round = Math.round): Percentiles {
-  const [p50Ms = 0, p99Ms = 0, worstMs = 0] = [0.5, 0.99, 1].map((share) => round(percentile(values, share)));
-  return { p50Ms, p99Ms, worstMs };
+  return {
+    p50Ms: round(percentile(values, 0.5)),
+    p99Ms: round(percentile(values, 0.99)),
+    worstMs: round(percentile(values, 1)),
+  };
 }
 
 /** A fault with the roles of its targets: `kill leader`, `partition gateway - leader`. */

@@ -55,7 +55,8 @@ const portableStart = new RegExp(`^[ -~${portableLetters}]*(?!\\p{M})`, 'u');
 /** Like `compareCollated`, but returns null if the result depends on characters that versions of ICU can sort differently. */
 export function compareIfPortable(a: string, b: string): number | null {
   if (a === b) return 0;
-  const [startOfA = '', startOfB = ''] = [a, b].map((text) => portableStart.exec(text)?.[0]);
+  const startOfA = portableStart.exec(a)?.[0] ?? '';
+  const startOfB = portableStart.exec(b)?.[0] ?? '';
   const areWhole = startOfA === a && startOfB === b;
   return areWhole || !isEitherPrefix(startOfA, startOfB) ? compareCollated(startOfA, startOfB) : null;
 }

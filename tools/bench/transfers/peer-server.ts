@@ -25,7 +25,8 @@ async function transferInCode(sql: Sql, { from, to, amount }: Transfer): Promise
     'select id, balance from accounts where id in ($1, $2) order by id for update',
     [from, to],
   );
-  const [payer, payee] = [from, to].map((wanted) => accounts.find(({ id }) => id === Number(wanted)));
+  const payer = accounts.find(({ id }) => id === Number(from));
+  const payee = accounts.find(({ id }) => id === Number(to));
   if (payer === undefined || payee === undefined || payer.balance < amount) return false;
 
   const update = 'update accounts set balance = $2 where id = $1';

@@ -48,8 +48,9 @@ const defineBareUpdate = `
     return {status = 'ok', value = row}
   end`;
 
-const readCounters = `local stat = box.stat()
-  return {stat.INSERT.total + stat.REPLACE.total + stat.UPDATE.total, misc.getmetrics().gc_allocated}`;
+const countStoredRows = `local stat = box.stat()
+  return stat.INSERT.total + stat.REPLACE.total + stat.UPDATE.total`;
+const countAllocatedBytes = 'return misc.getmetrics().gc_allocated';
 
 interface Leader {
   readonly pid: number;
@@ -151,7 +152,8 @@ function createSide(name: string, leader: Leader, load: (limits: LoadLimits) => 
 }
 
 async function readTotals(leader: Leader): Promise<Cost> {
-  const [storedRows = NaN, garbageBytes = NaN] = [await leader.run(readCounters)].flat().map(Number);
+  const storedRows = Number(await leader.run(countStoredRows));
+  const garbageBytes = Number(await leader.run(countAllocatedBytes));
   return {
     cpuMicros: 1_000 * (await readMainThreadCpuMs(leader.pid)),
     storedRows,

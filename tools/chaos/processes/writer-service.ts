@@ -16,7 +16,7 @@ export interface TimedWrite {
 interface WriterOptions {
   readonly url: string;
   readonly requestTimeoutMs: number;
-  /** Of the employee whose salary is incremented. */
+  /** The id of the employee whose salary is incremented. */
   readonly id: number;
 }
 

@@ -33,4 +33,14 @@ function field_values.has_changed(field, row, previous)
     return not field_values.are_equal(field, field_values.get(row, field), field_values.get(previous, field))
 end
 
+--- Like has_changed(), for any of several fields.
+function field_values.has_any_changed(fields, row, previous)
+    for _, field in ipairs(fields) do
+        if field_values.has_changed(field, row, previous) then
+            return true
+        end
+    end
+    return false
+end
+
 return field_values

@@ -68,15 +68,8 @@ local function is_disturbed(holder, space, row, changed)
     local fields = fields_by_key and fields_by_key[values.key_of(space.key, row)]
     if fields == nil then
         return false
-    elseif changed == nil then
-        return true
     end
-    for _, field in ipairs(fields) do
-        if field_values.has_changed(field, changed, row) then
-            return true
-        end
-    end
-    return false
+    return changed == nil or field_values.has_any_changed(fields, changed, row)
 end
 
 --- Must be called for each stored row that a write updates or removes. `changed` is nil for a removal.

@@ -25,15 +25,6 @@ function row_constraints.list(space)
     return space.constraints
 end
 
-local function changes_any(fields, row, previous)
-    for _, field in ipairs(fields) do
-        if field_values.has_changed(field, row, previous) then
-            return true
-        end
-    end
-    return false
-end
-
 --- False if an update writes none of these fields. That is cheaper to tell than whether their values differ.
 ---@param write ConstrainedWrite
 function row_constraints.can_change(fields, previous, write)
@@ -53,7 +44,7 @@ local function is_affected(constraint, row, previous, write)
     if constraint.tests_each_update then
         return true
     end
-    return row_constraints.can_change(constraint.fields, previous, write) and changes_any(constraint.fields, row, previous)
+    return row_constraints.can_change(constraint.fields, previous, write) and field_values.has_any_changed(constraint.fields, row, previous)
 end
 
 local function reject(constraint)
@@ -97,7 +88,7 @@ end
 ---@return Constraint?
 function row_constraints.find_obstacle_to_clearing(space, row, previous)
     for _, constraint in ipairs(row_constraints.list(space)) do
-        if changes_any(constraint.fields, row, previous) and constraint.is_violated(row, previous, NONE) then
+        if field_values.has_any_changed(constraint.fields, row, previous) and constraint.is_violated(row, previous, NONE) then
             return constraint
         end
     end
