@@ -44,7 +44,7 @@ type TransferCheck =
 
 /**
  * Decides whether a transfer to the node `to` is unnecessary, impossible, or worth a call to the leader. Checking the node's lag is
- * left to the leader, because the view is some milliseconds old.
+ * left to the leader, because the view is some milliseconds old. The leader also judges a node that has not been polled yet.
  */
 export function checkTransfer(view: ReplicaSetView, to: string): TransferCheck {
   const { leader, term } = view;
@@ -52,7 +52,7 @@ export function checkTransfer(view: ReplicaSetView, to: string): TransferCheck {
   if (leader === null) return { kind: 'refuse', reason: 'NO_LEADER' };
 
   const successor = view.nodes.find(({ name }) => name === to);
-  if (successor?.reach !== 'reachable') return { kind: 'refuse', reason: 'UNREACHABLE' };
+  if (successor?.reach === 'unreachable') return { kind: 'refuse', reason: 'UNREACHABLE' };
   return { kind: 'call', leader, term };
 }
 

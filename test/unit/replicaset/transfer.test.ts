@@ -67,9 +67,14 @@ describe('before the call to the leader', () => {
     await expect(transfer()).rejects.toMatchObject({ reason: 'NO_LEADER', leader: null });
   });
 
-  test.each(['unreachable', 'unknown'] as const)('a target that is %s is refused', (reach) => {
-    replicaSet.observeNode(to, { reach });
+  test('an unreachable target is refused', () => {
+    replicaSet.observeNode(to, { reach: 'unreachable' });
     expect(checkTransfer(replicaSet.view, to)).toEqual({ kind: 'refuse', reason: 'UNREACHABLE' });
+  });
+
+  test('a target that a new gateway has not polled yet is left to the leader', () => {
+    replicaSet.observeNode(to, { reach: 'unknown' });
+    expect(checkTransfer(replicaSet.view, to)).toMatchObject({ kind: 'call', leader });
   });
 });
 

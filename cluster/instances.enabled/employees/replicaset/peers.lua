@@ -55,7 +55,8 @@ function Peer:hold_connection()
     self.is_down = false
     self.problem = nil
     self.on_change(self)
-    while connection.state == 'active' do
+    -- On Tarantool 2.6 the state leaves 'active' after each change of the schema, while the connection loads it.
+    while connection:is_connected() do
         closed:wait(1)
     end
     self.connection = nil
@@ -80,6 +81,10 @@ function Peer:run()
         end
         fiber.sleep(pause)
     end
+end
+
+function Peer:is_connected()
+    return self.connection ~= nil and self.connection:is_connected()
 end
 
 -- Calls a function on the peer. Returns its first result, or nil and the reason.

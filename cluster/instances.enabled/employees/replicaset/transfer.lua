@@ -102,8 +102,14 @@ local function find_obstacle(peer, term, deadline)
     local function ask()
         return peer:call('replicaset.can_take_over', {{leader = members.self(), term = term}}, 2 * box.cfg.replication_timeout)
     end
-    local answer = ask()
+    -- A target that has just started can replicate before this node's next attempt to connect to it.
+    local function is_connected_or_down()
+        return peer:is_connected() or peer.is_down
+    end
+    wait_until(is_connected_or_down, math.min(deadline, fiber.clock() + box.cfg.replication_timeout))
+    local answer, problem = ask()
     if answer == nil then
+        log.warn('%s did not answer: %s', peer.name, problem)
         return refused('UNREACHABLE')
     end
     if answer.has_stopped then

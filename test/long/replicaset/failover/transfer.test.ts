@@ -83,6 +83,17 @@ test('twenty transfers in a row under load reach their targets; no request fails
   await expectNothingLost(cluster(), load.ledger);
 });
 
+test('a transfer waits while the leader connects to the target', async () => {
+  const transferAfterClosing = `
+    local to = ...
+    local peer = require('replicaset.transfer').peers()[to]
+    peer.connection:close()
+    return replicaset.transfer_leadership({to = to, timeout = 5})`;
+  expect(await cluster().evaluate(leader, transferAfterClosing, target)).toEqual({ status: 'ok' });
+  expect(await cluster().waitForLeader({ not: leader })).toBe(target);
+  await waitFor('the gateway follows', () => transferTo(target).catch(() => false));
+});
+
 test('a transfer to the leader itself changes nothing', async () => {
   const { term } = await cluster().status(leader);
   expect(await transferTo(leader)).toMatchObject({ transferLeadership: { term, leader: { name: leader } } });
