@@ -24,6 +24,27 @@ async function waitForReport(name: string, report: RegExp, nodes = cluster()): P
 const hasData = async (name: string): Promise<boolean> =>
   (await readdir(cluster().dataDirectory(name))).some((file) => file.endsWith('.snap'));
 
+test('an emptied member with little data returns without an election', needs('Tarantool 3'), async () => {
+  const leader = await cluster().waitForLeader();
+  const { term } = await cluster().status(leader);
+  const [emptied = '', other = ''] = cluster().names.filter((name) => name !== leader);
+  // So the leader notices the new UUID long before the other follower does.
+  const setTimeoutOf = (name: string, seconds: number | null) =>
+    cluster().evaluate(name, 'box.cfg({replication_reconnect_timeout = ...})', seconds);
+  await setTimeoutOf(leader, 0.01);
+  await setTimeoutOf(other, 0.7);
+
+  await cluster().kill(emptied);
+  await cluster().wipe(emptied);
+  await cluster().restart(emptied);
+  await waitForReplication(cluster());
+
+  expect(await readLog(other, cluster())).not.toContain('the old replica is still here');
+  expect(await cluster().status(leader)).toMatchObject({ writable: true, term });
+  expect(await cluster().evaluate(emptied, 'return #box.cfg.replication')).toBe(3);
+  for (const name of [leader, other]) await setTimeoutOf(name, null);
+});
+
 test('two nodes without data do not found a new cluster while the third is down, frozen, or without a quorum', async () => {
   await add(cluster(), await cluster().waitForLeader(), [[null, 'Before the loss', 'Worker', 1]]);
   await waitForReplication(cluster());

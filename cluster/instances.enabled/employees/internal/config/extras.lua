@@ -32,17 +32,16 @@ local function configure_vshard_before_joins()
     end
 end
 
-local function join_or_found(options, nodes, has_leader)
+local function join(options)
+    -- A read-only node joins a replica set and never founds one: if the leader has failed meanwhile, this process exits.
+    options.read_only = true
+    box.cfg(options)
+    -- Tarantool refuses to make an anonymous replica writable.
+    box.cfg({read_only = options.replication_anon == true})
+end
+
+local function found(options, nodes)
     local bootstrap = require('replicaset.bootstrap')
-    if has_leader then
-        -- A read-only node joins a replica set and never founds one: if the leader has failed meanwhile, this process
-        -- exits.
-        options.read_only = true
-        box.cfg(options)
-        -- Tarantool refuses to make an anonymous replica writable.
-        box.cfg({read_only = options.replication_anon == true})
-        return
-    end
     require('replicaset.health.synchronous_schema').begin_founding(#nodes)
     local timeout = options.replication_connect_timeout
     options.replication_connect_timeout = bootstrap.NO_TIMEOUT
@@ -64,21 +63,29 @@ end
 ---@param node_start NodeStart
 local function start_empty(node_start)
     local learner = require('replicaset.joins.learner')
+    local replacement = require('replicaset.joins.replacement')
     local options = node_start.options
     local nodes = node_start.nodes
     local leader = require('replicaset.founding_permit').wait(nodes)
     if options.replication == nil then
         return box.cfg(options)
     end
-    local is_learner = leader ~= nil and learner.is_needed(node_start, leader)
+    local membership
     if leader ~= nil then
+        membership = learner.read_membership(leader)
         restart_unless_copy_begins(options)
     end
-    if is_learner then
+    if membership ~= nil and learner.is_needed(node_start, membership) then
         return learner.join(node_start, leader)
     end
     local stop_watching = require('replicaset.joins.stuck_join').watch()
-    join_or_found(options, nodes, leader ~= nil)
+    if leader == nil then
+        found(options, nodes)
+    elseif membership ~= nil and replacement.is_needed(options, membership.members) then
+        replacement.join(options, join)
+    else
+        join(options)
+    end
     stop_watching()
 end
 

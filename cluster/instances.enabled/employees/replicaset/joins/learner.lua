@@ -10,8 +10,6 @@
 -- No quorum is ever set: every node computes it from `_cluster`. So the leader can be of any version.
 --
 -- A learner does not listen. Members cannot replicate from it, and a leader that tried so in a reload would become a read-only orphan.
---
--- If an emptied member copies the data in less than a second, its return can cause an election.
 local bootstrap = require('replicaset.bootstrap')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -50,6 +48,10 @@ local IS_OWN_ROLE = {['roles.records'] = true, ['roles.failover'] = true}
 ---@field options table the options of box.cfg() that config.yaml results in
 ---@field nodes {uri: string}[] all nodes of config.yaml
 ---@field directories DataDirectories
+
+---@class Membership
+---@field members table[] the rows of the leader's `_cluster`
+---@field is_founded boolean false while the replica set is being founded
 
 ---@param condition fun(): boolean
 ---@param seconds number
@@ -127,31 +129,38 @@ local function has_synchronous_space(spaces)
     return false
 end
 
+-- Returns nil, and logs why, if the leader does not reply.
+---@param leader {uri: string}
+---@return Membership?
+function learner.read_membership(leader)
+    local has_reply, reply = use_members(leader, function(members, spaces)
+        return {members = members:select({}, {timeout = REQUEST_TIMEOUT_SECONDS}), is_founded = has_synchronous_space(spaces)}
+    end)
+    if not has_reply then
+        log.warn('The leader has not listed its members, so writes can pause while this node joins: %s', reply)
+        return nil
+    end
+    return reply
+end
+
 -- True if this node, which has no data, is an additional member. Otherwise Tarantool's own join is the right one: a node that
 -- replaces a member does not change the quorum, and a wrong configuration is refused there before the registration.
 ---@param start NodeStart
----@param leader {uri: string}
+---@param membership Membership
 ---@return boolean
-function learner.is_needed(start, leader)
+function learner.is_needed(start, membership)
     local options = start.options
     local is_voter = options.instance_name ~= nil and options.election_mode ~= nil and options.election_mode ~= 'off'
     if not is_voter or options.bootstrap_strategy ~= 'auto' or not unfinished_join.CAN_RESUME then
         return false
     end
 
-    local has_reply, reply = use_members(leader, function(members, spaces)
-        return {members = members:select({}, {timeout = REQUEST_TIMEOUT_SECONDS}), is_founded = has_synchronous_space(spaces)}
-    end)
-    if not has_reply then
-        log.warn('The leader has not listed its members, so writes can pause while this node joins: %s', reply)
-        return false
-    end
-    for _, member in ipairs(reply.members) do
+    for _, member in ipairs(membership.members) do
         if member[2] == options.instance_uuid or member[3] == options.instance_name then
             return false
         end
     end
-    return reply.is_founded and #reply.members <= #start.nodes and can_listen(options.listen)
+    return membership.is_founded and #membership.members <= #start.nodes and can_listen(options.listen)
 end
 
 ---@param start NodeStart
