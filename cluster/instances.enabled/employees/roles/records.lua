@@ -78,7 +78,18 @@ local function pages(requests, ...)
     return (batches.is_batch(requests) and batches.serve or single_reads.pages)(requests, ...)
 end
 
+-- Tarantool gives each call a new Lua stack of 45 slots, which LuaJIT would double twice during a write. Adding as many slots at once
+-- saves a tenth of the garbage of an update.
+local WRITE_STACK_SLOTS = 150
+local NO_VALUES = {}
+
+-- LuaJIT enlarges the stack for the results of unpack(), although they are dropped.
+local function reserve_stack(slot_count)
+    unpack(NO_VALUES, 1, slot_count)
+end
+
 local function write_or_serve_queue(request, ...)
+    reserve_stack(WRITE_STACK_SLOTS)
     if task_calls.is_queue_request(request) then
         return task_calls.serve(request)
     elseif failed_keys.is_request(request) then

@@ -84,7 +84,10 @@ end
 
 -- True if the bucket of a row depends on this field, or is in it.
 function buckets.depends_on(space, field)
-    for _, part in ipairs(space.sharding_key or {}) do
+    if space.sharding_key == nil then
+        return false
+    end
+    for _, part in ipairs(space.sharding_key) do
         if part.number == field.number or space.bucket_number == field.number then
             return true
         end

@@ -34,8 +34,8 @@ local grown_bytes = 0
 -- {space -> its last number}, valid in one term. Not read from the log each time: a transaction with the isolation
 -- `read-confirmed` does not see the entries before its own.
 local numbers, numbers_term = {}, nil
--- The term is read once for each transaction: that is a quarter of the cost of an entry.
-local last_transaction
+-- The fiber.clock() at which the term was last read.
+local term_read_at
 -- The last transaction with a change: {id, at}. All its entries have the same `at`, even if it yields.
 local stamped = {}
 
@@ -101,13 +101,23 @@ local function now()
     return math.floor(1e6 * trusted_clock.now_cached())
 end
 
--- Adds an entry in the open transaction, which must commit before any other does. Returns its number.
-local function append(name, kind, first, second, transaction, author)
-    local term = transaction ~= nil and transaction == last_transaction and numbers_term or leadership.term()
-    last_transaction = transaction
+-- Forgets the numbers of an earlier term. Reading the term is a quarter of the cost of an entry, and once in each iteration of the
+-- event loop is enough: no node writes in two terms within one iteration.
+local function follow_term()
+    local loop_time = fiber.clock()
+    if loop_time == term_read_at then
+        return
+    end
+    term_read_at = loop_time
+    local term = leadership.term()
     if term ~= numbers_term then
         numbers, numbers_term = {}, term
     end
+end
+
+-- Adds an entry in the open transaction, which must commit before any other does. Returns its number.
+local function append(name, kind, first, second, transaction, author)
+    follow_term()
     numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
     local at = (kind == 'change' or kind == 'part') and stamped.at or now()
     author = author or NO_AUTHOR

@@ -19,7 +19,8 @@ local MAX_DISTURBANCES = 3
 local LONGEST_WAIT = 5
 
 -- A long write is open from its first yield until its statements are complete. At most one long write is open at a time.
-local is_open = false
+---@type integer? The id of its fiber.
+local open_fiber_id
 local is_disturbed = false
 local closed_condition = fiber.cond()
 
@@ -30,14 +31,14 @@ end
 
 -- Makes other writes wait, and lets each commit on this node disturb the long write.
 local function open_long_write()
-    is_open = true
+    open_fiber_id = fiber.id()
     is_disturbed = false
     require('trigger').set('box.before_commit', TRIGGER_NAME, long_writes.disturb)
 end
 
 local function close_long_write()
     require('trigger').del('box.before_commit', TRIGGER_NAME)
-    is_open = false
+    open_fiber_id = nil
     closed_condition:broadcast()
 end
 
@@ -63,10 +64,24 @@ local function yield_and_check()
     end
 end
 
+local function is_open_in_this_fiber()
+    return open_fiber_id ~= nil and open_fiber_id == fiber.id()
+end
+
+-- While another long write is open, this write runs without yielding.
+local function yield_after_slice()
+    if open_fiber_id == nil then
+        open_long_write()
+    end
+    if is_open_in_this_fiber() then
+        yield_and_check()
+    end
+end
+
 --- Waits until a transaction can commit without disturbing a long write, or for LONGEST_WAIT seconds.
 function long_writes.wait()
     local deadline = fiber.clock() + LONGEST_WAIT
-    while is_open and fiber.clock() < deadline do
+    while open_fiber_id ~= nil and fiber.clock() < deadline do
         closed_condition:wait(deadline - fiber.clock())
     end
 end
@@ -81,18 +96,8 @@ function long_writes.apply(write, apply, argument)
         return apply(write, argument)
     end
 
-    -- True once this write is the open long write. While another long write is open, this write runs without yielding.
-    local has_yielded = false
-    local function yield_after_slice()
-        if not is_open then
-            has_yielded = true
-            open_long_write()
-        end
-        if has_yielded then
-            yield_and_check()
-        end
-    end
     local succeeded, result = yield_points.pcall_in_write(yield_after_slice, apply, write, argument)
+    local has_yielded = is_open_in_this_fiber()
     if has_yielded then
         close_long_write()
     end

@@ -6,6 +6,7 @@
 local ages = require('records.storage.outcome_ages')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
+local fiber = require('fiber')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
@@ -59,6 +60,8 @@ end
 local last_applied_at = 0
 -- The highest `applied_at` of a removed outcome: the newest one can leave with its bucket.
 local last_removed = 0
+-- The fiber.clock() of the last search for the outcomes of other leaders.
+local searched_at
 
 -- Nil in a cluster without sharding.
 local function of_buckets()
@@ -86,14 +89,25 @@ local function has_outcome_after(requests, applied_at)
     return requests ~= nil and #indexes.select(requests.index.applied_at, applied_at, NEXT_ROW) > 0
 end
 
--- Returns `applied_at` for the next write: the wall clock in milliseconds, but above all earlier values. The caller
--- must not yield before the commit, so that the WAL has the writes in this order.
-function outcomes.next_applied_at()
-    local now = math.floor(trusted_clock.now() * 1000)
+-- Raises `last_applied_at` to the outcomes of other leaders. Once in each iteration of the event loop is enough: none of them arrives
+-- between two writes of this node in one iteration.
+local function follow_other_leaders()
+    local loop_time = fiber.clock()
+    if loop_time == searched_at then
+        return
+    end
     -- `last_applied_at` covers the outcomes of this node. A search among them would pass each one that waits for its quorum.
     if has_outcome_after(ownership.requests(), last_applied_at) or has_outcome_after(of_buckets(), last_applied_at) then
         last_applied_at = newest_applied_at()
     end
+    searched_at = loop_time
+end
+
+-- Returns `applied_at` for the next write: the wall clock in milliseconds, but above all earlier values. The caller
+-- must not yield before the commit, so that the WAL has the writes in this order.
+function outcomes.next_applied_at()
+    local now = math.floor(trusted_clock.now() * 1000)
+    follow_other_leaders()
     last_applied_at = math.max(now, last_applied_at + 1, last_removed + 1)
     return last_applied_at
 end

@@ -98,9 +98,12 @@ function write_gate.pass(options)
         checked_lsn = box.info.lsn
     end
     wait_for_other_work()
-    if leadership.may_write() and (write_gate.is_crowded() or not synchronous_queue.has_room()) then
-        wait_in_line(options and options.deadline or clock.monotonic() + ROOM_TIMEOUT_SECONDS)
+    if not leadership.may_write() then
+        return false
+    elseif not write_gate.is_crowded() and synchronous_queue.has_room() then
+        return true
     end
+    wait_in_line(options and options.deadline or clock.monotonic() + ROOM_TIMEOUT_SECONDS)
     return leadership.may_write()
 end
 

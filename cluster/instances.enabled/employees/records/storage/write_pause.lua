@@ -150,13 +150,17 @@ function write_pause.run_if_needed(change)
     end
 end
 
+local function end_wait()
+    waiting = waiting - 1
+end
+
 -- Returns when writes to the space may begin: true if it has waited.
 function write_pause.wait(space_name)
     if paused ~= space_name and paused ~= ALL then
         return false
     end
     waiting = waiting + 1
-    fibers.finally(function() waiting = waiting - 1 end, ended.wait, ended, math.max(0, ends_at - fiber.clock()))
+    fibers.finally(end_wait, ended.wait, ended, math.max(0, ends_at - fiber.clock()))
     return true
 end
 

@@ -12,26 +12,40 @@ local yield_points = {
 -- Seconds between two readings of the CPU clock, which needs a system call.
 local CHECK_INTERVAL = 0.001
 
----@class HandledCall
----@field handler fun(slice_count: integer)
+---@alias SliceHandler fun(slice_count: integer)
+
+---@class CallProgress
 ---@field slice_count integer The number of slices that have ended.
 ---@field slice_ends_at number? On the CPU clock of the thread; nil before the first check.
 ---@field paused_seconds number The CPU time that other fibers have used while the handler yielded.
----@field is_write boolean
 
----@type table<integer, HandledCall> The running calls of yield_points.pcall(), by the id of their fiber.
-local calls = {}
+-- These three tables describe the running calls of yield_points.pcall(), by the id of their fiber.
+---@type table<integer, SliceHandler>
+local handlers = {}
+---@type table<integer, SliceHandler> The handlers that also apply within a value.
+local value_handlers = {}
+---@type table<integer, CallProgress> Most calls end before their first check, and need no entry.
+local progress = {}
+
 local next_check_at = 0
 local next_value_check_at = 0
 
----@param call HandledCall
-local function call_handler_if_due(call)
+---@return CallProgress
+local function track_progress()
+    local id = fiber.id()
+    progress[id] = progress[id] or {slice_count = 0, paused_seconds = 0}
+    return progress[id]
+end
+
+---@param handler SliceHandler
+local function call_if_due(handler)
+    local call = track_progress()
     local now = clock.thread()
     if call.slice_ends_at == nil then
         call.slice_ends_at = now + yield_points.SLICE_SECONDS
     elseif now >= call.slice_ends_at then
         call.slice_count = call.slice_count + 1
-        call.handler(call.slice_count)
+        handler(call.slice_count)
         local resumed_at = clock.thread()
         call.paused_seconds = call.paused_seconds + resumed_at - now
         call.slice_ends_at = resumed_at + yield_points.SLICE_SECONDS
@@ -45,9 +59,9 @@ function yield_points.pass()
         return
     end
     next_check_at = now + CHECK_INTERVAL
-    local call = calls[fiber.id()]
-    if call ~= nil then
-        call_handler_if_due(call)
+    local handler = handlers[fiber.id()]
+    if handler ~= nil then
+        call_if_due(handler)
     end
 end
 
@@ -58,16 +72,16 @@ function yield_points.pass_in_value()
         return
     end
     next_value_check_at = now + CHECK_INTERVAL
-    local call = calls[fiber.id()]
-    if call ~= nil and call.is_write then
-        call_handler_if_due(call)
+    local handler = value_handlers[fiber.id()]
+    if handler ~= nil then
+        call_if_due(handler)
     end
 end
 
 -- The CPU clock of the thread, in seconds. It stands still while this fiber waits at a yield point.
 ---@return number
 function yield_points.cpu_time()
-    local call = calls[fiber.id()]
+    local call = progress[fiber.id()]
     if call == nil then
         return clock.thread()
     end
@@ -76,31 +90,39 @@ end
 
 -- Stops calling the handler of this fiber, for the rest of the current yield_points.pcall().
 function yield_points.disable()
-    local call = calls[fiber.id()]
-    if call ~= nil then
-        call.slice_ends_at = math.huge
+    if handlers[fiber.id()] ~= nil then
+        track_progress().slice_ends_at = math.huge
     end
+end
+
+---@param handler SliceHandler?
+---@param value_handler SliceHandler?
+local function set_handlers(handler, value_handler)
+    local id = fiber.id()
+    handlers[id] = handler
+    value_handlers[id] = value_handler
+    progress[id] = nil
 end
 
 -- Removes the handler of this fiber, and returns its arguments: all results of pcall().
 local function remove_handler(...)
-    calls[fiber.id()] = nil
+    set_handlers(nil, nil)
     return ...
 end
 
 -- Like pcall(fn, ...), with a handler for the yield points that `fn` passes.
----@param handler fun(slice_count: integer)
+---@param handler SliceHandler
 ---@param fn function
 function yield_points.pcall(handler, fn, ...)
-    calls[fiber.id()] = {handler = handler, slice_count = 0, paused_seconds = 0, is_write = false}
+    set_handlers(handler, nil)
     return remove_handler(pcall(fn, ...))
 end
 
 -- Like yield_points.pcall(), but the handler also applies within a value.
----@param handler fun(slice_count: integer)
+---@param handler SliceHandler
 ---@param fn function
 function yield_points.pcall_in_write(handler, fn, ...)
-    calls[fiber.id()] = {handler = handler, slice_count = 0, paused_seconds = 0, is_write = true}
+    set_handlers(handler, handler)
     return remove_handler(pcall(fn, ...))
 end
 

@@ -13,6 +13,11 @@ local validation = require('records.values.validation')
 local LEGACY_OPERATIONS = validation.set({'add', 'update', 'remove', 'update_many', 'remove_many', 'batch'})
 local LEGACY_ARGUMENTS = validation.set({'rows', 'id', 'changes', 'expected', 'items', 'writes'})
 
+local VALUE_ARGUMENTS = {'changes', 'expected'}
+local NO_VALUES = {}
+-- Room for an update of a small row. A list that grows is allocated again.
+local USUAL_PART_COUNT = 12
+
 -- Declared here because it is recursive: the hash of a request includes the hashes of its nested writes.
 local hash_request
 
@@ -46,8 +51,8 @@ end
 -- a field required or optional, does not change a fingerprint.
 local function append_field_values(parts, space, arguments)
     local named_values = {}
-    for _, argument_name in ipairs({'changes', 'expected'}) do
-        local values = arguments[argument_name] or {}
+    for _, argument_name in ipairs(VALUE_ARGUMENTS) do
+        local values = arguments[argument_name] or NO_VALUES
         local is_expected = argument_name == 'expected'
         for _, field in ipairs(space.fields) do
             local value = values[field.stored_name]
@@ -68,7 +73,10 @@ end
 -- Returns the list of the values to hash, exactly as version 0.4 builds it.
 local function list_legacy_parts(request, catalog)
     local arguments = request.arguments
-    local parts = {request.operation, arguments.rows or box.NULL, arguments.id or box.NULL}
+    local parts = table.new(USUAL_PART_COUNT, 0)
+    parts[1] = request.operation
+    parts[2] = arguments.rows or box.NULL
+    parts[3] = arguments.id or box.NULL
     local space = catalog.served[request.space]
     if space then
         append_field_values(parts, space, arguments)
@@ -119,7 +127,8 @@ function hash_request(request, catalog)
     if request.repeatable_by ~= nil then
         table.insert(parts, request.repeatable_by)
     end
-    return digest.base64_encode(digests.sha1(json.encode(parts)), {nowrap = true})
+    -- The hash is too short for a line break.
+    return (digest.base64_encode(digests.sha1(json.encode(parts))))
 end
 
 -- Returns the fingerprint of a request of records.write. `catalog` has the spaces as the calling gateway declares them.

@@ -25,6 +25,7 @@ local guards = {}
 
 local ACCESS_KEYS = validation.set({'read', 'write', 'rows', 'cases'})
 local NO_FILTERS = {}
+local NONE = {}
 local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = rules.MAX_ROWS}
 
 ---@class WriteRules The state that all guards of one write share.
@@ -88,7 +89,8 @@ function Guard:check(space, row, id)
         rule = self.new_row_rule
     end
     local meter = self.meter or self.shared.meter
-    if self:shows(space.name, row) and filter.matches(rule, row, meter) then
+    local is_read_rule = rule == self.shared.read_rules[space.name]
+    if self:shows(space.name, row) and (is_read_rule or filter.matches(rule, row, meter)) then
         return nil
     end
     -- The code begins with the singular of the space, as in EMPLOYEE_FORBIDDEN.
@@ -113,8 +115,8 @@ end
 -- Returns the reference fields to which a target gives a value.
 local function list_given_references(target)
     local fields = {}
-    for _, field in ipairs(target.space.fields) do
-        if field.references ~= nil and target.values[field.number] ~= nil then
+    for _, field in ipairs(target.space.reference_fields) do
+        if target.values[field.number] ~= nil then
             table.insert(fields, field)
         end
     end
@@ -256,7 +258,10 @@ end
 -- References to the other engine (memtx or vinyl) are looked up before the transaction, and `write.known` has the results, as
 -- {field -> the referenced row, or false}. This function marks such a row as missing if the caller cannot see it.
 local function hide_invisible_references(shared, target)
-    for field, exists in pairs(target.write.known or {}) do
+    if target.write.known == nil then
+        return
+    end
+    for field, exists in pairs(target.write.known) do
         local rule = shared.read_rules[field.references]
         if exists and rule ~= nil then
             local row = constraints.find_target(field, target.values)
@@ -343,20 +348,21 @@ end
 
 ---@return Guard
 local function new_guard(shared, space, access, target_number)
-    local function register(position)
-        return register_write_rule(shared, space, access, position)
-    end
-
     local cases = {}
-    for i, case in ipairs(access.cases and access.cases[target_number] or {}) do
-        cases[i] = {before = register(case.before), after = register(case.after)}
+    for i, case in ipairs(access.cases and access.cases[target_number] or NONE) do
+        local before = register_write_rule(shared, space, access, case.before)
+        local after = register_write_rule(shared, space, access, case.after)
+        cases[i] = {before = before, after = after}
     end
 
     -- Only an upsert has a second position: that of the rule for a new row.
-    local rows_entry = access.rows[target_number]
-    local positions = type(rows_entry) == 'table' and rows_entry or {rows_entry}
-    local new_row_rule = positions[2] and register(positions[2])
-    return setmetatable({shared = shared, rule = register(positions[1]), new_row_rule = new_row_rule, cases = cases}, Guard)
+    local position, new_row_position = access.rows[target_number], nil
+    if type(position) == 'table' then
+        position, new_row_position = position[1], position[2]
+    end
+    local new_row_rule = new_row_position and register_write_rule(shared, space, access, new_row_position)
+    local rule = register_write_rule(shared, space, access, position)
+    return setmetatable({shared = shared, rule = rule, new_row_rule = new_row_rule, cases = cases}, Guard)
 end
 
 -- Adds the read rules of the space of a target, and of the spaces to which it refers. With NO_FILTERS, `shared` is not used.
@@ -373,16 +379,16 @@ local function register_read_rules(shared, target, read_filters)
     end
 end
 
--- Sets `write.guard` of each target; must be called before the transaction. Returns the function to call in the transaction before
--- the first change, which returns a rejection or nil. Without `access`, only refuses spaces with rules, and returns nil.
-function guards.parse(access, targets)
-    if access == nil then
-        for _, target in ipairs(targets) do
-            register_read_rules(nil, target, NO_FILTERS)
-        end
-        return nil
+-- For a write without `access`: refuses it if a target is in a space with rules, or refers to one.
+function guards.refuse_spaces_with_rules(targets)
+    for _, target in ipairs(targets) do
+        register_read_rules(nil, target, NO_FILTERS)
     end
+end
 
+-- Sets `write.guard` of each target; must be called before the transaction. Returns the function to call in the transaction before
+-- the first change, which returns a rejection or nil.
+function guards.parse(access, targets)
     validation.check_keys(access, ACCESS_KEYS, 'the access of a write')
     local shared = {targets = targets, read_rules = {}, write_rules = {}, is_restricting = {}, rules_with_relations = {}}
     for i, target in ipairs(targets) do

@@ -84,7 +84,7 @@ function rejections.catch(change, space, write)
     local done, row, rejection = pcall(change, space, write)
     if not done then
         return nil, of_error(space, row, write.id)
-    elseif row == nil then
+    elseif not row then
         return nil, rejection or rejections.invalid(('a trigger of %s has skipped the write'):format(space.name))
     end
     return row, nil

@@ -70,6 +70,9 @@ end
 
 -- Sets `write.is_reserved` of the targets from prepare(). Must run in the transaction, before it adds tasks.
 function reserved_ids.mark(targets)
+    if #targets == 0 then
+        return
+    end
     local named_by_space = {}
     for _, target in ipairs(targets) do
         target.write.is_reserved = is_reserved(target, named_by_space)

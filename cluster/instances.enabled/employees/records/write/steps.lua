@@ -66,7 +66,11 @@ function steps.parse(given, hash, is_trial)
     local parent = given.parent and children.parse_parent(space, given.parent)
     local parsed, problem = kind.parse(space, given.arguments, nil, parent and parent.field, hash, is_trial)
     local first_space = kind ~= batch and space or parsed.first_space
-    return {kind = kind, space = space, first_space = first_space, parent = parent, parsed = parsed, problem = problem}
+    local step = {kind = kind, space = space, first_space = first_space, parsed = parsed, problem = problem}
+    if parent then
+        step.parent = parent
+    end
+    return step
 end
 
 function steps.targets(step, list)

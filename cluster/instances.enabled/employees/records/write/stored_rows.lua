@@ -17,6 +17,31 @@ local validation = require('records.values.validation')
 local values = require('records.values.values')
 local wire = require('records.values.wire')
 
+local NONE = {}
+-- Room for the keys that later functions add to the state of a row, and to a reply. A table that grows is allocated again.
+local WRITE_KEY_COUNT = 8
+local REPLY_KEY_COUNT = 8
+
+-- Returns a list for has_values().
+local function parse_expected(space, given)
+    if not given or next(given) == nil then
+        return NONE
+    end
+    validation.check_keys(given, space.by_name, 'a write')
+    local expected = {}
+    for name, value in pairs(given) do
+        local field = space.by_name[name]
+        local wanted = {field = field}
+        if value ~= nil then
+            local parsed = field.type.parse(value)
+            -- False for a value that no row can have.
+            wanted.key = parsed ~= nil and field.type.key(parsed)
+        end
+        table.insert(expected, wanted)
+    end
+    return expected
+end
+
 -- Returns what an update and a removal have in common, or nil and a problem, like the two functions below.
 local function parse_target(space, given, place)
     local id, first = given.id, space.key[1]
@@ -28,19 +53,11 @@ local function parse_target(space, given, place)
     if problem then
         return nil, rejections.of_value(misfit_field or first, problem, misfit, place)
     end
-    validation.check_keys(given.expected, space.by_name, 'a write')
-    local expected = {}
-    for name, value in pairs(given.expected or {}) do
-        local field = space.by_name[name]
-        local wanted = {field = field}
-        if value ~= nil then
-            local parsed = field.type.parse(value)
-            -- False for a value that no row can have.
-            wanted.key = parsed ~= nil and field.type.key(parsed)
-        end
-        table.insert(expected, wanted)
-    end
-    return {id = given.id, key = key, expected = expected}
+    local write = table.new(0, WRITE_KEY_COUNT)
+    write.id = id
+    write.key = key
+    write.expected = parse_expected(space, given.expected)
+    return write
 end
 
 local function parse_removal(space, given, place)
@@ -135,14 +152,14 @@ local function find(space, write)
     return if_visible(space, write, indexes.get(space.name, write.key))
 end
 
--- The rules come before all other checks.
-local function check_rules(space, row, write, changes)
+-- The rules come before all other checks. `changed` is the row after an update.
+local function check_rules(space, row, write, changed)
     if write.guard == nil then
         return nil
     elseif not row then
         return rejections.of_row(space, '_NOT_FOUND', {id = write.id})
-    elseif changes ~= nil then
-        return write.guard:check_update(space, row, spaces.change(row, changes), write.id)
+    elseif changed then
+        return write.guard:check_update(space, row, changed, write.id)
     end
     return write.guard:check(space, row, write.id)
 end
@@ -182,11 +199,11 @@ local function update_row(space, write, found)
     if not write.keeps_times then
         changes = stamp(space, row, write, changes)
     end
-    local rejection = check_rules(space, row, write, changes) or check_json(space, row, changes) or check_expected(space, row, write) or out_of_range
+    local changed = spaces.change(row, changes)
+    local rejection = check_rules(space, row, write, changed) or check_json(space, row, changes) or check_expected(space, row, write) or out_of_range
     if rejection ~= nil then
         return nil, rejection
     end
-    local changed = spaces.change(row, changes)
     write.applied_changes = changes
     rejection = constraints.check(space, changed, row, write)
     if rejection ~= nil then
@@ -235,7 +252,10 @@ local function apply_to_one(change, space, write, progress)
     if rejection ~= nil then
         return rejection
     end
-    return {status = 'ok', rows = progress.omits_rows and {row} or wire.rows(space, {row})}
+    local reply = table.new(0, REPLY_KEY_COUNT)
+    reply.status = 'ok'
+    reply.rows = progress.omits_rows and {row} or wire.rows(space, {row})
+    return reply
 end
 
 -- Like dependents.release(), unless one of the rows cannot be removed.

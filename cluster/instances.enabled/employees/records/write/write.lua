@@ -46,6 +46,7 @@ local DRY_RUN_TIMEOUT = 5
 local MANY_ROWS = 20
 local SCHEMA_CHANGED = 'The schema has changed during the write'
 
+-- Sets only the keys of `step` that a write needs. Even a nil takes a slot, and the table is allocated again for a ninth one.
 local function parse(request, options, hash)
     validation.check_keys(request, REQUEST, 'a write')
     validation.check_keys(options, OPTIONS, 'the options of a write')
@@ -69,14 +70,25 @@ local function parse(request, options, hash)
     -- Not looked up in the transaction: building a catalog reads memtx, which a transaction in vinyl cannot.
     step.catalog = spaces.catalog(hash)
     step.targets = steps.targets(step, {})
-    step.authorize = (request.access ~= nil or catalog.have_rules) and guards.parse(request.access, step.targets)
-    step.authors = request.authors and authors.parse(request.authors, step.catalog)
-    step.transaction = request.transaction and transactions.parse(request.transaction, step, step.catalog)
+    if request.access ~= nil then
+        step.authorize = guards.parse(request.access, step.targets)
+    elseif catalog.have_rules then
+        guards.refuse_spaces_with_rules(step.targets)
+    end
+    if request.authors then
+        step.authors = authors.parse(request.authors, step.catalog)
+    end
+    if request.transaction then
+        step.transaction = transactions.parse(request.transaction, step, step.catalog)
+    end
     if request.dry_run ~= nil then
         dry_runs.check(request.dry_run, step.catalog)
         return step
     end
-    step.fingerprint, step.columns = fingerprint_of(request, step.catalog), columns
+    step.fingerprint = fingerprint_of(request, step.catalog)
+    if columns ~= nil then
+        step.columns = columns
+    end
     return step
 end
 
