@@ -89,7 +89,9 @@ export async function commitCall<Value, Outcome>(
       ...context,
     });
     const { result, write } = await runAttempt(call, work);
-    return { toClaim, commit: (turn) => apply({ result, write: { turn, ...write } }) };
+    const hasFailed = write.origin.kind === 'operation' && write.origin.hasFailed;
+    const predict = hasFailed ? undefined : (seen: SeenRead) => work.predictValues(seen);
+    return { toClaim, predict, commit: (turn) => apply({ result, write: { turn, ...write } }) };
   }
 
   const { name, isolation, readOwnWrites } = operation;

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { FailedKeys } from '../../base/fast-lane.js';
 import { noteWait } from '../../base/queues.js';
 import { refuseAsOverloaded } from '../../replicaset/errors.js';
+import { Pipeline } from './pipeline.js';
 import { TurnQueue } from './turns.js';
 
 /** The median of this many durations ignores two outliers, such as turns during a failover. */
@@ -16,6 +17,7 @@ export class Contention {
   /** Tells the leader which calls wait for each other in `turns`. */
   readonly gatewayId = randomUUID();
   readonly turns = new TurnQueue();
+  readonly pipeline = new Pipeline();
   readonly failedKeys: FailedKeys;
   readonly #durationsByOperation = new Map<string, readonly number[]>();
   #progressAt = -Infinity;

@@ -2,6 +2,7 @@ import { runWithTimeout, type Clock } from '../../base/clock.js';
 import type { FastLane } from '../../base/fast-lane.js';
 import type { ObservedConflict } from '../../observability/operation-observer.js';
 import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../../records/model/errors.js';
+import type { Row } from '../../records/model/row.js';
 import {
   toReadRowsKey,
   ReadsChangedError,
@@ -15,6 +16,7 @@ import type { CancelSignal } from '../../replicaset/replica-set.js';
 import { OperationDeadlineError } from '../call.js';
 import { isExclusive, uniteClaims, type Claim, type Claims } from './claims.js';
 import type { Contention } from './contention.js';
+import { PipelineRun, type RunEffects } from './pipeline.js';
 import { toOvertakingTicket, type Turn } from './turns.js';
 
 /*
@@ -27,6 +29,8 @@ import { toOvertakingTicket, type Turn } from './turns.js';
  * 1. After a refusal, for the read that has changed. Its run has shown which fields it uses and changes there: its "claim".
  * 2. Before a commit that would invalidate the turn of another call.
  * 3. Before a read for which other calls of its operation wait one by one, or lately did. It guesses that it will do the same as they.
+ *
+ * Calls of quick code share their turn, and send their commits one behind the other: pipeline.ts.
  *
  * A loop can get its refusal before it ends, when the leader has lost its open dry run. It would otherwise replay its steps after each
  * write of another call, and reach its deadline in a run that cannot commit.
@@ -41,6 +45,8 @@ import { toOvertakingTicket, type Turn } from './turns.js';
  * conflicts only with new rows, with other programs, and with writes that have waited long enough.
  */
 const maxConflicts = 100;
+/** A call that has lost this many pipelined runs gets a turn of its own, so that it cannot starve. */
+const maxPipelinedAttempts = 3;
 /** The limit for the random pause between two attempts, which grows by 1 ms with each attempt. */
 const maxPauseMs = 20;
 /** A delayed call does not commit this close to its deadline, so that it ends with CONFLICT, and not with an unknown outcome. */
@@ -53,8 +59,7 @@ const leaderTurnMarginMs = 100;
 const timeoutErrors = [OperationDeadlineError, ClusterUnavailableError, ScanUnfinishedError];
 
 /** The code has returned or failed, and its commit has not been sent. */
-export interface FinishedRun<T> {
-  readonly toClaim: (seen: SeenRead) => Claim;
+export interface FinishedRun<T> extends RunEffects {
   /** Rejects with ReadsChangedError if the code must run again. */
   readonly commit: (turn?: LeaderTurn) => Promise<T>;
 }
@@ -105,6 +110,9 @@ class SerializableCall<T> {
   #reads: SeenRead[] = [];
   #previousReads: readonly SeenRead[] = [];
   #finishedRun: FinishedRun<unknown> | undefined;
+  #isPipelined: boolean;
+  /** Undefined until the current run gets a row while the call is pipelined or has a turn. */
+  #pipelineRun: PipelineRun | undefined;
   /** True if the call goes before the backlog of an overload. */
   #isOvertaking = false;
   #hasEnded = false;
@@ -115,6 +123,7 @@ class SerializableCall<T> {
     this.#ticket = options.contention.turns.drawTicket();
     this.#calledAt = options.clock.now();
     this.#resumedAt = this.#calledAt;
+    this.#isPipelined = options.contention.pipeline.admits(options.name);
   }
 
   async complete(): Promise<T> {
@@ -145,18 +154,26 @@ class SerializableCall<T> {
     this.#previousReads = this.#reads;
     this.#reads = [];
     this.#finishedRun = undefined;
+    this.#pipelineRun = undefined;
     this.#resumedAt = this.#options.clock.now();
 
     const log: ReadLog = {
       reads: this.#reads,
       refusedReads: this.#previousReads,
       before: (read) => this.#queueByGuess(read),
+      afterRow: (read, stored) => this.#receiveRow(read, stored),
     };
     const finishedRun = await this.#run(log, (runSoFar) => this.#verifyEarly(runSoFar));
+    return this.#commit(finishedRun);
+  }
+
+  async #commit(finishedRun: FinishedRun<T>): Promise<T> {
     this.#finishedRun = finishedRun;
+    this.#pipelineRun?.noteEnd();
     const runMs = this.#options.clock.now() - this.#resumedAt;
     if (this.#turn !== undefined || !this.#options.contention.turns.isEmpty) await this.#waitToCommit();
-    const result = await finishedRun.commit(this.#createLeaderTurn(runMs));
+    const send = () => finishedRun.commit(this.#createLeaderTurn(runMs));
+    const result = await (this.#pipelineRun?.commit(finishedRun, send) ?? send());
     this.#noteProgress();
     return result;
   }
@@ -192,6 +209,20 @@ class SerializableCall<T> {
     return this.#turnBegun;
   }
 
+  #receiveRow(read: Read<'row'>, stored: Row): Promise<Row> | undefined {
+    if (!this.#isPipelined && this.#turn === undefined) return undefined;
+    const { name, contention, clock } = this.#options;
+    this.#pipelineRun ??= new PipelineRun({
+      operation: name,
+      pipeline: contention.pipeline,
+      clock,
+      isPipelined: this.#isPipelined,
+      readAt: this.#resumedAt,
+      reads: this.#reads,
+    });
+    return this.#pipelineRun.receive(read, stored);
+  }
+
   async #waitToCommit(): Promise<void> {
     // The code can have caught the error of this wait.
     await this.#turnBegun;
@@ -202,7 +233,8 @@ class SerializableCall<T> {
     const isWrongGuess = turn?.isGuess === true && !held.some(([, claim]) => isExclusive(claim));
     if (isWrongGuess) turns.dismissGuess(turn);
 
-    const contended = claims.filter(([key, claim]) => turns.wouldInvalidate(key, claim, turn));
+    const committer = { ownTurn: turn, isPipelined: this.#isPipelined };
+    const contended = claims.filter(([key, claim]) => turns.wouldInvalidate(key, claim, committer));
     if (contended[0] !== undefined) {
       const [, { space }] = contended[0];
       this.#contendedSpace = space;
@@ -227,13 +259,22 @@ class SerializableCall<T> {
     const changedKey = toReadRowsKey(changedRead);
     const isHeld = (key: string) => this.#turn?.claims.has(key) === true;
     if (isHeld(changedKey)) {
-      this.#hasLostInTurn = true;
+      if (!this.#isPipelined) this.#hasLostInTurn = true;
       // The other writer has not waited for this turn. A pause gives its write time to be confirmed.
       await sleep(Math.random() * Math.min(attemptIndex, maxPauseMs));
     }
+    this.#isPipelined = this.#canRepeatInPipeline(changedRead, attemptIndex);
     const claims = this.#collectClaims((key) => key === changedKey || isHeld(key));
     this.#replaceTurn({ claims, isGuess: false });
     await this.#turnBegun;
+  }
+
+  /** A slow run, or the read of a list, would lose to the other pipelined calls again. */
+  #canRepeatInPipeline(changedRead: Read, attemptIndex: number): boolean {
+    const { name, contention } = this.#options;
+    const wasQuick = this.#pipelineRun?.hasWaited === false;
+    if (!wasQuick || changedRead.kind !== 'row') return false;
+    return attemptIndex + 1 < maxPipelinedAttempts && contention.pipeline.admits(name);
   }
 
   /** Returns the claims of the finished run on the reads with the wanted keys. */
@@ -259,7 +300,7 @@ class SerializableCall<T> {
     const begun = new Promise<void>((resolve) => {
       begin = resolve;
     });
-    this.#turn = { ...wanted, operation, ticket, begin };
+    this.#turn = { ...wanted, operation, ticket, isPipelined: this.#isPipelined, begin };
     if (previous === undefined) this.#turnBegunAt = clock.now();
     contention.turns.enqueue(this.#turn, previous);
     this.#turnBegun = contention.turns.isRunning(this.#turn)

@@ -2,6 +2,9 @@ import { FastLane } from '../../base/fast-lane.js';
 import { excludeEachOther, invalidates, isExclusive, type Claim, type Claims } from './claims.js';
 import { RecentClaims } from './recent-claims.js';
 
+/** The number of pipelined turns that run together on one read. One refused commit makes all their calls run again. */
+const maxPipelinedTurns = 32;
+
 /** A lock on some reads, held or still waited for. */
 export interface Turn {
   readonly operation: string;
@@ -10,8 +13,16 @@ export interface Turn {
   readonly claims: Claims;
   /** True if the claims are those of another call, because this call has not completed a run yet. */
   readonly isGuess: boolean;
+  /** True if the call can run together with other pipelined calls, whatever their claims: pipeline.ts. */
+  readonly isPipelined: boolean;
   /** Called once, when the call may go on. */
   readonly begin: () => void;
+}
+
+/** A call that is about to commit. */
+interface Committer {
+  readonly ownTurn: Turn | undefined;
+  readonly isPipelined: boolean;
 }
 
 /** The turns that claim one read. */
@@ -75,11 +86,12 @@ export class TurnQueue {
     return claim !== undefined && isExclusive(claim) ? claim : undefined;
   }
 
-  /** True if a commit with this claim would make a running turn other than `own` run again. */
-  wouldInvalidate(key: string, claim: Claim, own: Turn | undefined): boolean {
+  /** True if a commit with this claim would make a running turn of another call run again. */
+  wouldInvalidate(key: string, claim: Claim, { ownTurn, isPipelined }: Committer): boolean {
     for (const turn of this.#queues.get(key)?.running ?? []) {
+      if (turn === ownTurn || (isPipelined && turn.isPipelined)) continue;
       const held = turn.claims.get(key);
-      if (turn !== own && held !== undefined && invalidates(claim, held)) return true;
+      if (held !== undefined && invalidates(claim, held)) return true;
     }
     return false;
   }
@@ -133,10 +145,13 @@ export class TurnQueue {
   #beginSuccessors(ended: Turn): void {
     for (const [key, claim] of ended.claims) {
       const waiting = this.#queues.get(key)?.waiting ?? [];
-      // A turn with the same claim still holds up all later turns that the ended turn did. So a long queue is not searched.
-      const sameIndex = waiting.findIndex(({ claims }) => claims.get(key) === claim);
-      const candidates = waiting.slice(0, sameIndex < 0 ? waiting.length : sameIndex + 1);
-      for (const turn of candidates) this.#beginIfFree(turn);
+      // The list loses each turn that begins.
+      for (const turn of waiting.slice()) {
+        this.#beginIfFree(turn);
+        // A turn with the same claim still holds up all later turns that the ended turn did. So a long queue is not searched.
+        const isShared = turn.isPipelined && this.isRunning(turn);
+        if (turn.claims.get(key) === claim && !isShared) break;
+      }
     }
   }
 
@@ -157,8 +172,13 @@ export class TurnQueue {
   }
 
   *#iterateTurnsBefore(turn: Turn, key: string): Generator<Turn> {
-    const { running = [], waiting = [] } = this.#queues.get(key) ?? {};
-    yield* running;
+    const queue = this.#queues.get(key);
+    if (queue === undefined) return;
+    const { running, waiting } = queue;
+    const sharesTurn = turn.isPipelined && running.size < maxPipelinedTurns;
+    for (const other of running) {
+      if (!(sharesTurn && other.isPipelined)) yield other;
+    }
     for (const other of waiting) {
       if (other === turn) return;
       yield other;

@@ -19,6 +19,9 @@ export interface RowObserver {
   add(index: number): void;
 }
 
+/** The digest of a row with predicted values. No stored row has it, so a node compares the used fields instead. */
+export const predictedDigest = 'predicted';
+
 /**
  * A row of a space. Each space has a subclass with a getter for each field, under its GraphQL name. The methods are static, because a
  * field could have the name of a method. Values stay in the array from the Tarantool node until a client selects them, so an invalid
@@ -60,6 +63,16 @@ export class Row {
     copy.#digest = row.#digest;
     copy.#compositeId = row.#compositeId;
     copy.#observer = observer;
+    return copy;
+  }
+
+  /** Returns a copy of a stored row with the values that commits in flight give to it. */
+  static withPredictedValues(space: Space, row: Row, predicted: ReadonlyMap<SpaceField, StoredValue>): Row {
+    const values = [...row.#values];
+    for (const [{ index }, value] of predicted) values[index] = value;
+    const SpaceRow = getRowClass(space);
+    const copy = new SpaceRow(values);
+    copy.#digest = predictedDigest;
     return copy;
   }
 

@@ -1,6 +1,13 @@
 import { createHash } from 'node:crypto';
 import { listIdParts, type Id } from '../model/ids.js';
-import { parseRows, readRowId, Row, type StoredColumnNumbers, createPartialRowParser } from '../model/row.js';
+import {
+  parseRows,
+  predictedDigest,
+  readRowId,
+  Row,
+  type StoredColumnNumbers,
+  createPartialRowParser,
+} from '../model/row.js';
 import { findField, type Space, type SpaceField } from '../model/space.js';
 import { everyRow, flattenFilter, listTestedFields } from '../query/filter.js';
 import {
@@ -119,13 +126,15 @@ function encodeUsedValue(value: unknown): unknown {
 }
 
 /** Encodes the values that the node compares if a digest differs: write/used_fields.lua. Null if the digest says it all. */
-export function encodeUsedFields({ read, use }: SeenRead) {
-  const indexes = use?.fields ?? 'all';
-  if (use === undefined || indexes === 'all') return null;
+export function encodeUsedFields({ read, result, use }: SeenRead) {
+  if (use === undefined) return null;
+  const indexes = use.fields;
+  const hasDigest = result !== predictedDigest;
+  if (hasDigest && indexes === 'all') return null;
   const { space } = read;
   const selected = buildDerivedKeys(read).select?.map((name) => findField(name, space)) ?? space.fields;
-  const used = selected.filter(({ index }) => indexes.has(index));
-  if (used.length === selected.length) return null;
+  const used = selected.filter(({ index }) => indexes === 'all' || indexes.has(index));
+  if (hasDigest && used.length === selected.length) return null;
   return {
     positions: used.map((field) => selected.indexOf(field) + 1),
     rows: use.rows.map((row) => used.map((field) => encodeUsedValue(Row.raw(row, field)))),

@@ -151,6 +151,9 @@ export interface SeenRead extends PlacedRead {
   readonly use?: FieldUse;
 }
 
+/** The values that a commit gives to some fields of a row, if the leader accepts that commit. */
+export type PredictedValues = ReadonlyMap<SpaceField, StoredValue>;
+
 /** A read that a write depends on now has another result. Nothing was applied, and the idempotency key is still unused. */
 export class ReadsChangedError extends Error {
   readonly read: Read;
@@ -168,6 +171,8 @@ export interface ReadLog {
   readonly refusedReads?: readonly SeenRead[];
   /** Called before each read. If it returns a promise, the read waits for that promise. */
   readonly before: (read: Read) => Promise<unknown> | undefined;
+  /** Called with each stored row that a serializable run has read by its id. If it returns a promise, the run gets that row instead. */
+  readonly afterRow?: (read: Read<'row'>, stored: Row) => Promise<Row> | undefined;
 }
 
 /** Creates a log whose reads wait for nothing. */

@@ -13,6 +13,7 @@ import {
   maxRepeatedRows,
   selectsNoRows,
   type PlacedRead,
+  type PredictedValues,
   type Read,
   type ReadKind,
   type ReadLog,
@@ -30,6 +31,7 @@ import type { GrowingWrite, IdDrawer } from '../sharded/sharded-writes.js';
 import type { StoreServices } from '../store-services.js';
 import { DryRuns, type StepChooser } from './dry-runs.js';
 import { isUpsertBySecondaryKey, PendingSteps } from './pending-steps.js';
+import { predictValues } from './predicted-values.js';
 import { ReadAhead } from './read-ahead.js';
 import type { ReadPatterns } from '../../query/read-patterns.js';
 import { ReadRows } from './read-rows.js';
@@ -199,6 +201,16 @@ export class StoreTransaction {
     return this.#pending.findChangedFields(read, ids);
   }
 
+  /** Returns what the steps so far make of a row that was read by its id, before its first step. */
+  predictValues({ read, stepCount, use }: SeenRead): PredictedValues {
+    const row = use?.rows[0];
+    if (read.kind !== 'row' || row === undefined) return new Map();
+    const indexes = this.#pending.listStepsOfRow(read.space, read.id, this.steps.length);
+    if (indexes.some((index) => index < stepCount)) return new Map();
+    const steps = indexes.map((index) => this.#pending.at(index));
+    return predictValues(row, steps);
+  }
+
   /** Returns the parts of the write that commits this transaction. */
   toWrite(): Pick<CodeWrite, 'spaces' | 'steps' | 'reads' | 'transaction' | keyof StepLocator> {
     const { spaces, log, codeKind, inputAt, onRefusal, readsOwnWrites } = this.#options;
@@ -266,7 +278,7 @@ export class StoreTransaction {
     const { space, id, rule = everyRow } = read;
     const choice = this.#pending.chooseForRow(space, id, stepCount);
     if (choice === null && !this.#pending.canChangeRelatedRows(read, stepCount))
-      return this.#logIfSerializable({ read, stepCount }, await this.#readStored(read));
+      return this.#logIfSerializable({ read, stepCount }, await this.#readUnwrittenRow(read));
 
     if (choice !== null && rule === everyRow) return this.#readInDryRun({ read, stepCount }, () => choice);
 
@@ -281,6 +293,13 @@ export class StoreTransaction {
       source: { read: (related) => this.#readAfter(related, stepCount) },
     });
     return isVisible ? row : null;
+  }
+
+  async #readUnwrittenRow(read: Read<'row'>): Promise<Row | null> {
+    const { log, isSerializable } = this.#options;
+    const stored = await this.#readStored(read);
+    if (stored === null || !isSerializable) return stored;
+    return log.afterRow?.(read, stored) ?? stored;
   }
 
   async #readPage(read: Read<'page'>, stepCount: number): Promise<ReadResults['page']> {

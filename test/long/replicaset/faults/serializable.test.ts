@@ -12,7 +12,7 @@ const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
 const spaces = {
   accounts: {
     fields: [id, { name: 'credits', type: 'integer' }],
-    rows: [...upTo(4).map((each) => [each, 250]), ...[5, 6, 7, 8].map((each) => [each, 0])],
+    rows: [...upTo(4).map((each) => [each, 250]), ...[5, 6, 7, 8, 9].map((each) => [each, 0])],
   },
   stocks: { existing: true, is_sync: false, fields: [id, { name: 'count', type: 'unsigned', max: 99 }] },
   drafts: {
@@ -167,6 +167,21 @@ test('reads and writes in vinyl are checked, but not together with memtx', async
   const results = await atOnce(20, 'take');
   expect(new Set(results)).toEqual(new Set(['REFUSED', ...upTo(10).map((count) => count - 1)]));
   expect(results.filter((each) => each === 'REFUSED')).toHaveLength(10);
+});
+
+test('no pipelined call is lost or applied twice when the leader dies', async () => {
+  const leader = await cluster().waitForLeader();
+  const results: unknown[] = [];
+  // With only one gateway, the calls are pipelined long before the leader dies.
+  const clients = upTo(20).map(async () => {
+    for (const _ of upTo(15)) {
+      const count = results.push(await call('deposit(id: 9)'));
+      if (count === 200) await cluster().kill(leader);
+    }
+  });
+  await Promise.all(clients);
+  expect(new Set(results)).toEqual(new Set(upTo(300)));
+  await cluster().restart(leader);
 });
 
 test('no call is lost or applied twice when the leader dies', async () => {

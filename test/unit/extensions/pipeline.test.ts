@@ -1,0 +1,141 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Contention } from '../../../src/extensions/contention/contention.js';
+import { runSerializable } from '../../../src/extensions/contention/serializable.js';
+import { parseRows, Row } from '../../../src/records/model/row.js';
+import { findField, findSpace } from '../../../src/records/model/space.js';
+import { FieldUse } from '../../../src/records/query/field-use.js';
+import { leaderMode } from '../../../src/records/query/read-mode.js';
+import { createRowRead, ReadsChangedError, type ReadLog } from '../../../src/records/query/read.js';
+import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
+import { declare } from '../../support/spaces.js';
+
+/* Calls that add 1 to the balance of one account, in simulated time. */
+
+const fields = [
+  { name: 'id', type: 'unsigned' },
+  { name: 'balance', type: 'unsigned' },
+];
+const space = findSpace('accounts', declare({ accounts: { fields } }));
+const field = findField('balance', space);
+const read = createRowRead(space, 1, leaderMode);
+const clock = { now: () => Date.now(), date: () => new Date() };
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+const oneWayMs = 5;
+/** A read and a commit. */
+const turnMs = 4 * oneWayMs;
+
+let balance: number;
+let runCount: number;
+let contention: Contention;
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  balance = 0;
+  runCount = 0;
+  contention = new Contention(createFailedKeys());
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+async function askLeader<T>(answer: () => T): Promise<T> {
+  await sleep(oneWayMs);
+  const reply = answer();
+  await sleep(oneWayMs);
+  return reply;
+}
+
+async function readRow(log: ReadLog): Promise<Row> {
+  await log.before(read);
+  const [stored] = await askLeader(() => parseRows(space, [[1, balance]]));
+  if (stored === undefined) throw new Error('No row');
+  return log.afterRow?.(read, stored) ?? stored;
+}
+
+/** Resolves to the number of its runs. `pauseMs` stands for a call to another service. */
+async function deposit(name: string, pauseMs = 0): Promise<number> {
+  let runs = 0;
+  async function run(log: ReadLog) {
+    const row = await readRow(log);
+    const use = new FieldUse(space, [row]);
+    use.add(field.index);
+    const seen = Number(Row.raw(row, field));
+    log.reads.push({ read, stepCount: 0, result: Row.digestOf(row) || seen, use });
+    runs += 1;
+    runCount += 1;
+    if (pauseMs > 0) await sleep(pauseMs);
+    function applyIfUnchanged(): boolean {
+      if (balance !== seen) return false;
+      balance += 1;
+      return true;
+    }
+    return {
+      toClaim: () => ({ space: space.name, uses: use.fields, changes: new Set([field.index]) }),
+      predict: () => new Map([[field, seen + 1]]),
+      async commit() {
+        if (!(await askLeader(applyIfUnchanged))) throw new ReadsChangedError(read);
+      },
+    };
+  }
+  const options = { name, idempotencyKey: crypto.randomUUID(), contention, clock, onConflict: () => {} };
+  await runSerializable(run, { ...options, deadlineAt: clock.now() + 10_000 });
+  return runs;
+}
+
+/** Lets 20 clients deposit 50 times each. Resolves to the time that they need. */
+async function depositOften(pauseMs = 0): Promise<number> {
+  const startedAt = clock.now();
+  async function runClient(): Promise<void> {
+    for (let count = 0; count < 50; count++) await deposit('deposit', pauseMs);
+  }
+  await Promise.all(Array.from({ length: 20 }, runClient));
+  return clock.now() - startedAt;
+}
+
+test('calls on a hot row do not wait for the round trips of each other', async () => {
+  const depositing = depositOften();
+  await vi.runAllTimersAsync();
+  expect(await depositing).toBeLessThan((1_000 * turnMs) / 5);
+  expect(balance).toBe(1_000);
+  expect(runCount).toBeLessThan(1_050);
+  expect(contention.turns.isEmpty).toBe(true);
+});
+
+test('code that waits for anything else is not pipelined', async () => {
+  void depositOften(1);
+  await vi.runAllTimersAsync();
+  expect(contention.pipeline.admits('deposit')).toBe(false);
+  expect(runCount).toBeLessThan(1_050);
+});
+
+test.each(['deposit', 'another'])('pipelined calls do not starve a slow call of %s', async (name) => {
+  void depositOften();
+  await vi.advanceTimersByTimeAsync(1_500);
+  expect(contention.pipeline.admits('deposit')).toBe(true);
+  const slow = deposit(name, 300).then((runs) => ({ runs, balance }));
+  await vi.runAllTimersAsync();
+  expect((await slow).runs).toBe(2);
+  expect((await slow).balance).toBeLessThan(900);
+  expect(balance).toBe(1_001);
+});
+
+test('beside another writer, pipelining ends before it wastes many runs', async () => {
+  let foreignCount = 0;
+  const writer = setInterval(() => {
+    balance += 1;
+    foreignCount += 1;
+  }, 25 * turnMs);
+  void depositOften().finally(() => clearInterval(writer));
+  await vi.runAllTimersAsync();
+  expect(balance).toBe(1_000 + foreignCount);
+  expect(runCount).toBeLessThan(1_300);
+});
+
+test('pipelining ends when the row has cooled down', async () => {
+  void depositOften();
+  await vi.runAllTimersAsync();
+  expect(contention.pipeline.admits('deposit')).toBe(true);
+  for (let index = 0; index < 1_000; index++) setTimeout(() => void deposit('deposit'), index * 2 * turnMs);
+  await vi.runAllTimersAsync();
+  expect(contention.pipeline.admits('deposit')).toBe(false);
+});
