@@ -22,6 +22,10 @@ export class RecentClaims {
     return (this.#claims.get(operation)?.size ?? 0) > 0;
   }
 
+  hasRead(operation: string, key: string): boolean {
+    return this.#claims.get(operation)?.has(key) === true;
+  }
+
   add(operation: string, claims: Claims): void {
     const byRead = this.#claims.get(operation) ?? new Map<string, RecentClaim>();
     this.#claims.set(operation, byRead);

@@ -2,7 +2,7 @@ import { runWithTimeout, type Clock } from '../../base/clock.js';
 import type { FastLane } from '../../base/fast-lane.js';
 import type { ObservedConflict } from '../../observability/operation-observer.js';
 import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../../records/model/errors.js';
-import type { Row } from '../../records/model/row.js';
+import { predictedDigest, type Row } from '../../records/model/row.js';
 import {
   toReadRowsKey,
   ReadsChangedError,
@@ -170,12 +170,22 @@ class SerializableCall<T> {
   async #commit(finishedRun: FinishedRun<T>): Promise<T> {
     this.#finishedRun = finishedRun;
     this.#pipelineRun?.noteEnd();
+    if (this.#isPipelined) this.#notePredictedReads();
     const runMs = this.#options.clock.now() - this.#resumedAt;
     if (this.#turn !== undefined || !this.#options.contention.turns.isEmpty) await this.#waitToCommit();
     const send = () => finishedRun.commit(this.#createLeaderTurn(runMs));
     const result = await (this.#pipelineRun?.commit(finishedRun, send) ?? send());
     this.#noteProgress();
     return result;
+  }
+
+  /** Pipelined calls neither wait nor conflict, so only predictions show that a row is still hot. */
+  #notePredictedReads(): void {
+    const { name, contention } = this.#options;
+    const predicted = this.#reads.filter(({ result }) => result === predictedDigest);
+    const keys = new Set(predicted.map(({ read }) => toReadRowsKey(read)));
+    const claims = this.#collectClaims((key) => keys.has(key));
+    contention.turns.noteContention(name, claims);
   }
 
   #verifyEarly(runSoFar: FinishedRun<void>): Promise<void> {
@@ -185,11 +195,15 @@ class SerializableCall<T> {
   }
 
   #createLeaderTurn(runMs: number): LeaderTurn | undefined {
+    const { name, contention } = this.#options;
     const turn = this.#turn;
     if (turn === undefined) return undefined;
+    // A pipelined call needs no turn on its further hot rows, but must respect the turns of other gateways there.
+    const isClaimed = (key: string) =>
+      turn.claims.has(key) || (this.#isPipelined && contention.turns.isContended(name, key));
     return {
-      gatewayId: this.#options.contention.gatewayId,
-      claims: this.#collectClaims((key) => turn.claims.has(key)),
+      gatewayId: contention.gatewayId,
+      claims: this.#collectClaims(isClaimed),
       holdsRows: this.#hasLostInTurn,
       durationMs: 2 * runMs + leaderTurnMarginMs,
     };

@@ -64,6 +64,16 @@ export class TurnQueue {
     return this.#queues.has(key);
   }
 
+  /** True if a turn holds this read or waits for it, or if calls of an operation have lately met contention there. */
+  isContended(operation: string, key: string): boolean {
+    return this.has(key) || this.#recentClaims.hasRead(operation, key);
+  }
+
+  /** Makes later calls of an operation take a turn for these reads. */
+  noteContention(operation: string, claims: Claims): void {
+    this.#recentClaims.add(operation, claims);
+  }
+
   /** Returns the fast lanes of the claimed reads that have a queue. */
   listFastLanes(claims: Claims): readonly FastLane[] {
     return [...claims.keys()].flatMap((key) => this.#queues.get(key)?.fastLane ?? []);
@@ -107,7 +117,7 @@ export class TurnQueue {
     }
     this.#beginIfFree(turn);
     const showsContention = !turn.isGuess || !this.isRunning(turn);
-    if (showsContention) this.#recentClaims.add(turn.operation, turn.claims);
+    if (showsContention) this.noteContention(turn.operation, turn.claims);
     if (previous !== undefined) this.#beginSuccessors(previous);
   }
 

@@ -6,6 +6,7 @@ import { findField, findSpace } from '../../../src/records/model/space.js';
 import { FieldUse } from '../../../src/records/query/field-use.js';
 import { leaderMode } from '../../../src/records/query/read-mode.js';
 import { createRowRead, ReadsChangedError, type ReadLog } from '../../../src/records/query/read.js';
+import type { LeaderTurn } from '../../../src/records/query/write.js';
 import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
 import { declare } from '../../support/spaces.js';
 
@@ -26,6 +27,7 @@ const turnMs = 4 * oneWayMs;
 
 let balance: number;
 let runCount: number;
+let lastLeaderTurn: LeaderTurn | undefined;
 let contention: Contention;
 
 beforeEach(() => {
@@ -72,7 +74,8 @@ async function deposit(name: string, pauseMs = 0): Promise<number> {
     return {
       toClaim: () => ({ space: space.name, uses: use.fields, changes: new Set([field.index]) }),
       predict: () => new Map([[field, seen + 1]]),
-      async commit() {
+      async commit(turn?: LeaderTurn) {
+        lastLeaderTurn = turn;
         if (!(await askLeader(applyIfUnchanged))) throw new ReadsChangedError(read);
       },
     };
@@ -117,6 +120,15 @@ test.each(['deposit', 'another'])('pipelined calls do not starve a slow call of 
   expect((await slow).runs).toBe(2);
   expect((await slow).balance).toBeLessThan(900);
   expect(balance).toBe(1_001);
+});
+
+test('calls that have not waited for long still let the leader order the gateways', async () => {
+  for (let burst = 0; burst < 200; burst++) {
+    for (let index = 0; index < 5; index++) setTimeout(() => void deposit('deposit'), burst * 10 * turnMs);
+  }
+  await vi.runAllTimersAsync();
+  expect(contention.pipeline.admits('deposit')).toBe(true);
+  expect(lastLeaderTurn?.claims.size).toBe(1);
 });
 
 test('beside another writer, pipelining ends before it wastes many runs', async () => {

@@ -15,7 +15,7 @@ const countSale =
   (id: Id, pauseMs: number): Script<'shops'> =>
   async ({ shops }) => {
     const shop = await shops.get(id);
-    await delay(pauseMs);
+    if (pauseMs > 0) await delay(pauseMs);
     await shops.update(id, { sold: Number(shop?.['sold']) + 1 });
     return true;
   };
@@ -48,15 +48,19 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
   afterAll(() => Promise.all(gateways.map((gateway) => gateway.stop())));
 
   /** Runs a script on the other gateway, while eight clients of the busy gateway sell. The script must sell `count` items. */
-  async function expectTurn(createScript: (id: number) => Script<'shops'>, count: number): Promise<void> {
+  async function expectTurn(
+    createScript: (id: number) => Script<'shops'>,
+    count: number,
+    { salePauseMs = 2, earlierSales = 8 } = {},
+  ): Promise<void> {
     const id = Number(await runScript<'shops'>(busy, ({ shops }) => shops.add({ sold: 0 })));
     const results: unknown[] = [];
     const ending = new AbortController();
     async function keepSelling(): Promise<void> {
-      while (!ending.signal.aborted) results.push(await runScript(busy, countSale(id, 2)));
+      while (!ending.signal.aborted) results.push(await runScript(busy, countSale(id, salePauseMs)));
     }
     const selling = Promise.all(Array.from({ length: 8 }, keepSelling));
-    await waitFor('the busy gateway has a queue', () => results.length > 8);
+    await waitFor('the busy gateway has a queue', () => results.length > earlierSales);
 
     results.push(await runScript(other, createScript(id)));
     ending.abort();
@@ -68,6 +72,9 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
 
   test('a busy gateway does not starve a slow call of the other gateway', () =>
     expectTurn((id) => countSale(id, 300), 1));
+
+  test('the pipelined calls of a busy gateway do not starve a slow call of the other gateway', () =>
+    expectTurn((id) => countSale(id, 1_100), 1, { salePauseMs: 0, earlierSales: 700 }));
 
   test('a busy gateway does not starve a loop of the other gateway', needs('Tarantool 3'), () =>
     expectTurn((id) => countSales(id, loopRounds), loopRounds),

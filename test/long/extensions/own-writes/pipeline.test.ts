@@ -95,11 +95,13 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
   });
   afterAll(() => gateway?.stop());
 
-  // The operation earns its credit.
+  // The operation earns its credit. A row has at most 32 commits in flight.
   beforeEach(async () => {
-    id = await addAccount();
-    const balances = await runInFlight(Array.from({ length: 50 }, () => [ann, deposit]));
-    expect(new Set(balances)).toEqual(new Set(Array.from({ length: 50 }, (_, index) => 100 + index)));
+    for (let round = 0; round < 2; round++) {
+      id = await addAccount();
+      const balances = await runInFlight(Array.from({ length: 30 }, () => [ann, deposit]));
+      expect(new Set(balances)).toEqual(new Set(Array.from({ length: 30 }, (_, index) => 100 + index)));
+    }
     id = await addAccount();
     seen = [];
   });
