@@ -145,6 +145,21 @@ export class BareCluster {
     return this.#leader;
   }
 
+  get pids(): readonly number[] {
+    return this.#nodes.map(({ pid }) => pid);
+  }
+
+  /** Resolves when each node has all that the leader has written so far. */
+  async waitForFollowers(): Promise<void> {
+    const id = Number(await this.#leader.run('return box.info.id'));
+    const lsn = Number(await this.#leader.run('return box.info.lsn'));
+    const hasCaughtUp = `return (box.info.vclock[${id}] or 0) >= ${lsn}`;
+    for (const node of this.#nodes)
+      await waitFor('the bare nodes have caught up', () => node.run(hasCaughtUp), {
+        timeoutMs: callTimeoutMs,
+      });
+  }
+
   /**
    * Kills the leader. When its socket closes, promotes the follower with the longest log, writes to it, and notes the pause. Resolves
    * when all nodes replicate again.

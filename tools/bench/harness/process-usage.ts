@@ -26,6 +26,12 @@ export async function readUsage(pid: number): Promise<ProcessUsage> {
   }));
 }
 
+/** The CPU time of several processes and their children. Rejects like `readUsage`. */
+export async function readTotalCpuMs(pids: readonly number[]): Promise<number> {
+  const usages = await Promise.all(pids.map(readUsage));
+  return usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
+}
+
 /** The CPU time of the first thread of a process. In Tarantool, that thread runs all transactions. */
 export async function readMainThreadCpuMs(pid: number): Promise<number> {
   return readThreadCpuMs(`/proc/${pid}/task/${pid}`);

@@ -21,7 +21,7 @@ It needs PostgreSQL, whose answers must be equal.
 
   --rows N        the number of orders, from 1,000 to 1,000,000 (default 500,000)
   --parts A,B     what to measure:
-      peer        the questions beside PostgreSQL, and the import beside COPY (the default)
+      peer        the questions beside PostgreSQL, and the import beside COPY and bare nodes (the default)
       growth      the questions beside a cluster with a tenth of the rows
       rule        the questions with and without a rule by membership
       lasting     the questions after 1,000 other queries on 20 spaces, beside a fresh node

@@ -6,8 +6,10 @@ import type { ClusterOptions } from '../harness/bench-cluster.js';
 import { gatewayName } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
 import { format } from '../harness/format-results.js';
+import { readTotalCpuMs } from '../harness/process-usage.js';
 import type { Question } from './answers.js';
 import type { PartName, ScansPlan } from './arguments.js';
+import { measureImportLimit } from './import-limit.js';
 import { measureFirm } from './measure-firm.js';
 import {
   createOrderTables,
@@ -65,12 +67,18 @@ async function measureImport({ site, sql, rows }: Run): Promise<string> {
   const cost = await importOrders(site, rows);
   await sql.query(createOrderTables);
   await sql.copy('customers', join(site.directory, 'customers.csv'));
+  const cpuBeforeMs = await readTotalCpuMs([sql.serverPid]);
   const startedAt = performance.now();
   await sql.copy('orders', join(site.directory, 'orders.csv'));
-  const copyMs = performance.now() - startedAt;
+  const elapsedMs = performance.now() - startedAt;
+  const cpuMs = (await readTotalCpuMs([sql.serverPid])) - cpuBeforeMs;
   // Leaves PostgreSQL no background work for the rounds.
   await sql.query('vacuum analyze; checkpoint');
-  return renderImport(cost, copyMs);
+
+  const { tarantool } = site.cluster;
+  const limitCpuMs =
+    tarantool.engine === 'tarantool2' ? null : await measureImportLimit({ ...site, tarantool }, rows);
+  return renderImport(cost, { copy: { elapsedMs, cpuMs }, limitCpuMs });
 }
 
 async function measureBesidePostgres(

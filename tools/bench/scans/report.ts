@@ -30,14 +30,31 @@ export function renderSlowdowns(timings: Timings, target: number): string {
   ].join('\n');
 }
 
+interface ImportBaselines {
+  readonly copy: { readonly elapsedMs: number; readonly cpuMs: number };
+  /** The CPU time of three bare nodes. Null on Tarantool 2.6. */
+  readonly limitCpuMs: number | null;
+}
+
 export function renderImport(
-  { elapsedMs, commandCpuMs, leaderCpuMs, peakBytes }: ImportCost,
-  copyMs: number,
+  { elapsedMs, commandCpuMs, leaderCpuMs, nodesCpuMs, peakBytes }: ImportCost,
+  { copy, limitCpuMs }: ImportBaselines,
 ): string {
+  const toRow = (name: string, cpuMs: number) => [
+    name,
+    formatSeconds(cpuMs),
+    (cpuMs / copy.cpuMs).toFixed(1),
+  ];
+  const table = [['', 'CPU time', 'relative to COPY'], toRow('COPY', copy.cpuMs)];
+  if (limitCpuMs !== null) table.push(toRow('the limit: three bare nodes', limitCpuMs));
+  table.push(toRow('import: three nodes', nodesCpuMs));
+  table.push(toRow('import: the command', commandCpuMs));
   return [
     '',
-    `Import: ${formatSeconds(elapsedMs)}. COPY: ${formatSeconds(copyMs)}. Relative time: ${judgeMaximum(elapsedMs / copyMs, targets.importTime)}`,
-    `The command: ${format(peakBytes / 2 ** 20)} MiB at its peak, ${formatSeconds(commandCpuMs)} of CPU time. The leader: ${formatSeconds(leaderCpuMs)} of CPU time`,
+    `Import: ${formatSeconds(elapsedMs)}. COPY: ${formatSeconds(copy.elapsedMs)}. Relative time: ${judgeMaximum(elapsedMs / copy.elapsedMs, targets.importTime)}`,
+    `The command: ${format(peakBytes / 2 ** 20)} MiB at its peak. The leader: ${formatSeconds(leaderCpuMs)} of CPU time`,
+    '',
+    ...alignColumns(table),
   ].join('\n');
 }
 

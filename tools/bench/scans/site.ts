@@ -5,7 +5,7 @@ import { Tokens } from '../../testkit/tokens.js';
 import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
 import { type TargetOptions, startGateway } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
-import { readUsage } from '../harness/process-usage.js';
+import { readTotalCpuMs, readUsage } from '../harness/process-usage.js';
 import type { ScansPlan } from './arguments.js';
 import { generateOrderTables, orderSpaces } from './orders.js';
 import type { Ask } from './rounds.js';
@@ -29,6 +29,8 @@ export interface ImportCost {
   readonly elapsedMs: number;
   readonly commandCpuMs: number;
   readonly leaderCpuMs: number;
+  /** Of the leader and its followers. */
+  readonly nodesCpuMs: number;
   /** The resident memory of the command and its children. */
   readonly peakBytes: number;
 }
@@ -76,6 +78,9 @@ export async function importOrders(site: Site, orderCount: number): Promise<Impo
 
   const [leaderPid = 0] = site.cluster.leaderPids;
   const leaderBefore = await readUsage(leaderPid);
+  const { nodes } = site.cluster;
+  const nodePids = nodes.names.map((name) => nodes.process(name).pid);
+  const nodesBeforeMs = await readTotalCpuMs(nodePids);
   const startedAt = performance.now();
   const command = await startCommand(site, ['import', orders.name, path]);
   const ended = new AbortController();
@@ -92,5 +97,7 @@ export async function importOrders(site: Site, orderCount: number): Promise<Impo
   const elapsedMs = performance.now() - startedAt;
   await sampling;
   const leaderAfter = await readUsage(leaderPid);
-  return { elapsedMs, commandCpuMs, peakBytes, leaderCpuMs: leaderAfter.cpuMs - leaderBefore.cpuMs };
+  const leaderCpuMs = leaderAfter.cpuMs - leaderBefore.cpuMs;
+  const nodesCpuMs = (await readTotalCpuMs(nodePids)) - nodesBeforeMs;
+  return { elapsedMs, commandCpuMs, peakBytes, leaderCpuMs, nodesCpuMs };
 }

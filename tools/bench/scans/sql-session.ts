@@ -9,6 +9,7 @@ import type { Answer } from './answers.js';
 
 /** One connection to PostgreSQL, for one call at a time. Both calls reject with LoadError. */
 export interface SqlSession {
+  readonly serverPid: number;
   query(sql: string): Promise<Answer>;
   copy(table: string, csvPath: string): Promise<unknown>;
 }
@@ -48,6 +49,7 @@ export async function startSqlSession({ releases }: ClusterOptions): Promise<Sql
   }
 
   return {
+    serverPid: server.pid,
     query: (sql) => send(`${sql};`),
     copy: (table, csvPath) => send(`\\copy ${table} from '${csvPath.replaceAll("'", "''")}' csv header`),
   };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseArguments } from '../../../../tools/bench/arguments.js';
 import { findDifference, parseAnswer } from '../../../../tools/bench/scans/answers.js';
-import { renderSlowdowns, renderSpeeds } from '../../../../tools/bench/scans/report.js';
+import { renderImport, renderSlowdowns, renderSpeeds } from '../../../../tools/bench/scans/report.js';
 import { runRounds } from '../../../../tools/bench/scans/rounds.js';
 import { generateVariedQueries, generateVariedSpaces } from '../../../../tools/bench/scans/varied-queries.js';
 
@@ -57,6 +57,19 @@ test('the reports judge the ratios by their targets', () => {
   expect(renderSpeeds(timings)).toContain('Geometric mean: 2.00 (target: at least 1.5, met)');
   expect(renderSpeeds(timings)).toContain('Lowest: 0.50 (target: at least 0.7, MISSED)');
   expect(renderSlowdowns(timings, 1.3)).toContain('Highest: 2.00 (target: at most 1.3, MISSED)');
+});
+
+test('the report of the import relates the limit to the CPU time of COPY, if there is a limit', () => {
+  const cost = {
+    elapsedMs: 9_000,
+    commandCpuMs: 3_000,
+    leaderCpuMs: 6_000,
+    nodesCpuMs: 12_000,
+    peakBytes: 0,
+  };
+  const copy = { elapsedMs: 2_500, cpuMs: 2_000 };
+  expect(renderImport(cost, { copy, limitCpuMs: 7_000 })).toMatch(/three bare nodes +7\.0 s +3\.5/);
+  expect(renderImport(cost, { copy, limitCpuMs: null })).not.toContain('bare nodes');
 });
 
 test('the varied queries are 1,000 different queries on 20 spaces', () => {
