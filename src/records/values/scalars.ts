@@ -22,9 +22,14 @@ const maxExcerptLength = 50;
  */
 function createNumberScalar({ name, description, rule, parse }: NumberScalarOptions): GraphQLScalarType {
   // `text` is null if the input is neither a string nor a number.
-  const parseText = (text: string | null, printedInput: string, nodes: ValueNode | null = null): string => {
+  const parseText = (
+    text: string | null,
+    printInput: () => string,
+    nodes: ValueNode | null = null,
+  ): string => {
     const parsed = text === null ? null : parse(text);
     if (parsed !== null) return parsed;
+    const printedInput = printInput();
     const excerpt =
       printedInput.length > maxExcerptLength ? `${printedInput.slice(0, maxExcerptLength)}…` : printedInput;
     throw new GraphQLError(`${name} must be ${rule}, not ${excerpt}`, { nodes });
@@ -35,7 +40,7 @@ function createNumberScalar({ name, description, rule, parse }: NumberScalarOpti
       throw new GraphQLError(`${name} must be text here: the number ${String(value)} may have been rounded`);
     const isStringOrNumber =
       typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint';
-    return parseText(isStringOrNumber ? String(value) : null, inspect(value));
+    return parseText(isStringOrNumber ? String(value) : null, () => inspect(value));
   };
 
   return new GraphQLScalarType({
@@ -47,7 +52,7 @@ function createNumberScalar({ name, description, rule, parse }: NumberScalarOpti
     parseLiteral: (node) => {
       const isStringOrNumber =
         node.kind === Kind.INT || node.kind === Kind.FLOAT || node.kind === Kind.STRING;
-      return parseText(isStringOrNumber ? node.value : null, print(node), node);
+      return parseText(isStringOrNumber ? node.value : null, () => print(node), node);
     },
   });
 }
