@@ -65,7 +65,7 @@ export function combineAuthenticators(
   function identifyUnrestricted(credentials: Credentials): Identity {
     const identity = createUnrestrictedIdentity(findClientAddress(credentials));
     if (localVisitors === null) return identity;
-    return { ...identity, grantee: { kind: 'unrestricted-without-visitors' } };
+    return { grantee: { kind: 'unrestricted-without-visitors' }, ...identity };
   }
 
   function warnIfIgnored(authorization: string, identity: Identity): Identity {

@@ -73,7 +73,7 @@ export class DryRuns {
     this.#pending = pending;
     this.#scope = scope;
     this.#startedAt = scope.clock.now();
-    this.newIds = new NewIds(pending, { ...scope, drawOnLeader: (spaces) => this.#drawOnLeader(spaces) });
+    this.newIds = new NewIds(pending, { drawOnLeader: (spaces) => this.#drawOnLeader(spaces), ...scope });
   }
 
   /** What the commit must have in common with the dry runs. */
