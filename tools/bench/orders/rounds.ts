@@ -43,9 +43,13 @@ interface Load {
 const responseTimeoutMs = 30_000;
 
 /** Resolves to null for a correct response, or else to what has failed. */
-async function send({ url, headers, ledger }: OrderSystem, request: OrderRequest): Promise<string | null> {
+async function send(
+  client: GraphQLClient,
+  { headers, ledger }: OrderSystem,
+  request: OrderRequest,
+): Promise<string | null> {
   const { query, variables, expectedError, record } = request;
-  const response = await new GraphQLClient(url).ask({
+  const response = await client.ask({
     query,
     variables,
     headers: { ...headers, ...(record && { 'idempotency-key': randomUUID() }) },
@@ -57,13 +61,14 @@ async function send({ url, headers, ledger }: OrderSystem, request: OrderRequest
   return expectedError === undefined ? null : `no ${expectedError}`;
 }
 
-/** Each client sends its next request as soon as it has a response, and never retries. */
+/** Each client keeps its connection, sends its next request as soon as it has a response, and never retries. */
 export async function runClients(system: OrderSystem, { clientCount, until }: Load): Promise<Responses> {
   const responses: Responses = { latenciesMs: [], failures: [] };
   async function runClient(): Promise<void> {
+    const client = new GraphQLClient(system.url);
     while (!until.aborted) {
       const sentAt = performance.now();
-      const failure = await send(system, system.requests.next().value);
+      const failure = await send(client, system, system.requests.next().value);
       if (failure === null) responses.latenciesMs.push(performance.now() - sentAt);
       else responses.failures.push(failure);
     }
