@@ -65,7 +65,7 @@ export function combineAuthenticators(
   function identifyUnrestricted(credentials: Credentials): Identity {
     const identity = createUnrestrictedIdentity(findClientAddress(credentials));
     if (localVisitors === null) return identity;
-    return { grantee: { kind: 'unrestricted-without-visitors' }, ...identity };
+    return { ...identity, grantee: { kind: 'unrestricted-without-visitors' } };
   }
 
   function warnIfIgnored(authorization: string, identity: Identity): Identity {

@@ -314,7 +314,7 @@ class SerializableCall<T> {
     const begun = new Promise<void>((resolve) => {
       begin = resolve;
     });
-    this.#turn = { ...wanted, operation, ticket, isPipelined: this.#isPipelined, begin };
+    this.#turn = { operation, ticket, isPipelined: this.#isPipelined, begin, ...wanted };
     if (previous === undefined) this.#turnBegunAt = clock.now();
     contention.turns.enqueue(this.#turn, previous);
     this.#turnBegun = contention.turns.isRunning(this.#turn)
