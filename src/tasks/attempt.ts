@@ -15,6 +15,7 @@ import {
   parseStoredArguments,
   withStoredCaller,
 } from './task-input.js';
+import { commitInTurn, type FinishedCall } from './task-turn.js';
 
 /** A third of the time for which a node gives a task to a gateway: records/tasks/leases.lua. */
 const renewalIntervalMs = 3_000;
@@ -67,26 +68,34 @@ export class Attempt {
     const hasForwardedEnd = forwarded != null && forwarded.batch === undefined;
     if (hasForwardedEnd && (await this.#finishIfApplied(forwarded))) return { outcome: 'succeeded' };
 
-    let write: TaskWork | undefined;
+    let call: FinishedCall | undefined;
     try {
       if (this.#task.obstacle === 'canceled') return await this.#skipRow();
       this.#context = withStoredCaller(this.#context);
       if (each !== undefined && each.row === undefined) {
         const counts = await this.#traverse();
         if (counts === null) return { outcome: 'succeeded' };
-        write = await this.#callOnDone(counts);
+        call = await this.#finishCall(() => this.#callOnDone(counts));
       } else {
-        write = await this.#callFunction();
-        if (write === undefined) return await this.#skipRow();
+        call = await this.#finishCall(() => this.#callFunction());
       }
-      await commitTask(this.#context, write, { bucket: this.#task.bucket, isForwarded: false });
+      if (call === undefined) return await this.#skipRow();
+      await commitInTurn(this.#context, call, { bucket: this.#task.bucket, isForwarded: false });
       return { outcome: 'succeeded' };
     } catch (error) {
-      if (write !== undefined && error instanceof TaskForwardedError)
-        return this.#commitElsewhere(write, error.bucket);
+      if (call !== undefined && error instanceof TaskForwardedError)
+        return this.#commitElsewhere(call, error.bucket);
       // If the outcome of the commit is unknown, the node decides: a task that is complete can no longer fail.
       return this.#fail(error);
     }
+  }
+
+  /** Resolves to undefined if the row of the task is gone. */
+  async #finishCall(call: () => Promise<TaskWork | undefined>): Promise<FinishedCall | undefined> {
+    const { clock } = this.#context;
+    const calledAt = clock.now();
+    const work = await call();
+    return work && { work, durationMs: clock.now() - calledAt, repeat: call };
   }
 
   /** Completes the task of a row that is gone, or whose tracked task is canceled. */
@@ -145,12 +154,12 @@ export class Attempt {
     });
   }
 
-  async #commitElsewhere(write: TaskWork, bucket: number): Promise<AttemptResult> {
+  async #commitElsewhere(call: FinishedCall, bucket: number): Promise<AttemptResult> {
     const { queue } = this.#context;
     const forwarded = { attempt: this.#task.attempt, bucket, is_applied: false };
     await noteForwarding(queue, this.#task, forwarded);
     try {
-      await commitTask(this.#context, write, { bucket, isForwarded: true });
+      await commitInTurn(this.#context, call, { bucket, isForwarded: true });
     } catch (error) {
       return (await this.#finishIfApplied(forwarded)) ? { outcome: 'succeeded' } : this.#fail(error);
     }

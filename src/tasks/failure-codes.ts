@@ -6,7 +6,8 @@ export const taskFailureCodes = {
   },
   CONFLICT: {
     cause: 'Another write has changed rows that a serializable task has read.',
-    remedy: "The task is retried. If it does not depend on these rows, declare `isolation: 'none'`.",
+    remedy:
+      "The task is retried. If this repeats, keep it below one second, or write with `increment` under `isolation: 'none'`.",
   },
   GATEWAY_STOPPED: {
     cause: 'The gateway was stopped, and the attempt did not finish within `STOP_TIMEOUT_MS`.',

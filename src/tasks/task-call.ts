@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.js';
 import type { TaskRun } from '../extensions/api.js';
+import type { Claim } from '../extensions/contention/claims.js';
 import { type QueuedWork, UnitOfWork } from '../extensions/database/database.js';
 import { PlainRows } from '../extensions/database/plain-rows.js';
 import type { ProjectFunction } from '../extensions/declaration.js';
@@ -8,8 +9,9 @@ import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import type { Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import type { Input } from '../records/query/inputs.js';
-import type { ReadLog } from '../records/query/read.js';
+import type { ReadLog, SeenRead } from '../records/query/read.js';
 import type { TaskCompletion } from '../records/query/tasks.js';
+import type { LeaderTurn } from '../records/query/write.js';
 import type { StoreCaller } from '../records/store/access.js';
 import type { Store } from '../records/store/store.js';
 import { type FilterCheck, findCheckObstacle, warnOfUncheckedFilter } from './each/filter-checks.js';
@@ -34,8 +36,14 @@ export interface AttemptContext extends AttemptScope {
   readonly signal: AbortSignal;
 }
 
-/** What a task commits. Only a task with `each` has `filterChecks`. */
-export type TaskWork = QueuedWork & { readonly filterChecks?: readonly FilterCheck[] };
+/** What a task commits. */
+export interface TaskWork extends QueuedWork {
+  /** Only for a task with `each`. */
+  readonly filterChecks?: readonly FilterCheck[];
+  /** Only for the work of a single call. */
+  readonly toClaim?: (seen: SeenRead) => Claim;
+  readonly turn?: LeaderTurn | undefined;
+}
 
 interface TaskCall {
   /** The default is the main function of the kind. */
@@ -55,7 +63,7 @@ export function openTaskStore({ openStore, clock, caller, kind }: AttemptContext
 }
 
 /** Calls the function of a task once, and resolves to its writes. Rejects with its error, or with the reason why it was given up. */
-export async function callTask(context: AttemptContext, call: TaskCall): Promise<QueuedWork> {
+export async function callTask(context: AttemptContext, call: TaskCall): Promise<TaskWork> {
   const { kind, task, spaces, caller, signal } = context;
   const { code = kind.run } = call;
   const { timeoutMs } = kind;
@@ -105,7 +113,7 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
     clearTimeout(timer);
     signal.removeEventListener('abort', passAbort);
   }
-  return work.finish();
+  return { toClaim: (seen) => work.toClaim(seen), ...work.finish() };
 }
 
 /**
@@ -114,7 +122,7 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
  */
 export async function commitTask(
   context: AttemptContext,
-  { filterChecks = [], ...work }: TaskWork,
+  { filterChecks = [], toClaim: _toClaim, ...work }: TaskWork,
   completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
 ): Promise<number> {
   const { task, kind, requestTimeoutMs } = context;

@@ -14,7 +14,7 @@ import type { LeaderTurn } from '../../records/query/write.js';
 import { CancelledError, ClusterUnavailableError } from '../../replicaset/errors.js';
 import type { CancelSignal } from '../../replicaset/replica-set.js';
 import { OperationDeadlineError } from '../call.js';
-import { isExclusive, uniteClaims, type Claim, type Claims } from './claims.js';
+import { collectClaims, isExclusive, toLeaderTurnMs, type Claims } from './claims.js';
 import type { Contention } from './contention.js';
 import { PipelineRun, type RunEffects } from './pipeline.js';
 import { toOvertakingTicket, type Turn } from './turns.js';
@@ -53,8 +53,6 @@ const maxPauseMs = 20;
 const deadlineReserveMs = 50;
 /** A turn is given up unless this multiple of its usual duration is left. With 1, every second late turn would be wasted. */
 const turnMarginFactor = 1.25;
-/** Other gateways wait for a repeated run for twice the duration of the refused run, plus this time for the network and the commit. */
-const leaderTurnMarginMs = 100;
 
 const timeoutErrors = [OperationDeadlineError, ClusterUnavailableError, ScanUnfinishedError];
 
@@ -205,7 +203,7 @@ class SerializableCall<T> {
       gatewayId: contention.gatewayId,
       claims: this.#collectClaims(isClaimed),
       holdsRows: this.#hasLostInTurn,
-      durationMs: 2 * runMs + leaderTurnMarginMs,
+      durationMs: toLeaderTurnMs(runMs),
     };
   }
 
@@ -293,16 +291,8 @@ class SerializableCall<T> {
 
   /** Returns the claims of the finished run on the reads with the wanted keys. */
   #collectClaims(isWanted: (key: string) => boolean): Claims {
-    const claims = new Map<string, Claim>();
-    if (this.#finishedRun === undefined) return claims;
-    for (const seen of this.#reads) {
-      const key = toReadRowsKey(seen.read);
-      if (!isWanted(key)) continue;
-      const claim = this.#finishedRun.toClaim(seen);
-      const earlier = claims.get(key);
-      claims.set(key, earlier === undefined ? claim : uniteClaims(earlier, claim));
-    }
-    return claims;
+    if (this.#finishedRun === undefined) return new Map();
+    return collectClaims(this.#reads, this.#finishedRun.toClaim, isWanted);
   }
 
   #replaceTurn(wanted: Pick<Turn, 'claims' | 'isGuess'>): void {
