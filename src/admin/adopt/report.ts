@@ -6,6 +6,7 @@ import { formatAddress } from '../../base/address.js';
 import { formatPlainQuantity } from '../../base/quantities.js';
 import { alignColumns } from '../../base/terminal.js';
 import { joinItemNames } from '../../config/instances.js';
+import { adviseOnDeletionMarks } from '../../records/declaration/deletion-marks.js';
 import type { AdoptionFindings } from './config-text.js';
 import { type Proposal, type SpaceEntry, listUsableIndexes } from './proposal.js';
 import { listForeignKeyPositions, findForeignKeyTarget } from './relations.js';
@@ -65,6 +66,7 @@ function buildSpaceRows(space: SurveyedSpace, findings: AdoptionFindings): strin
   const notes = [
     ...listFieldAndIndexNotes(space, entry),
     ...listSpaceNotes(space, entry),
+    ...listDeletionMarkNotes(entry),
     ...listForeignKeyNotes(space, entry, findings),
     ...listShardingNotes(entry, findings),
   ];
@@ -125,6 +127,18 @@ function listSpaceNotes(space: SurveyedSpace, { plural }: SpaceEntry): readonly 
     notes.push('not replicated: another master has other rows, and there are no live changes');
   if (engine !== 'memtx') notes.push(`${engine}: no live changes`);
   return notes;
+}
+
+function listDeletionMarkNotes({ unique = [], fields }: SpaceEntry): readonly string[] {
+  const keyFields = fields.map(({ name, type, is_nullable }) => ({
+    name,
+    type,
+    isNullable: is_nullable === true,
+  }));
+  return unique.flatMap((names) => {
+    const key = names.flatMap((name) => keyFields.filter((field) => field.name === name));
+    return adviseOnDeletionMarks(key) ?? [];
+  });
 }
 
 /** Returns a note for each foreign key that cannot become a relation in GraphQL. */

@@ -9,6 +9,7 @@ import { addDerivedFields, addImplicitFields } from './declared-derived.js';
 import { asDeclaredList, isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { addParsedRules } from './declared-rules.js';
 import { nameEnums } from './declared-values.js';
+import { warnOfDeletionMarks } from './deletion-marks.js';
 import { checkDerivedShards } from './derived-shards.js';
 import { checkFirstRows } from './first-rows.js';
 import { addFormerSpaces, checkFormerNames } from './former-names.js';
@@ -83,7 +84,12 @@ export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<Pars
   return {
     spaces,
     problems,
-    warnings: [...warnings, ...ruleWarnings, ...declaredSpaces.flatMap(warnOfPatterns)],
+    warnings: [
+      ...warnings,
+      ...ruleWarnings,
+      ...declaredSpaces.flatMap(warnOfPatterns),
+      ...declaredSpaces.flatMap(warnOfDeletionMarks),
+    ],
   };
 }
 
