@@ -222,6 +222,7 @@ function addLocalFindings(
     obstacles: [...plan.obstacles, ...ruleMistakes, ...describeFindings(optionFindings, 'error')],
     warnings: [
       ...plan.warnings,
+      ...plan.takenNames,
       ...unreachableNodes.map(({ name }) => `${name} is unreachable: the later steps will wait for it`),
       ...describeFindings(optionFindings, 'warning'),
       // Mistakes in rules and options are already listed above.

@@ -31,7 +31,7 @@ function printType(shape: TypeShape): string {
   if (shape.kind === 'nullable') return printNullableType(shape.of);
   if (shape.kind === 'list') return `[${printType(shape.of)}]!`;
   if (shape.kind === 'row') return `${shape.space.names.type}!`;
-  if (shape.kind === 'filter') return `${shape.space.names.type}Filter!`;
+  if (shape.kind === 'filter') return `${shape.space.names.supportTypes.filter}!`;
   return `${shape.name}!`;
 }
 

@@ -18,6 +18,7 @@ import type { RestoreChoices } from '../admin/backup/restore-nodes.js';
 import { measureLocalLoad } from '../admin/load-progress.js';
 import { extendForSpaces, runWhileProgressing } from '../admin/waits.js';
 import { installTarantoolPackage } from '../node-setup/debian-package.js';
+import { warnOfNamesTakenSinceLastRun } from './last-run.js';
 import type { LocalNodes } from './local-nodes.js';
 import {
   createNodeExitError,
@@ -161,6 +162,7 @@ function printWarnings(terminal: Terminal, warnings: readonly string[]): void {
 /** Checks the access settings of the gateway, and generates the TypeScript types for the project's code. Resolves to warnings. */
 async function prepareGateway(configuration: Configuration): Promise<readonly string[]> {
   const warnings = [...checkAccessMode(configuration)];
+  warnings.push(...(await warnOfNamesTakenSinceLastRun(configuration)));
   try {
     // The types are written before a mistake in the project's code can fail the start, so that an editor can show that mistake.
     await writeSpaceTypes(configuration.cluster);

@@ -83,6 +83,7 @@ export class NodeReloader {
     checkReloadable(cluster.path, { previousText, text });
     assertLeaders(this.#nodes.shards);
     const plan = await this.#plan(cluster, text);
+    for (const warning of plan.takenNames) this.#print(warning);
 
     let needsRestoreOnFailure = false;
     const release = new Release({

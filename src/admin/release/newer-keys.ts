@@ -7,6 +7,7 @@ import { fieldKeys } from '../../records/declaration/field-key-definitions.js';
 import type { KeyDefinitions } from '../../records/declaration/key-definition.js';
 import { spaceKeys } from '../../records/declaration/space-keys.js';
 import { toNamedFieldPath } from '../../records/model/field-paths.js';
+import { listYieldedNames } from '../../records/model/names.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listNewerCode, type NewerKey, type ReleasedCode } from './newer-code.js';
 
@@ -31,10 +32,18 @@ export function listNewerKeys(project: ReleasedProject): readonly NewerKey[] {
   return [
     ...findInEntry(settings, roleKeys, ''),
     ...withUpdateCases.map(({ name }) => ({ version: '0.7.0', place: `spaces.${name}.update` })),
+    ...spaces.flatMap(findYieldedNames),
     ...Object.entries(asObject(declaration.given)).flatMap(([name, space]) => findInSpace(space, name)),
     ...listNewerCode(project, readOwnWrites),
   ];
 }
+
+/** Earlier versions refuse a declaration in which a support type must give way. */
+const findYieldedNames = ({ name, names }: Space): readonly NewerKey[] =>
+  listYieldedNames(names).map((type) => ({
+    version: '0.10.0',
+    place: `spaces.${name}: its type ${type} gives way to another type`,
+  }));
 
 function findInSpace(space: unknown, spaceName: string): readonly NewerKey[] {
   const prefix = `spaces.${spaceName}.`;

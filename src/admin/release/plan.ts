@@ -24,6 +24,7 @@ import { findMergedClaims } from './merged-claims.js';
 import type { ReleasedCode } from './newer-code.js';
 import { checkVersionsKnowKeys, type ObservedNode } from './required-versions.js';
 import { warnOfStoredValues } from './stored-values.js';
+import { warnOfTakenNames } from './taken-names.js';
 
 /**
  * When a change to the stored spaces may run: at once, when all nodes have the new config.yaml, or when all gateways have it too.
@@ -46,6 +47,8 @@ export interface ReleasePlan {
   readonly spacesWithFirstRule: readonly string[];
   /** A message for each space or field that more users can read or write after the release. */
   readonly widenings: readonly string[];
+  /** A warning for each space that takes the GraphQL name of a served type. */
+  readonly takenNames: readonly string[];
   /** The permissions of `access` that visitors, users and roles gain or lose, as lines of text. */
   readonly grantChanges: readonly string[];
   /** A line for each derived field that is added, changed or dropped. */
@@ -104,6 +107,7 @@ export async function planRelease(
     layouts,
     currentSpaces: identifySpaces(running) === identifySpaces(declaration.given) ? spaces : currentSpaces,
     widenings: findWidenings(matches),
+    takenNames: await runInSlices(warnOfTakenNames(currentSpaces, spaces)),
     grantChanges: describeGrantChanges({ before, after: { spaces, access } }, matches),
     derivedChanges: describeDerivedChanges({ running, next: declaration.given }, matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
@@ -173,6 +177,7 @@ export const locatePlanMessages = (plan: ReleasePlan, locate: LocateMessage): Re
   ...plan,
   obstacles: plan.obstacles.map(locate),
   warnings: plan.warnings.map(locate),
+  takenNames: plan.takenNames.map(locate),
 });
 
 /** Drops the last known status of each unreachable node, which can have been upgraded since. */

@@ -104,7 +104,7 @@ function indexSpacesByTypeName(spaces: readonly Space[]): ReadonlyMap<string, Sp
   const spacesByTypeName = new Map<string, Space>();
   for (const space of spaces) {
     spacesByTypeName.set(space.names.type, space);
-    spacesByTypeName.set(`${space.names.type}Connection`, space);
+    spacesByTypeName.set(space.names.supportTypes.connection, space);
   }
   return spacesByTypeName;
 }

@@ -147,6 +147,6 @@ function printSubscription({ names, isSync, shardingKey }: Space, changeType: st
     "The \`changesCursor\` of a list, or the \`cursor\` of a change. By default, the subscription starts at about the current time."
     after: String
     "The same filter as for a list, but without conditions on related rows."
-    filter: ${names.type}Filter
+    filter: ${names.supportTypes.filter}
   ): ${changeType}!`;
 }

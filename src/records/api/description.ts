@@ -251,7 +251,7 @@ function describeFields(
     const can = {
       add: add.accepts(name),
       update: listChangeableFields(space).includes(field) && !isImmutable && update.accepts(name),
-      expect: view.allows(`Expected${space.names.type}Input.${name}`),
+      expect: view.allows(`${space.names.supportTypes.expectedInput}.${name}`),
     };
     return { ...describeField(space, field, view), isRequired: add.requiredFields.includes(name), can };
   });
@@ -335,7 +335,7 @@ function describeField(
 }
 
 const canFilter = ({ names }: Space, key: string, { allows }: ClientView): boolean =>
-  allows(`${names.type}Filter.${key}`);
+  allows(`${names.supportTypes.filter}.${key}`);
 
 function describeLabel(space: Space, view: ClientView): RowLabelDescription {
   const fields = chooseLabelFields(space, ({ graphqlName }) =>

@@ -30,7 +30,7 @@ export const filtersFeature: SpaceFeature = (space, { spaces }) => {
       members: buildSchemaMembers(keys, (key) => [key.name, buildKeyMetadata(key, space, spaces)]),
     };
   }
-  const name = `${space.names.type}Filter`;
+  const name = space.names.supportTypes.filter;
   return [...operatorInputs, { keyword: 'input', name, description: allMustMatch, generate }];
 };
 
@@ -85,7 +85,7 @@ function printFilterKey(key: FilterKey, { names, search }: Space, spaces: readon
     const description = key.hasMany
       ? 'At least one related row matches.'
       : 'The related row exists and matches.';
-    return `${printDescription(description)} ${key.name}: ${findSpace(key.space, spaces).names.type}Filter`;
+    return `${printDescription(description)} ${key.name}: ${findSpace(key.space, spaces).names.supportTypes.filter}`;
   }
   if (key.kind === 'search') {
     const fields = search.map(({ graphqlName }) => `\`${graphqlName}\``).join(' or ');
@@ -95,9 +95,9 @@ function printFilterKey(key: FilterKey, { names, search }: Space, spaces: readon
 
   const definitionsByKind = {
     id: 'id: IDFilter',
-    and: `"All of these filters match." ${key.name}: [${names.type}Filter!]`,
-    or: `"At least one of these filters matches." ${key.name}: [${names.type}Filter!]`,
-    not: `"This filter does not match." ${key.name}: ${names.type}Filter`,
+    and: `"All of these filters match." ${key.name}: [${names.supportTypes.filter}!]`,
+    or: `"At least one of these filters matches." ${key.name}: [${names.supportTypes.filter}!]`,
+    not: `"This filter does not match." ${key.name}: ${names.supportTypes.filter}`,
   };
   return definitionsByKind[key.kind];
 }

@@ -21,7 +21,7 @@ import { collectSubfieldNodes } from './selections.js';
  * SQL.
  */
 export const groupsFeature: SpaceFeature = (space, api) => {
-  const connection = `${space.names.type}Connection`;
+  const { connection } = space.names.supportTypes;
   const field = api.names.allocate('groups', { needs: (name) => [`${connection}.${name}`] });
   const { additions, groupType, keyEnum, orderInput } = defineGroupTypes(space, api);
 

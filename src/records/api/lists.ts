@@ -59,13 +59,13 @@ export const listsFeature: SpaceFeature = (space, { spaces }) => [
   defineListQuery(space, spaces),
 ];
 
-const defineConnection = ({ names: { type, many, changed } }: Space): GeneratedType => ({
+const defineConnection = ({ names: { type, many, changed, supportTypes } }: Space): GeneratedType => ({
   keyword: 'type',
-  name: `${type}Connection`,
+  name: supportTypes.connection,
   description: `One page of ${many}, in the requested order.`,
   generate: () => ({
     definitions: `
-      edges: [${type}Edge!]!
+      edges: [${supportTypes.edge}!]!
       nodes: [${type}!]!
       pageInfo: PageInfo!
       "Number of items that match the filter, across all pages. Counted after the page is read, so the count can include later writes."
@@ -78,9 +78,9 @@ const defineConnection = ({ names: { type, many, changed } }: Space): GeneratedT
   }),
 });
 
-const defineEdge = ({ names: { type } }: Space): GeneratedType => ({
+const defineEdge = ({ names: { type, supportTypes } }: Space): GeneratedType => ({
   keyword: 'type',
-  name: `${type}Edge`,
+  name: supportTypes.edge,
   generate: () => ({
     definitions: `
       node: ${type}!
@@ -90,13 +90,13 @@ const defineEdge = ({ names: { type } }: Space): GeneratedType => ({
 });
 
 function defineListQuery(space: Space, spaces: readonly Space[]): GeneratedFields {
-  const { many, type } = space.names;
+  const { many, supportTypes } = space.names;
   return defineRootField(space, { root: 'Query', name: many }, () => {
     const description = printDescription(
       `Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items.`,
       ...listReadCaveats(space),
     );
-    const definition = `${description} ${many}(read: ReadOptions, ${printPageArguments(type)}): ${type}Connection!`;
+    const definition = `${description} ${many}(read: ReadOptions, ${printPageArguments(space)}): ${supportTypes.connection}!`;
     const parseListField = createListFieldParser(space, spaces);
     const member: SchemaMember = {
       requires: [toReadPermission(space.name)],
@@ -133,8 +133,8 @@ export const buildListCost = (space: Space, spaces: readonly Space[]): FieldCost
   nestedListSizes: { nodes: pageSize, edges: pageSize },
 });
 
-/** Prints the argument definitions of a paginated field whose rows have this GraphQL type. */
-export const printPageArguments = (type: string): string => `
+/** Prints the argument definitions of a paginated field that lists rows of this space. */
+export const printPageArguments = ({ names: { supportTypes } }: Space): string => `
   "Number of items from the start: 1 to 200. The default is 20."
   first: Int
   "Returns only items after this cursor."
@@ -145,6 +145,6 @@ export const printPageArguments = (type: string): string => `
   before: String
   "Number of items to skip, for page numbers. Cannot be combined with cursors or \`last\`."
   offset: Int
-  filter: ${type}Filter
+  filter: ${supportTypes.filter}
   "The default is by id, ascending."
-  orderBy: ${type}Order`;
+  orderBy: ${supportTypes.order}`;

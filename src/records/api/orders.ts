@@ -33,13 +33,13 @@ const direction: WrittenAddition = {
  * value are the ways to sort by its field: one for each index that can serve the order, and possibly one without an index.
  */
 export const ordersFeature: SpaceFeature = (space) => {
-  const { type } = space.names;
+  const { order, orderField } = space.names.supportTypes;
   const generateOrder = () => ({
     definitions: `
-      field: ${type}OrderField!
+      field: ${orderField}!
       direction: OrderDirection! = ASC
       "Breaks ties between rows with equal values. An order can have up to ${maxOrderFields} fields."
-      thenBy: ${type}Order`,
+      thenBy: ${order}`,
   });
 
   function generateFields() {
@@ -57,8 +57,8 @@ export const ordersFeature: SpaceFeature = (space) => {
     'The field to order by. Strings are compared by their collation, or by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value.';
   return [
     direction,
-    { keyword: 'input', name: `${type}Order`, generate: generateOrder },
-    { keyword: 'enum', name: `${type}OrderField`, description, generate: generateFields },
+    { keyword: 'input', name: order, generate: generateOrder },
+    { keyword: 'enum', name: orderField, description, generate: generateFields },
   ];
 };
 

@@ -63,15 +63,15 @@ function describeList({ names }: Space, { isList, isRecursive }: RelationKey): s
 
 function printRelation(space: Space, relation: RelationKey, spaces: readonly Space[]): string {
   const relatedSpace = findSpace(relation.space, spaces);
-  const relatedType = relatedSpace.names.type;
   if (relation.hasMany) {
+    const { connection } = relatedSpace.names.supportTypes;
     const description = `"${describeList(space, relation)} Uses the read options of the root field."`;
-    return `${description} ${relation.name}(${printPageArguments(relatedType)}): ${relatedType}Connection @semanticNonNull`;
+    return `${description} ${relation.name}(${printPageArguments(relatedSpace)}): ${connection} @semanticNonNull`;
   }
 
   const directive =
     !relation.isList && alwaysHasTarget(space, relation.field, relatedSpace) ? ' @semanticNonNull' : '';
-  return `${relation.name}: ${relatedType}${directive}`;
+  return `${relation.name}: ${relatedSpace.names.type}${directive}`;
 }
 
 /**

@@ -1,6 +1,12 @@
 import { asObject } from '../../base/json.js';
 import { mapInSlices, runAtOnce, type SlicedWork } from '../../base/slices.js';
-import { camelCase, listSpaceGraphqlNames, deriveSpaceNames, snakeCase } from '../model/names.js';
+import {
+  camelCase,
+  listSpaceGraphqlNames,
+  deriveSpaceNames,
+  resolveSupportTypes,
+  snakeCase,
+} from '../model/names.js';
 import { singularizeLegacy, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
 import { findPatternDoubt } from '../values/patterns.js';
@@ -57,7 +63,7 @@ export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<Pars
 
   const { namedSpaces, warnings } = chooseSingulars(declaredSpaces, declaration);
   // A former space is a copy of a renamed space that keeps its old API. Its `renamedTo` is the new name.
-  const withFormerSpaces = addFormerSpaces(namedSpaces, declaration);
+  const withFormerSpaces = addFormerSpaces(resolveSupportTypes(namedSpaces), declaration);
   const withEnumNames = nameEnums(withFormerSpaces);
   yield;
   const withReferrers = addReferrers(withEnumNames, declaration, report);

@@ -167,9 +167,11 @@ function parseGraphqlNames(
   const isNamedInSingular = snakeCase(singular) === word;
   const plural = keys.plural ?? (isNamedInSingular ? pluralize(word) : word);
 
-  const singularProblem = findNameProblem(singular);
+  const singularProblem = findNameProblem(singular, `singular: ${singular}_row`);
   const pluralProblem =
-    snakeCase(plural) === snakeCase(singular) ? 'must differ from the singular' : findNameProblem(plural);
+    snakeCase(plural) === snakeCase(singular)
+      ? 'must differ from the singular'
+      : findNameProblem(plural, `plural: ${plural}_rows`);
   report(`spaces.${name}.singular`, singularProblem);
   report(`spaces.${name}.plural`, pluralProblem);
   if (singularProblem !== null || pluralProblem !== null) return null;
@@ -306,19 +308,24 @@ function parseFieldList(
   return hasFields(listedFields) ? listedFields : null;
 }
 
-function findNameProblem(name: string): string | null {
+const describeReservedName = (remedy: string): string =>
+  `is a reserved name; use another name, such as \`${remedy}\``;
+
+/** `remedy` is the line of config.yaml that would replace a reserved name. */
+function findNameProblem(name: string, remedy: string): string | null {
   if (!isIdentifier(name)) return identifierRule;
-  return reservedNames.includes(name) ? 'is a reserved name' : null;
+  return reservedNames.includes(name) ? describeReservedName(remedy) : null;
 }
 
 function findSpaceNameProblem(name: string, { existing, singular, plural }: DeclaredMap): string | null {
   // The database keeps the replies to writes, for retries, in an internal space `requests`. In a database that is shared
   // with another program, the internal space has another name. So an existing space may be named `requests`.
   const isInternalSpace = name === 'requests' && existing !== true;
-  if (reservedSpaces.includes(name) || isInternalSpace) return 'is a reserved name';
+  const remedy = `app_${name}:`;
+  if (reservedSpaces.includes(name) || isInternalSpace) return describeReservedName(remedy);
 
   const declaresGraphqlNames = singular != null && plural != null;
-  if (existing !== true || !declaresGraphqlNames) return findNameProblem(name);
+  if (existing !== true || !declaresGraphqlNames) return findNameProblem(name, remedy);
 
   // This is an existing space with declared GraphQL names, so its own name need not be valid in GraphQL. The name still has
   // limits, because it appears in paths, permissions and printed statements.

@@ -4,7 +4,7 @@ import {
   listBuiltInNamesForFields,
   camelCase,
   capitalize,
-  listSpaceGraphqlNames,
+  listOwnNames,
   NameRegistry,
   snakeCase,
 } from '../model/names.js';
@@ -85,27 +85,56 @@ function ignoreFormerSpaces(spaces: readonly Space[], report: ReportProblem): Re
 const formatFieldPath = (space: Space, field: SpaceField): string =>
   `spaces.${space.name}.fields[${field.index}]`;
 
-/** Takes a GraphQL name for the entry at `path`, or reports the conflict. Returns true if the name was free. */
-function claimName(name: string, path: string, { takenNames, report }: LinkContext): boolean {
+interface NameClaim {
+  /** The entry of config.yaml that needs the name. */
+  readonly path: string;
+  /** The lines of config.yaml that would avoid a conflict. */
+  readonly remedy?: readonly string[];
+}
+
+/** Takes a GraphQL name, or reports the conflict. Returns true if the name was free. */
+function claimName(
+  name: string,
+  { path, remedy = [] }: NameClaim,
+  { takenNames, report }: LinkContext,
+): boolean {
   const owner = takenNames.claim(name, { place: path });
   if (owner === null) return true;
-  report(path, `the name ${name} in GraphQL is taken by ${owner}; use another name`);
+
+  const quotedLines = remedy.map((line) => `\`${line}\``);
+  const example = remedy.length === 0 ? '' : `, such as ${quotedLines.join(' and ')}`;
+  report(path, `the name ${name} in GraphQL is taken by ${owner}; use another name${example}`);
   return false;
 }
 
-/** Takes the names of the types and queries of a space, up to the first conflict. */
+/** Takes the names of the row type and the queries of a space, up to the first conflict. */
 function claimSpaceNames(space: Space, context: LinkContext): void {
-  for (const name of listSpaceGraphqlNames(space.names)) {
-    const wasFree = claimName(name, `spaces.${space.name}`, context);
+  const claim = { path: `spaces.${space.name}`, remedy: suggestSpaceNames(space, context.takenNames) };
+  for (const name of listOwnNames(space.names)) {
+    const wasFree = claimName(name, claim, context);
     if (!wasFree) return;
   }
+}
+
+/** Returns the lines that give a space other names in place of those that are taken. */
+function suggestSpaceNames({ name, names }: Space, takenNames: NameRegistry): readonly string[] {
+  const needsSingular = takenNames.has(names.type) || takenNames.has(`Query.${names.one}`);
+  // With another singular, the default plural is the name of the space.
+  const needsPlural = takenNames.has(`Query.${names.many}`) || names.many !== camelCase(name);
+
+  const stem = snakeCase(names.one);
+  const lines: string[] = [];
+  if (needsSingular) lines.push(`singular: ${stem}_row`);
+  if (needsPlural) lines.push(`plural: ${stem}_rows`);
+  return lines;
 }
 
 function claimFieldNames(space: Space, context: LinkContext): void {
   for (const field of space.fields) {
     // `id` is among the reserved names, but a declared field may have that name. Such a field claims `id_` to avoid a false conflict.
     const name = avoidTakenNames(camelCase(field.name), ['id']);
-    claimName(`${space.name}.${name}`, formatFieldPath(space, field), context);
+    const remedy = [`name: ${snakeCase(field.name)}_value`];
+    claimName(`${space.name}.${name}`, { path: formatFieldPath(space, field), remedy }, context);
   }
 }
 
@@ -127,11 +156,17 @@ function registerReferences(space: Space, context: LinkContext): void {
     } else if (!snakeCase(field.name).endsWith('_id')) {
       context.report(`${path}.name`, 'must end in _id: it refers to a space');
     } else {
-      claimName(`${space.name}.${getRelationName(field)}`, path, context);
+      const stem = snakeCase(field.name).slice(0, -'_id'.length);
+      claimName(
+        `${space.name}.${getRelationName(field)}`,
+        { path, remedy: [`name: ${stem}_ref_id`] },
+        context,
+      );
 
       const listName = nameInverseList(space, field);
       const listPath = field.inverse === null ? path : `${path}.inverse`;
-      const wasFree = claimName(`${target}.${listName}`, listPath, context);
+      const remedy = [`inverse: ${snakeCase(space.names.many)}_of_${stem}`];
+      const wasFree = claimName(`${target}.${listName}`, { path: listPath, remedy }, context);
       // If the name is taken, the list of a former space is left out silently. For a declared space, `claimName` has reported
       // the conflict, so the declaration is invalid anyway.
       const isLeftOut = !wasFree && isFormerSpace(space);
@@ -151,7 +186,7 @@ function claimRowName(space: Space, field: SpaceField, context: LinkContext): Pi
   const rowName = camelCase(field.inverseRow);
   const wasFree = claimName(
     `${field.references}.${rowName}`,
-    `${formatFieldPath(space, field)}.inverse_row`,
+    { path: `${formatFieldPath(space, field)}.inverse_row` },
     context,
   );
   return wasFree ? { rowName } : {};
@@ -168,8 +203,8 @@ function registerTree(space: Space, context: LinkContext): void {
     } else if (space.shardingKey !== null) {
       context.report(path, 'is not for a space with a sharding_key: a parent can be on another shard');
     } else {
-      claimName(`${space.name}.ancestors`, path, context);
-      claimName(`${space.name}.descendants`, path, context);
+      claimName(`${space.name}.ancestors`, { path }, context);
+      claimName(`${space.name}.descendants`, { path }, context);
     }
   }
 }
@@ -177,7 +212,7 @@ function registerTree(space: Space, context: LinkContext): void {
 function claimDerivedNames(space: Space, names: readonly string[], context: LinkContext): void {
   for (const name of names) {
     const path = `spaces.${space.name}.derived.${name}`;
-    claimName(`${space.name}.${camelCase(name)}`, path, context);
+    claimName(`${space.name}.${camelCase(name)}`, { path }, context);
     const renamed = space.fields.find(({ renamedFrom }) => camelCase(renamedFrom ?? '') === camelCase(name));
     if (renamed !== undefined)
       context.report(path, `is the former name of ${renamed.name}; use another name`);

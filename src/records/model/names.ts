@@ -41,7 +41,33 @@ export interface SpaceNames {
   readonly changed: string;
   /** `employee`: the field of a change that has the new row. */
   readonly changedRow: string;
+  readonly supportTypes: SupportTypeNames;
 }
+
+/**
+ * The support types of a space: those of its list and of its basic mutations. No two spaces with different row types and queries
+ * want the same name here, because no prefix begins with another prefix, and no suffix ends with another suffix.
+ */
+const nameSupportTypes = (type: string, types: string) => ({
+  connection: `${type}Connection`,
+  edge: `${type}Edge`,
+  filter: `${type}Filter`,
+  order: `${type}Order`,
+  orderField: `${type}OrderField`,
+  newInput: `New${type}Input`,
+  expectedInput: `Expected${type}Input`,
+  addInput: `Add${type}Input`,
+  updateInput: `Update${type}Input`,
+  removeInput: `Remove${type}Input`,
+  addManyInput: `Add${types}Input`,
+  addPayload: `Add${type}Payload`,
+  updatePayload: `Update${type}Payload`,
+  removePayload: `Remove${type}Payload`,
+  addManyPayload: `Add${types}Payload`,
+});
+
+/** The names of the support types. Each can end in `_`, so other code must not derive these names from the row type. */
+export type SupportTypeNames = Readonly<ReturnType<typeof nameSupportTypes>>;
 
 /** The definition that uses a name. */
 interface NameOwner {
@@ -117,21 +143,27 @@ export const deriveSpaceNames = ({ plural, singular }: { plural: string; singula
   changed: avoidTakenNames(`${camelCase(singular)}Changed`, ['leadershipChanged']),
   // Every change event has fields of these names.
   changedRow: avoidTakenNames(camelCase(singular), ['at', 'cursor', 'id', 'kind', 'previous']),
+  supportTypes: nameSupportTypes(pascalCase(singular), pascalCase(plural)),
 });
 
-/** The names of the types and queries of a space. */
-export const listSpaceGraphqlNames = memoize(({ one, many, type, types }: SpaceNames): readonly string[] => {
-  return [
-    type,
-    ...['Connection', 'Edge', 'Filter', 'Order', 'OrderField'].map((suffix) => type + suffix),
-    ...['New', 'Expected', 'Add', 'Update', 'Remove'].map((prefix) => `${prefix}${type}Input`),
-    `Add${types}Input`,
-    ...['Add', 'Update', 'Remove'].map((prefix) => `${prefix}${type}Payload`),
-    `Add${types}Payload`,
-    `Query.${one}`,
-    `Query.${many}`,
-  ];
-});
+/** The names of a space that never give way: its row type and its queries. */
+export const listOwnNames = ({ one, many, type }: SpaceNames): readonly string[] => [
+  type,
+  `Query.${one}`,
+  `Query.${many}`,
+];
+
+/** The names of the row type, the queries and the support types of a space. */
+export const listSpaceGraphqlNames = memoize((names: SpaceNames): readonly string[] => [
+  ...listOwnNames(names),
+  ...Object.values(names.supportTypes),
+]);
+
+/** Returns the usual names of the support types that have given way to another type. */
+export function listYieldedNames({ type, types, supportTypes }: SpaceNames): readonly string[] {
+  const actualNames = Object.values(supportTypes);
+  return Object.values(nameSupportTypes(type, types)).filter((name) => !actualNames.includes(name));
+}
 
 export const listScalarTypeNames = ({ name }: { readonly name: string }) => [
   name,
@@ -179,13 +211,33 @@ interface NamedSpace {
   readonly fields: readonly { readonly type: TypeName }[];
 }
 
+/**
+ * Returns the spaces with the final names of their support types. A row type or a built-in type keeps its name, and a support type
+ * with that name gets a trailing `_`: beside `customer_orders`, the input that sorts `customers` is `CustomerOrder_`. The order of
+ * the spaces does not matter.
+ */
+export function resolveSupportTypes<T extends NamedSpace>(spaces: readonly T[]): readonly T[] {
+  const gatewayNames = listBuiltInNamesForFields(spaces.flatMap(({ fields }) => fields));
+  const takenNames = new Set([...gatewayNames, ...spaces.map(({ names }) => names.type)]);
+
+  return spaces.map((space) => {
+    const { names } = space;
+    const conflicts = Object.entries(names.supportTypes).filter(([, name]) => takenNames.has(name));
+    if (conflicts.length === 0) return space;
+
+    const registry = new NameRegistry(takenNames);
+    const freeNames = Object.fromEntries(conflicts.map(([kind, name]) => [kind, registry.allocate(name)]));
+    return { ...space, names: { ...names, supportTypes: { ...names.supportTypes, ...freeNames } } };
+  });
+}
+
 /** Returns the name of the built-in query for the topologies of all shards. A space with the same name takes precedence. */
 export function getTopologiesQueryName(spaces: readonly NamedSpace[]): string {
   const spaceQueries = spaces.flatMap(({ names }) => [names.one, names.many]);
   return avoidTakenNames('topologies', spaceQueries);
 }
 
-/** Returns the names that are never changed to resolve a conflict. All other names come from `NameRegistry.allocate`. */
+/** Returns the names that the spaces and the gateway have before enums, custom operations and later features get theirs. */
 export function listFixedNames(spaces: readonly NamedSpace[]): readonly string[] {
   const allFields = spaces.flatMap(({ fields }) => fields);
   const gatewayNames = new Set(listBuiltInNamesForFields(allFields));

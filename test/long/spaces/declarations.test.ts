@@ -189,10 +189,10 @@ const declarations: readonly Story[] = [
     `,
     [
       `spaces.a__b: ${nameRule}`,
-      'spaces.bookmarks.singular: is a reserved name',
+      'spaces.bookmarks.singular: is a reserved name; use another name, such as `singular: bookmark_row`',
       `spaces.c_: ${nameRule}`,
-      'spaces.changes: is a reserved name',
-      'spaces.requests: is a reserved name',
+      'spaces.changes: is a reserved name; use another name, such as `app_changes:`',
+      'spaces.requests: is a reserved name; use another name, such as `app_requests:`',
       'spaces.sheep.plural: must differ from the singular',
       'spaces.sheep.fields[1].type: must be string, not text',
     ],
@@ -209,7 +209,7 @@ const declarations: readonly Story[] = [
     [
       'spaces.a.b: must have up to 60 bytes of letters, digits, spaces and -:_, and not begin with _',
       `spaces.c-d: ${nameRule}`,
-      'spaces.cluster: is a reserved name',
+      'spaces.cluster: is a reserved name; use another name, such as `app_cluster:`',
     ],
   ],
   [
@@ -327,9 +327,9 @@ const declarations: readonly Story[] = [
     [
       'spaces.users.fields[1].inverse: is for a field with references only',
       `spaces.users.fields[2].inverse: ${nameRule}`,
-      'spaces.users.fields[3].inverse: the name users.b in GraphQL is taken by spaces.users.fields[3]; use another name',
-      'spaces.users.fields[5].inverse: the name users.directReports in GraphQL is taken by spaces.users.fields[4].inverse; use another name',
-      'spaces.users.fields[6].inverse: the name users.id in GraphQL is taken by the gateway; use another name',
+      'spaces.users.fields[3].inverse: the name users.b in GraphQL is taken by spaces.users.fields[3]; use another name, such as `inverse: users_of_b`',
+      'spaces.users.fields[5].inverse: the name users.directReports in GraphQL is taken by spaces.users.fields[4].inverse; use another name, such as `inverse: users_of_d`',
+      'spaces.users.fields[6].inverse: the name users.id in GraphQL is taken by the gateway; use another name, such as `inverse: users_of_e`',
     ],
   ],
   [
@@ -645,17 +645,18 @@ const declarations: readonly Story[] = [
     nodes: {singular: cluster_node, fields: [${id}, ${title}]}
     rooms: {fields: [{name: room_id, type: unsigned}, {name: employees, type: string}, {name: id, type: string}, {name: room_id, type: string}]}
     staff: {singular: employee, fields: [${id}, ${title}]}
+    topology: {fields: [${id}, ${title}]}
     `,
     [
-      'spaces.employees: the name EmployeeEdge in GraphQL is taken by spaces.employee_edges; use another name',
-      'spaces.nodes: the name ClusterNode in GraphQL is taken by the gateway; use another name',
-      'spaces.staff: the name Employee in GraphQL is taken by spaces.employees; use another name',
-      'spaces.employees.fields[2]: the name employees.title in GraphQL is taken by spaces.employees.fields[1]; use another name',
-      'spaces.employees.fields[3]: the name employees.expected in GraphQL is taken by the gateway; use another name',
-      'spaces.employees.fields[4]: the name employees.idempotencyKey in GraphQL is taken by the gateway; use another name',
-      'spaces.rooms.fields[3]: the name rooms.roomId in GraphQL is taken by spaces.rooms.fields[0]; use another name',
-      'spaces.employees.fields[6]: the name employees.room in GraphQL is taken by spaces.employees.fields[5]; use another name',
-      'spaces.employees.fields[6]: the name rooms.employees in GraphQL is taken by spaces.rooms.fields[1]; use another name',
+      'spaces.nodes: the name ClusterNode in GraphQL is taken by the gateway; use another name, such as `singular: cluster_node_row`',
+      'spaces.staff: the name Employee in GraphQL is taken by spaces.employees; use another name, such as `singular: employee_row`',
+      'spaces.topology: the name Topology in GraphQL is taken by the gateway; use another name, such as `singular: topology_row` and `plural: topology_rows`',
+      'spaces.employees.fields[2]: the name employees.title in GraphQL is taken by spaces.employees.fields[1]; use another name, such as `name: title_value`',
+      'spaces.employees.fields[3]: the name employees.expected in GraphQL is taken by the gateway; use another name, such as `name: expected_value`',
+      'spaces.employees.fields[4]: the name employees.idempotencyKey in GraphQL is taken by the gateway; use another name, such as `name: idempotency_key_value`',
+      'spaces.rooms.fields[3]: the name rooms.roomId in GraphQL is taken by spaces.rooms.fields[0]; use another name, such as `name: room_id_value`',
+      'spaces.employees.fields[6]: the name employees.room in GraphQL is taken by spaces.employees.fields[5]; use another name, such as `name: room_ref_id`',
+      'spaces.employees.fields[6]: the name rooms.employees in GraphQL is taken by spaces.rooms.fields[1]; use another name, such as `inverse: employees_of_room`',
     ],
   ],
   [

@@ -134,6 +134,7 @@ const plan = {
   currentSpaces: [],
   spacesWithFirstRule: [],
   widenings: [],
+  takenNames: [],
   grantChanges: [],
   derivedChanges: [],
 };

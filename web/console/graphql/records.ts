@@ -103,15 +103,15 @@ export function buildListQuery(
   space: SpaceDescription,
   { isCounted = true, derived = space.derived } = {},
 ): TypedOperation<{ readonly page: ListPage }, object> {
-  const { type, types, many } = space;
+  const { supportTypes, types, many } = space;
   const variableTypes = {
     first: 'Int',
     after: 'String',
     last: 'Int',
     before: 'String',
     offset: 'Int',
-    filter: `${type}Filter`,
-    orderBy: `${type}Order`,
+    filter: supportTypes.filter,
+    orderBy: supportTypes.order,
     read: 'ReadOptions',
   };
   const definitions = Object.entries(variableTypes).map(([name, inputType]) => `$${name}: ${inputType}`);
@@ -149,7 +149,7 @@ export const buildSuggestionsQuery = (
   space: SpaceDescription,
 ): TypedOperation<{ readonly page: Pick<ListPage, 'nodes'> }, { readonly filter: object }> => ({
   name: 'Search',
-  text: `query Search($filter: ${space.type}Filter) { page: ${space.many}(first: ${maxSuggestions}, filter: $filter) { nodes { ${buildRowSelection(space)} } } }`,
+  text: `query Search($filter: ${space.supportTypes.filter}) { page: ${space.many}(first: ${maxSuggestions}, filter: $filter) { nodes { ${buildRowSelection(space)} } } }`,
 });
 
 /** Builds the mutation of one row, such as `addEmployee`. */
@@ -159,9 +159,10 @@ export function buildRowMutation(
 ): MutationOperation<WritePayload & { readonly row: ApiRow }> {
   const field = `${kind}${space.type}`;
   const name = `${field.charAt(0).toUpperCase()}${field.slice(1)}`;
+  const inputType = space.supportTypes[`${kind}Input`];
   return {
     name,
-    text: `mutation ${name}($input: ${name}Input!) { written: ${field}(input: $input) { bookmark row: ${space.one} { ${buildRowSelection(space)} } } }`,
+    text: `mutation ${name}($input: ${inputType}!) { written: ${field}(input: $input) { bookmark row: ${space.one} { ${buildRowSelection(space)} } } }`,
   };
 }
 

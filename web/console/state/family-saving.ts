@@ -25,7 +25,7 @@ export function buildFamilyRequest(
   // Under a unique key, rows must leave before the parent adds children, and can arrive only after it has removed children.
   const earlySteps = moves.filter(({ takesOut }) => takesOut).map(toStep);
   const lateSteps = moves.filter(({ takesOut }) => !takesOut).map(toStep);
-  const mutation = { name: `update${space.type}`, input: `Update${space.type}Input` };
+  const mutation = { name: `update${space.type}`, input: space.supportTypes.updateInput };
   return buildTransaction([...earlySteps, { mutation, input }, ...lateSteps]);
 }
 

@@ -171,12 +171,12 @@ function chooseRank(requestedRank: string, key: GroupKeyChoice | undefined): Gro
 
 /** Builds the query for the totals of all rows, and for one page of groups. */
 export function buildGroupsQuery(
-  { type, many }: SpaceDescription,
+  { type, many, supportTypes }: SpaceDescription,
   grouping: GroupingChoice,
 ): TypedOperation<{ readonly list: GroupsQueryResult }, object> {
   const { key, number } = grouping;
   const offsetVariable = key === undefined ? '' : '$offset: Int';
-  const variables = `$filter: ${type}Filter, $read: ReadOptions, ${offsetVariable}`;
+  const variables = `$filter: ${supportTypes.filter}, $read: ReadOptions, ${offsetVariable}`;
 
   const groups = key === undefined ? '' : buildGroupsSelection(key, grouping);
   const selection = `all: groups { ${buildTotalsSelection(number)} } ${groups}`;

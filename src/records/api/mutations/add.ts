@@ -12,13 +12,13 @@ import {
 } from '../../model/space.js';
 import { parseNewRow, parseNewRows } from '../../query/inputs.js';
 import type { SpaceFeature } from '../feature.js';
-import { defineMutation, describeInputLimits, withFixedNames, type MutationSpec } from './mutation.js';
+import { defineNamedMutation, describeInputLimits, type MutationSpec } from './mutation.js';
 import { printLines, printDescription, printNameAndType } from '../sdl.js';
 
 /** Adds the mutations that insert rows into a space, such as `addEmployee` and `addEmployees`. */
 export const addRowFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
-  const { one, many, type, types, code } = space.names;
+  const { one, many, type, types, code, supportTypes } = space.names;
 
   const single: MutationSpec = {
     name: `add${type}`,
@@ -36,13 +36,18 @@ export const addRowFeature: SpaceFeature = (space, api) => {
       rows: `The new ${many}, as stored, in the order of the input.`,
     },
     bulk: {
-      itemType: `New${type}Input`,
+      itemType: supportTypes.newInput,
       description: '1 to 100 items. If one item fails, nothing is added.',
     },
     parse: (input) => parseNewRows(space, input[many], `input.${many}`),
     ...buildNewRowSpec(space),
   };
-  return [single, bulk].flatMap((spec) => defineMutation(space, spec, withFixedNames(api)));
+  const singleNames = { inputType: supportTypes.addInput, payloadType: supportTypes.addPayload };
+  const bulkNames = { inputType: supportTypes.addManyInput, payloadType: supportTypes.addManyPayload };
+  return [
+    ...defineNamedMutation(space, { ...single, ...singleNames }, api),
+    ...defineNamedMutation(space, { ...bulk, ...bulkNames }, api),
+  ];
 };
 
 /** Returns the input fields and permissions that all mutations which take a new row have in common. */

@@ -23,10 +23,10 @@ import { hasUpdateMutation, buildUpdateSpec } from './update.js';
  */
 export const childrenFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
-  const { type } = space.names;
-  const addInputs = [`Add${type}Input`, `New${type}Input`];
+  const { addInput, newInput, updateInput } = space.names.supportTypes;
+  const addInputs = [addInput, newInput];
   const updateInputs = hasUpdateMutation(space)
-    ? [`Update${type}Input`, allocateItemType(space, 'update', api.names)]
+    ? [updateInput, allocateItemType(space, 'update', api.names)]
     : [];
 
   const additions: SchemaAddition[] = [];

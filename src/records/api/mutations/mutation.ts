@@ -3,7 +3,7 @@ import { parseBoth } from '../../../base/errors.js';
 import { asObject } from '../../../base/json.js';
 import type { RecordContext } from '../../context.js';
 import { listConstraintPermissions } from '../../model/constraints.js';
-import { avoidTakenNames, capitalize, NameRegistry } from '../../model/names.js';
+import { avoidTakenNames, capitalize, type NameRegistry } from '../../model/names.js';
 import { toSomeRowsPermissions, toWritePermission } from '../../model/permissions.js';
 import {
   listChangeableFields,
@@ -131,14 +131,13 @@ export interface MutationSpec {
   readonly parse: (input: Input, rows: readonly UnparsedRow[]) => readonly WriteStep[];
 }
 
-/**
- * Returns a context whose name allocator is empty, so that each name is allocated as wanted, without a suffix. The basic mutations,
- * such as `addEmployee`, use this context, because their names must never change.
- */
-export const withFixedNames = ({ spaces }: FeatureContext): FeatureContext => ({
-  spaces,
-  names: new NameRegistry(),
-});
+/** A mutation whose types have their final names. That of one row is `bulk.itemType`. */
+interface NamedMutationSpec extends MutationSpec {
+  /** The name in the schema, if `name` was taken. */
+  readonly freeName?: string;
+  readonly inputType: string;
+  readonly payloadType: string;
+}
 
 /** Allocates a type name in such a way that repeated calls return the same name. */
 const allocateSharedType = (type: string, names: NameRegistry): string =>
@@ -157,22 +156,35 @@ const bulkListCost: SchemaMember = { cost: { items: createFixedListSize(maxSteps
 /** Returns the name of the payload field that tells whether an upsert has added a row. */
 const nameWasAddedField = ({ names }: Space): string => avoidTakenNames('wasAdded', [names.one, names.many]);
 
-/** Returns the types, resolver, permissions and costs of a mutation. */
+/** Like `defineNamedMutation`, but first allocates free names for the mutation and its types. */
 export function defineMutation(
   space: Space,
   spec: MutationSpec,
-  { spaces, names }: FeatureContext,
+  api: FeatureContext,
 ): readonly SchemaAddition[] {
-  const name = names.allocate(spec.name, { needs: (candidate) => [`Mutation.${candidate}`] });
+  const { names } = api;
+  const freeName = names.allocate(spec.name, { needs: (candidate) => [`Mutation.${candidate}`] });
   const inputType = names.allocate(`${capitalize(spec.name)}Input`);
   const payloadType = names.allocate(`${capitalize(spec.name)}Payload`);
+  const namedSpec = { ...spec, freeName, inputType, payloadType };
+  if (spec.bulk === undefined) return defineNamedMutation(space, namedSpec, api);
 
+  const bulk = { ...spec.bulk, itemType: allocateSharedType(spec.bulk.itemType, names) };
+  return defineNamedMutation(space, { ...namedSpec, bulk }, api);
+}
+
+/** Returns the types, resolver, permissions and costs of a mutation. */
+export function defineNamedMutation(
+  space: Space,
+  spec: NamedMutationSpec,
+  { spaces }: FeatureContext,
+): readonly SchemaAddition[] {
+  const { freeName: name = spec.name, inputType, payloadType } = spec;
   const mutation = defineRootField(space, { root: 'Mutation', name }, () => ({
     definition: `${describeMutation(space, spec)} ${name}(input: ${inputType}!): ${payloadType}`,
     member: { ...buildMutationField(space, spec, spaces), wantedName: spec.name },
   }));
-  const inputs = defineInputs(space, spec, { inputType, names });
-  return [mutation, ...inputs, definePayload(space, spec, payloadType)];
+  return [mutation, ...defineInputs(space, spec), definePayload(space, spec, payloadType)];
 }
 
 const describeMutation = (space: Space, { descriptions, bulk }: MutationSpec): string =>
@@ -183,12 +195,8 @@ const describeMutation = (space: Space, { descriptions, bulk }: MutationSpec): s
   );
 
 /** Defines the input of a mutation, and for a bulk mutation also the input of one row. */
-function defineInputs(
-  space: Space,
-  spec: MutationSpec,
-  { inputType, names }: { readonly inputType: string; readonly names: NameRegistry },
-): readonly GeneratedType[] {
-  const { descriptions, options = '', bulk } = spec;
+function defineInputs(space: Space, spec: NamedMutationSpec): readonly GeneratedType[] {
+  const { descriptions, options = '', bulk, inputType } = spec;
   const defineInput = (generateContent: GeneratedType['generate']): GeneratedType => ({
     keyword: 'input',
     name: inputType,
@@ -204,7 +212,7 @@ function defineInputs(
   }
   if (bulk === undefined) return [defineInput(generateRow)];
 
-  const itemType = allocateSharedType(bulk.itemType, names);
+  const { itemType } = bulk;
   const generateList = () => ({
     definitions: `${printDescription(bulk.description)} ${space.names.many}: [${itemType}!]!`,
   });

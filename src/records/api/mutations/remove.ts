@@ -2,13 +2,15 @@ import { listPermissionsToReveal } from '../../model/permissions.js';
 import type { Space } from '../../model/space.js';
 import { parseRemoval } from '../../query/inputs.js';
 import type { SpaceFeature } from '../feature.js';
-import { defineMutation, buildBulkSpec, withFixedNames, type MutationSpec } from './mutation.js';
+import { defineMutation, defineNamedMutation, buildBulkSpec, type MutationSpec } from './mutation.js';
 import { hasUpdateMutation, printExpectedField } from './update.js';
 
 /** Adds the mutation that deletes one row of a space, such as `removeEmployee`. */
 export const removeRowFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
-  return defineMutation(space, buildRemoveSpec(space), withFixedNames(api));
+  const { removeInput, removePayload } = space.names.supportTypes;
+  const spec = { ...buildRemoveSpec(space), inputType: removeInput, payloadType: removePayload };
+  return defineNamedMutation(space, spec, api);
 };
 
 /** Adds the mutation that deletes several rows, such as `removeEmployees`. */

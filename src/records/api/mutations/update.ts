@@ -20,9 +20,9 @@ import {
 } from '../feature.js';
 import {
   defineMutation,
+  defineNamedMutation,
   describeInputLimits,
   buildBulkSpec,
-  withFixedNames,
   type MutationSpec,
 } from './mutation.js';
 import { printLines, printDescription, printNameAndType } from '../sdl.js';
@@ -34,7 +34,9 @@ export const hasUpdateMutation = (space: Space): boolean =>
 /** Adds a mutation such as `updateEmployee`, and the input type of `expected`, for optimistic locking. */
 export const updateRowFeature: SpaceFeature = (space, api) => {
   if (!hasUpdateMutation(space)) return [];
-  return [...defineMutation(space, buildUpdateSpec(space), withFixedNames(api)), defineExpectedInput(space)];
+  const { updateInput, updatePayload } = space.names.supportTypes;
+  const spec = { ...buildUpdateSpec(space), inputType: updateInput, payloadType: updatePayload };
+  return [...defineNamedMutation(space, spec, api), defineExpectedInput(space)];
 };
 
 /** Adds a bulk mutation such as `updateEmployees`, and the input field `increment` of both update mutations. */
@@ -43,7 +45,7 @@ export const updateManyFeature: SpaceFeature = (space, api) => {
   const bulkSpec = { ...buildUpdateSpec(space), ...buildBulkSpec(space, 'update', parseUpdate) };
   if (listIncrementableFields(space).length === 0) return defineMutation(space, bulkSpec, api);
 
-  const { type, code } = space.names;
+  const { type, code, supportTypes } = space.names;
   const incrementType = api.names.allocate(`Increment${type}Input`);
   const incrementField = `"Adds to the stored values. Fails with ${code}_OUT_OF_RANGE if a result is outside the limits of its field." ${space.incrementName}: ${incrementType}`;
   const printFields = () => `${bulkSpec.printFields()} ${incrementField}`;
@@ -51,7 +53,7 @@ export const updateManyFeature: SpaceFeature = (space, api) => {
     ...defineMutation(space, { ...bulkSpec, printFields }, api),
     defineIncrementInput(space, incrementType),
     {
-      typeName: `Update${type}Input`,
+      typeName: supportTypes.updateInput,
       isInput: true,
       names: [space.incrementName],
       generate: () => ({ definitions: incrementField }),
@@ -118,15 +120,15 @@ function defineExpectedInput(space: Space): GeneratedType {
   }
   const description =
     'For optimistic locking: the values that the row must still have. If a value differs, nothing is changed. Omitted fields are not compared.';
-  return { keyword: 'input', name: `Expected${space.names.type}Input`, description, generate };
+  return { keyword: 'input', name: space.names.supportTypes.expectedInput, description, generate };
 }
 
 /** Prints the input field `expected` of an update or a removal. */
 export const printExpectedField = (
-  { names: { one, type, code } }: Space,
+  { names: { one, code, supportTypes } }: Space,
   noun: 'update' | 'removal',
 ): string =>
-  `"For optimistic locking: the values that you last read. The ${noun} fails with ${code}_CHANGED if the ${one} no longer has these values." expected: Expected${type}Input`;
+  `"For optimistic locking: the values that you last read. The ${noun} fails with ${code}_CHANGED if the ${one} no longer has these values." expected: ${supportTypes.expectedInput}`;
 
 function printChangeableField(space: Space, field: SpaceField): string {
   const nullNote = field.isNullable ? 'Null removes the value.' : null;

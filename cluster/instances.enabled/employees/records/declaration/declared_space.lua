@@ -144,17 +144,26 @@ local function parse_rows(fields, given, path, report)
     return rows
 end
 
-local function problem_with_name(name)
-    return not entries.is_name(name) and entries.NAME_RULE or ((RESERVED_SPACES[name] or RESERVED_FIELDS[name]) and 'is a reserved name' or nil)
+local RESERVED_NAME = 'is a reserved name; use another name, such as `%s`'
+
+-- `remedy` is the line of config.yaml that would replace a reserved name.
+local function problem_with_name(name, remedy)
+    if not entries.is_name(name) then
+        return entries.NAME_RULE
+    elseif RESERVED_SPACES[name] or RESERVED_FIELDS[name] then
+        return RESERVED_NAME:format(remedy)
+    end
+    return nil
 end
 
 -- Only with `singular` and `plural` does GraphQL not need the name. It is still a part of paths, permissions and printed statements.
 local function problem_with_space_name(name, given)
+    local remedy = ('app_%s:'):format(name)
     -- The outcomes of writes are in `requests`, unless another program was there first.
     if RESERVED_SPACES[name] or (name == 'requests' and given.existing ~= true) then
-        return 'is a reserved name'
+        return RESERVED_NAME:format(remedy)
     elseif given.existing ~= true or given.singular == nil or given.plural == nil then
-        return problem_with_name(name)
+        return problem_with_name(name, remedy)
     end
     local is_valid = #name <= 60 and name:match('^[%w_ :\128-\255-]+$') and not name:startswith('_')
     return not is_valid and 'must have up to 60 bytes of letters, digits, spaces and -:_, and not begin with _' or nil
@@ -165,8 +174,11 @@ local function parse_names(name, given, report)
     local word = names.snake(name)
     local singular = given.singular or (given.existing and not names.has_certain_singular(word) and word or names.singular(word))
     local plural = given.plural or (names.snake(singular) == word and names.plural(word) or word)
-    local singular_problem = problem_with_name(singular)
-    local plural_problem = names.snake(plural) == names.snake(singular) and 'must differ from the singular' or problem_with_name(plural)
+    local singular_problem = problem_with_name(singular, ('singular: %s_row'):format(singular))
+    local plural_problem = problem_with_name(plural, ('plural: %s_rows'):format(plural))
+    if names.snake(plural) == names.snake(singular) then
+        plural_problem = 'must differ from the singular'
+    end
     report(('spaces.%s.singular'):format(name), singular_problem)
     report(('spaces.%s.plural'):format(name), plural_problem)
     if singular_problem == nil and plural_problem == nil then

@@ -120,7 +120,7 @@ function names.has_certain_singular(name)
     return not ends_in_any(name, NO_PLURALS) or ends_in_any(name, PLURALS_IN_US)
 end
 
--- The types and queries of a space.
+-- The types and queries that a space wants.
 local function names_of(space)
     local one, many = pascal(space.singular), pascal(space.plural)
     return {
@@ -131,21 +131,29 @@ local function names_of(space)
     }
 end
 
+-- The names of a space that never give way: its row type and its queries. The gateway appends _ to another type whose name is taken.
+local function own_names_of(space)
+    return {pascal(space.singular), 'Query.' .. camel(space.singular), 'Query.' .. camel(space.plural)}
+end
+
 local function path_of(space, field)
     return ('spaces.%s.fields[%d]'):format(space.name, field.number - 1)
 end
 
---- The names that one space needs. `path` is the place in config.yaml that causes a name.
+--- The names that one space needs. `path` is the place in config.yaml that causes a name. A remedy is a line that avoids a conflict.
 ---@class Claims
 ---@field of_space string[]
----@field of_fields {name: string, path: string}[]
+---@field own string[] The part of `of_space` that never gives way.
+---@field of_fields {name: string, path: string, remedy: string}[]
 ---@field of_references ReferenceClaim[]
 
 ---@class ReferenceClaim
 ---@field target string
 ---@field path string
 ---@field name string? Nil if the name of the field does not end in _id, as are the keys below.
+---@field remedy string?
 ---@field inverse_name string?
+---@field inverse_remedy string?
 ---@field inverse_path string?
 
 ---@return ReferenceClaim
@@ -165,17 +173,20 @@ local function claim_reference(space, field, is_target_seen)
         inverse = inverse .. 'By' .. pascal(relation)
     end
     claim.name = space.name .. '.' .. camel(relation)
+    claim.remedy = ('`name: %s_ref_id`'):format(relation)
     claim.inverse_name = claim.target .. '.' .. inverse
+    claim.inverse_remedy = ('`inverse: %s_of_%s`'):format(names.snake(camel(space.plural)), relation)
     return claim
 end
 
 ---@return Claims
 local function compute_claims(space)
-    local claims = {of_space = names_of(space), of_fields = {}, of_references = {}}
+    local claims = {of_space = names_of(space), own = own_names_of(space), of_fields = {}, of_references = {}}
     local is_target_seen = {}
     for _, field in ipairs(space.fields) do
         local name = space.name .. '.' .. camel(field.name):gsub('^id$', 'id_')
-        table.insert(claims.of_fields, {name = name, path = path_of(space, field)})
+        local remedy = ('`name: %s_value`'):format(names.snake(field.name))
+        table.insert(claims.of_fields, {name = name, path = path_of(space, field), remedy = remedy})
         if field.references ~= nil then
             table.insert(claims.of_references, claim_reference(space, field, is_target_seen[field.references]))
             is_target_seen[field.references] = true
@@ -256,13 +267,31 @@ local function reserved_names(spaces, declared)
     return owners
 end
 
+-- Returns the lines that give a space other names in place of those that `owners` has.
+local function suggest_names(space, owners)
+    local row_type, one, many = unpack(names.list_claims(space).own)
+    local needs_singular = owners[row_type] ~= nil or owners[one] ~= nil
+    -- With another singular, the default plural is the name of the space.
+    local needs_plural = owners[many] ~= nil or many ~= 'Query.' .. camel(space.name)
+
+    local stem = names.snake(camel(space.singular))
+    local lines = {}
+    if needs_singular then
+        table.insert(lines, ('`singular: %s_row`'):format(stem))
+    end
+    if needs_plural then
+        table.insert(lines, ('`plural: %s_rows`'):format(stem))
+    end
+    return table.concat(lines, ' and ')
+end
+
 -- Reports references to unknown spaces, and conflicts of GraphQL names. `declared` has all spaces by name, including invalid ones.
 function names.check(spaces, declared, report)
     local owners, has_composite_key = reserved_names(spaces, declared), {}
-    local function take(name, path)
+    local function take(name, path, remedy)
         local owner = owners[name]
         if owner ~= nil then
-            report(path, ('the name %s in GraphQL is taken by %s; use another name'):format(name, owner))
+            report(path, ('the name %s in GraphQL is taken by %s; use another name, such as %s'):format(name, owner, remedy))
             return false
         end
         owners[name] = path
@@ -271,15 +300,16 @@ function names.check(spaces, declared, report)
     for _, space in ipairs(spaces) do
         has_composite_key[space.name] = #space.key > 1
         local path = 'spaces.' .. space.name
-        for _, name in ipairs(names.list_claims(space).of_space) do
-            if not take(name, path) then
+        local remedy = suggest_names(space, owners)
+        for _, name in ipairs(names.list_claims(space).own) do
+            if not take(name, path, remedy) then
                 break
             end
         end
     end
     for _, space in ipairs(spaces) do
         for _, claim in ipairs(names.list_claims(space).of_fields) do
-            take(claim.name, claim.path)
+            take(claim.name, claim.path, claim.remedy)
         end
     end
     for _, space in ipairs(spaces) do
@@ -291,8 +321,8 @@ function names.check(spaces, declared, report)
             elseif claim.name == nil then
                 report(claim.path .. '.name', 'must end in _id: it refers to a space')
             else
-                take(claim.name, claim.path)
-                take(claim.inverse_name, claim.inverse_path)
+                take(claim.name, claim.path, claim.remedy)
+                take(claim.inverse_name, claim.inverse_path, claim.inverse_remedy)
             end
         end
     end

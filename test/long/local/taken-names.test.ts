@@ -1,0 +1,61 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { parseDocument } from 'yaml';
+import { declareBooks, editConfig, outputAfter, spacesPath } from '../../support/processes/edited-project.js';
+import { Place } from '../../support/processes/place.js';
+
+const fields = [
+  { name: 'id', type: 'unsigned' },
+  { name: 'code', type: 'string' },
+  { name: 'deleted_at', type: 'datetime', is_nullable: true },
+];
+const describeLoss = (type: string) =>
+  new RegExp(`takes the name of a served type \\(${type}\\).*singular: `);
+
+test('start and plan warn of a space that takes the name of a served type, and both spaces work', async () => {
+  const place = await Place.create();
+  onTestFinished(() => place.leave());
+  const addSpace = (name: string, keys = {}) =>
+    editConfig(place, (config) => config.setIn([...spacesPath, name], { fields, ...keys }));
+  await declareBooks(place);
+  const first = place.start();
+  await first.waitForOutput(/Ctrl-C stops everything/);
+
+  const output = await outputAfter(first, () =>
+    addSpace('book_orders', { unique: [['code', 'deleted_at']] }),
+  );
+  expect(output).toMatch(describeLoss('BookOrder'));
+  expect(output).toContain('{ fields: [code], where: { deleted_at: { is_null: true } } }');
+  expect(output).toMatch(/Reloaded$/);
+  const added = await place.query(
+    'mutation { addBookOrder(input: { code: "a" }) { bookOrder { __typename } } }',
+  );
+  expect(added).toEqual({ addBookOrder: { bookOrder: { __typename: 'BookOrder' } } });
+  const sorted = await place.query(
+    'query ($by: BookOrder_ = { field: ID }) { books(orderBy: $by) { totalCount } }',
+  );
+  expect(sorted).toEqual({ books: { totalCount: 1 } });
+
+  const check = place.run(['check']);
+  await check.exit();
+  expect(check.output).toContain('accepts duplicates while deleted_at is null');
+
+  // `start` would apply a saved file before `plan` could read it.
+  const nextConfig = `${place.directory}/next.yaml`;
+  const next = parseDocument(await readFile(place.configPath, 'utf8'));
+  next.setIn([...spacesPath, 'book_connections'], { fields });
+  await writeFile(nextConfig, String(next));
+  const plan = place.run(['plan'], { CLUSTER_CONFIG: nextConfig });
+  await plan.exit();
+  expect(plan.output).toMatch(describeLoss('BookConnection'));
+  expect(plan.output).toContain('Ready for employee-gateway release');
+
+  first.signal('SIGINT');
+  await first.exit();
+  await addSpace('book_connections');
+  const second = place.start();
+  await second.waitForOutput(/Ctrl-C stops everything/);
+  expect(second.output).toMatch(describeLoss('BookConnection'));
+  expect(second.output).not.toMatch(describeLoss('BookOrder'));
+  expect(await place.query('{ books { __typename } }')).toEqual({ books: { __typename: 'BookConnection_' } });
+});
