@@ -18,6 +18,8 @@ export interface CellSettings extends FileReadOptions {
   readonly labels?: readonly LabelTarget[] | undefined;
   /** Gets each number that loses digits as a float. */
   readonly onRounded?: (number: string) => void;
+  /** Called for each array of PostgreSQL that loses its bounds, such as `[0:1]`. */
+  readonly onDroppedBounds?: () => void;
 }
 
 /** Returns the mistake for a cell that only an option makes valid. A question would keep `--skip-invalid` from skipping its row. */

@@ -14,6 +14,7 @@ import { cleanControlCharacters } from './control-characters.js';
 import { createDateParser, createDateTimeParser } from './date-cells.js';
 import { isTooDeep, tooDeepReason } from './json-text.js';
 import { createDecimalParser, createFloatParser, createIntegerParser } from './number-cells.js';
+import { parsePostgresArray } from './postgres-arrays.js';
 import { findRoundedNumberInJson } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
@@ -36,9 +37,9 @@ const parserFactories: Readonly<Record<Exclude<TypeName, 'string'>, CreateParser
   uuid: () => parseUuid,
   date: createDateParser,
   datetime: createDateTimeParser,
-  varbinary: () => parseBase64,
+  varbinary: () => parseBytes,
   map: createJsonParser,
-  array: createJsonParser,
+  array: createArrayParser,
   any: createJsonParser,
   scalar: createJsonParser,
 };
@@ -71,7 +72,7 @@ function createParsingReader(column: CellColumn, createParser: CreateParser): Ce
   // A header such as `Hired at (UTC)`, which the web console writes, sets the time zone of its column.
   const columnSettings = /\(UTC\)/i.test(header) ? { ...settings, zone: utcOffsets } : settings;
   const parse = createParser(columnSettings, field);
-  const isJson = createParser === createJsonParser;
+  const isJson = createParser === createJsonParser || createParser === createArrayParser;
   const isDateTime = getFieldType(field) === fieldTypes.datetime;
   const emptyValue = chooseEmptyValue(field);
   const validate = createInputValidator(field);
@@ -156,8 +157,32 @@ function parseUuid(text: string): string | CellMistake {
   return new CellMistake(`must be a UUID such as ${fieldTypes.uuid.example}`);
 }
 
-function parseBase64(text: string): string | CellMistake {
-  return fieldTypes.varbinary.accepts(text) ? text : new CellMistake('must be Base64, such as aGk=');
+/** PostgreSQL writes bytes as hexadecimal digits behind this prefix. Base64 has no backslash, so no cell can be both. */
+export const hexPrefix = '\\x';
+
+/** Returns Base64. */
+function parseBytes(text: string): string | CellMistake {
+  if (!text.startsWith(hexPrefix)) {
+    if (fieldTypes.varbinary.accepts(text)) return text;
+    return new CellMistake('must be Base64, such as aGk=, or hexadecimal, such as \\x6869');
+  }
+
+  const digits = text.slice(hexPrefix.length);
+  const isValid = digits.length % 2 === 0 && !/[^\da-f]/i.test(digits);
+  if (!isValid) return new CellMistake('must have two hexadecimal digits for each byte, such as \\x6869');
+  return Buffer.from(digits, 'hex').toString('base64');
+}
+
+/** Reads JSON, and the arrays of PostgreSQL. Only `{}` is both, and as JSON it would be no list. */
+function createArrayParser(settings: CellSettings, field: SpaceField): CellParser {
+  const parseJsonCell = createJsonParser(settings, field);
+  return (text) => {
+    const array = parsePostgresArray(text);
+    if (array === null) return parseJsonCell(text);
+
+    if (array.hasBounds) settings.onDroppedBounds?.();
+    return toJsonInput(array.items);
+  };
 }
 
 function createJsonParser({ onRounded }: CellSettings, field: SpaceField): CellParser {
@@ -179,6 +204,8 @@ function createJsonParser({ onRounded }: CellSettings, field: SpaceField): CellP
     const allowsStrings = fieldTypes[field.type].accepts('""');
     const looksLikeBrokenJson = text.startsWith('[') || text.startsWith('{');
     if (allowsStrings && !looksLikeBrokenJson) return text;
+    if (field.type === 'array')
+      return new CellMistake('must be JSON, such as [1, "b"], or an array of PostgreSQL, such as {a,"b c"}');
     return new CellMistake('must be JSON, such as {"a": 1} or [1, "b"]');
   };
 }

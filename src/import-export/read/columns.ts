@@ -130,6 +130,12 @@ export class ColumnRegistry {
     );
   }
 
+  #warnOfDroppedBounds(header: string): void {
+    this.#warnings.add(
+      `In the column ${quoteExcerpt(header)}, arrays keep their items, but lose bounds such as [0:1]`,
+    );
+  }
+
   #createCellReader(header: string, field: SpaceField, overrides: Partial<CellSettings>) {
     const { prefersDecimalPoint } = this;
     const onRounded = (number: string) => this.#warnOfRounding(header, field, number);
@@ -137,6 +143,7 @@ export class ColumnRegistry {
       ...this.#settings,
       prefersDecimalPoint,
       onRounded,
+      onDroppedBounds: () => this.#warnOfDroppedBounds(header),
       ...overrides,
     });
   }

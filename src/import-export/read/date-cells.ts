@@ -26,6 +26,12 @@ const spreadsheetDayCount = /^\d{5}([.,]\d+)?$/;
 /** Matches rare forms of ISO 8601: a year of six digits, a date without separators, or a zone in brackets at the end. */
 const rareIsoForm = /^[+-]\d{6}-|^\d{8}T|\]$/;
 
+/**
+ * Matches `1880-01-01 00:19:32+00:19:32`, and captures the day, the time without the seconds of its offset, the sign, and these seconds.
+ * PostgreSQL writes such an offset for a time before its zone had a standard time.
+ */
+const offsetWithSeconds = /^(\d{4}-\d\d-\d\d) ([\d:.]+([+-])\d\d:\d\d):([0-5]\d)$/;
+
 /** Creates the parser for a field of the type `date`. A cell may also have a time, if that is midnight. */
 export function createDateParser(settings: CellSettings): CellParser {
   const parseDay = createDayParser(settings);
@@ -48,6 +54,9 @@ export function createDateTimeParser(settings: CellSettings): CellParser {
     if (rareIsoForm.test(text))
       return isAcceptedBy(dateTimeScalar, text) ? dateTimeScalar.parseValue(text).toISOString() : invalidTime;
 
+    const utcTime = convertOffsetWithSeconds(text);
+    if (utcTime !== null) return utcTime;
+
     const parts = splitDateTime(text);
     const day = parseDay(parts.day);
     if (day instanceof CellMistake) {
@@ -60,6 +69,22 @@ export function createDateTimeParser(settings: CellSettings): CellParser {
     if (!isIsoDateTime(isoTime)) return invalidTime;
     return parts.offset === null ? convertLocalTimeToUtc(isoTime, settings) : isoTime;
   };
+}
+
+/** Returns the time in UTC, because a stored offset has only minutes. Returns null for any other text. */
+function convertOffsetWithSeconds(text: string): string | null {
+  const match = offsetWithSeconds.exec(text);
+  if (match === null) return null;
+
+  const [, day, time, sign, seconds] = match;
+  const isoTime = `${day}T${time}`;
+  if (!isIsoDateTime(isoTime)) return null;
+
+  // The fraction of a second is copied as text, because a Date would cut it to milliseconds.
+  const fraction = /\.\d+/.exec(isoTime)?.[0] ?? '';
+  const utcMs = Date.parse(isoTime.replace(fraction, '')) - 1000 * Number(`${sign}${seconds}`);
+  const utcTime = new Date(utcMs).toISOString().replace('.000', fraction);
+  return isIsoDateTime(utcTime) ? utcTime : null;
 }
 
 /** Returns a function that turns a date without a time into the form `2026-01-31`. */

@@ -1,0 +1,98 @@
+/*
+ * Parses an array as PostgreSQL writes it, such as `{a,"b c",NULL}`. The parser is stricter than PostgreSQL about white space, so that
+ * broken JSON such as `{a: 1}` is no array. The library postgres-array does not validate, and is meant only for the output of a server.
+ */
+
+/** The text does not say which type the items had, so they are all strings. */
+type Item = string | null | readonly Item[];
+
+export interface PostgresArray {
+  readonly items: readonly Item[];
+  /** True if the text begins like `[0:1]=`, as it does if an index does not start at 1. */
+  readonly hasBounds: boolean;
+}
+
+/** The limit of PostgreSQL. It also bounds the recursion. */
+const maxDimensions = 6;
+
+const bounds = /^(?:\[-?\d+:-?\d+\]){1,6}=/;
+/** Matches `{NULL;(1,1),(0,0)}` up to its first box. Of the built-in types, only `box` has semicolons between its items. */
+const firstBox = /^[{};NUL]+\([\d.e+-]+,[\d.e+-]+\),\([\d.e+-]+,[\d.e+-]+\)[;}]/;
+/** PostgreSQL puts quotes around an item that has one of these characters, or the delimiter. */
+const specialCharacters = '{}"\\ \t\n\r\v\f';
+
+/** Returns null if the text is no array of PostgreSQL. */
+export function parsePostgresArray(text: string): PostgresArray | null {
+  const boundsLength = bounds.exec(text)?.[0].length ?? 0;
+  const items = new ArrayParser(text.slice(boundsLength)).parse();
+  return items === undefined ? null : { items, hasBounds: boundsLength > 0 };
+}
+
+/** Each method returns undefined at a syntax error. */
+class ArrayParser {
+  readonly #text: string;
+  readonly #delimiter: string;
+  #position = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+    this.#delimiter = firstBox.test(text) ? ';' : ',';
+  }
+
+  parse(): readonly Item[] | undefined {
+    if (!this.#skip('{')) return undefined;
+    const items = this.#readList(1);
+    return this.#position === this.#text.length ? items : undefined;
+  }
+
+  /** Begins behind the opening brace. */
+  #readList(dimension: number): readonly Item[] | undefined {
+    if (dimension > maxDimensions) return undefined;
+    if (this.#skip('}')) return [];
+
+    const items: Item[] = [];
+    do {
+      const item = this.#readItem(dimension);
+      if (item === undefined) return undefined;
+      items.push(item);
+    } while (this.#skip(this.#delimiter));
+    return this.#skip('}') ? items : undefined;
+  }
+
+  #readItem(dimension: number): Item | undefined {
+    if (this.#skip('{')) return this.#readList(dimension + 1);
+    return this.#skip('"') ? this.#readQuotedItem() : this.#readUnquotedItem();
+  }
+
+  /** Begins behind the opening quote. */
+  #readQuotedItem(): string | undefined {
+    const start = this.#position;
+    while (this.#position < this.#text.length) {
+      if (this.#skip('"')) return this.#text.slice(start, this.#position - 1).replaceAll(/\\(.)/gs, '$1');
+      // A backslash escapes the next character, which can be a quote.
+      this.#skip('\\');
+      this.#position += 1;
+    }
+    return undefined;
+  }
+
+  #readUnquotedItem(): string | null | undefined {
+    const start = this.#position;
+    while (this.#position < this.#text.length) {
+      const character = this.#text.charAt(this.#position);
+      if (character === this.#delimiter || specialCharacters.includes(character)) break;
+      this.#position += 1;
+    }
+
+    const item = this.#text.slice(start, this.#position);
+    if (item === '') return undefined;
+    return /^null$/i.test(item) ? null : item;
+  }
+
+  /** Moves behind the next character if it is the given one, and says whether it was. */
+  #skip(character: string): boolean {
+    if (this.#text[this.#position] !== character) return false;
+    this.#position += 1;
+    return true;
+  }
+}
