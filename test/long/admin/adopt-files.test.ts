@@ -43,6 +43,35 @@ async function adoptColumn(header: string, cells: readonly string[]) {
 
 const quoteCell = (cell: string) => stringify([[cell]], { delimiter: ';', eof: false });
 
+describe('the CSV of PostgreSQL', () => {
+  test.each([
+    [['{}', '{a,"b c"}', '[0:0]={1}'], 'array'],
+    [['{9007199254740993}'], 'array'],
+    [['{}', '{}'], 'map'],
+    [['{}', '{"a": 1}'], 'map'],
+    [['{}', '[1]'], 'any'],
+    [['[1]', '{}'], 'any'],
+    [['{a}', '[1]'], 'string'],
+    [['{a}', 'b'], 'string'],
+    [['\\xdead', '\\x'], 'varbinary'],
+    [['(1,2)', '(3,4)'], 'string'],
+    [['(1,2)', '3,4'], 'decimal'],
+    [['dead', 'Anna'], 'string'],
+    [['\\xdead', 'Anna'], 'string'],
+  ])('the cells %j get the type %s', async (cells, type) => {
+    expect(await adoptColumn('value', cells.map(quoteCell))).toEqual({ type });
+  });
+
+  test('bytes can be a key and a reference', async () => {
+    const { spaces } = await adopt({
+      'blobs.csv': 'id,size\n\\x01,5\n\\x02ff,6\n',
+      'links.csv': 'id,blob_id\n1,\\x01\n2,\\x01\n',
+    });
+    expect(spaces.blobs.fields[0]).toEqual({ name: 'id', type: 'varbinary' });
+    expect(spaces.links.fields[1]).toEqual({ name: 'blob_id', type: 'varbinary', references: 'blobs' });
+  });
+});
+
 describe('types', () => {
   test.each([
     ['count', ['1', '-20'], { type: 'integer' }],

@@ -1,6 +1,8 @@
 import { splitDateTime } from '../../../base/localized-dates.js';
 import type { CellSettings } from '../../../import-export/read/cell-settings.js';
+import { hexPrefix } from '../../../import-export/read/cells.js';
 import { cellsForNull } from '../../../import-export/read/null-markers.js';
+import { parsePostgresArray } from '../../../import-export/read/postgres-arrays.js';
 import { findRoundedNumberInJson } from '../../../import-export/read/rounded-numbers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
 import type { TypeName } from '../../../records/values/field-types.js';
@@ -12,6 +14,8 @@ import { TextProfile } from './text-profile.js';
 const allMarkers = new Set(cellsForNull);
 /** Matches the start of `{"a": 1}`, `["a"]` and Python's `{'a': 1}`, but not of `[draft] Plan`. */
 const jsonStart = /^(\{\s*["']|\[\s*["'{[])/;
+
+type ArrayNotation = 'json' | 'postgres';
 
 /** The cell that has ruled out the last type other than `string`. */
 export interface Misfit extends Cell {
@@ -39,6 +43,8 @@ export class ColumnProfile {
   looksLikeJson = false;
   /** The cell that has ruled out the last JSON type. */
   jsonMisfit: Cell | null = null;
+  /** How the cells that fit the type `array` are written. Null before the first such cell. */
+  arrayNotation: ArrayNotation | null = null;
   readonly numbers = new NumberProfile();
   readonly texts = new TextProfile();
   readonly #candidates: Map<TypeName, TypeCandidate>;
@@ -95,12 +101,22 @@ export class ColumnProfile {
   #narrowTypes(cell: Cell): void {
     for (const [type, candidate] of this.#candidates) {
       const value = candidate.probe(cell.text);
-      const fits = candidate.add(cell.text, value) && suitsType(type, cell.text, value);
+      const fits = candidate.add(cell.text, value) && this.#admitCell(type, cell.text, value);
       if (!fits) this.#candidates.delete(type);
       else if (type === 'decimal') this.numbers.add(cell, value);
       if (!fits && isJsonType(type)) this.jsonMisfit = cell;
     }
     if (this.#candidates.size === 0) this.misfit = { ...cell, valuesAbove: this.valueCount };
+  }
+
+  /** The arrays of a column must have one notation. Beside `[1]`, the cell `{}` is an object of JSON, which an `array` would change. */
+  #admitCell(type: TypeName, text: string, value: ProbeResult): boolean {
+    if (type !== 'array' || typeof value !== 'string') return suitsType(type, text, value);
+
+    const notation = parsePostgresArray(text.trim()) === null ? 'json' : 'postgres';
+    this.arrayNotation ??= notation;
+    if (notation !== this.arrayNotation) return false;
+    return notation === 'postgres' || suitsType(type, text, value);
   }
 }
 
@@ -108,6 +124,8 @@ export class ColumnProfile {
 function suitsType(type: TypeName, text: string, value: ProbeResult): boolean {
   // The import takes `2026-01-31T00:00+01:00` as a date, but only a `datetime` keeps its offset.
   if (type === 'date') return !text.includes(':') || splitDateTime(text).offset === null;
+  // Many words are valid Base64, such as `Anna`.
+  if (type === 'varbinary') return typeof value !== 'string' || text.trimStart().startsWith(hexPrefix);
   if (!isJsonType(type) || typeof value !== 'string') return true;
 
   // `any` also takes plain words and numbers.

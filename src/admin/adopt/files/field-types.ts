@@ -45,8 +45,8 @@ export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDr
 
 /** Shows a cell that the field stores in another spelling, if there is such a cell. */
 export function listRespellings({ type }: DraftFieldEntry, profile: ColumnProfile): readonly string[] {
-  // JSON loses only its white space.
-  if (isJsonType(type)) return [];
+  // JSON loses only its white space, and bytes have no spelling.
+  if (isJsonType(type) || type === 'varbinary') return [];
 
   // Unlike a decimal, an integer drops the zero of `2.0`.
   const example = profile.findCandidate(type === 'integer' ? 'number' : type)?.respelled;
@@ -107,16 +107,31 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
   // The version `1.2.10` fits a date.
   if (type === 'date' && codeName.test(column.name) && profile.findCandidate(type)?.questions.size !== 0)
     return chooseStringBecause('its name suggests a code, not a date');
+  // `{…}` around a UUID is the notation of Windows, but also an array with one item.
+  if (type === 'uuid' && profile.findCandidate('array'))
+    return { options: { type }, guesses: ['if the braces are arrays of PostgreSQL, use array'] };
   if (type !== undefined) return { options: { type }, guesses: [] };
 
+  if (profile.findCandidate('varbinary'))
+    return { options: { type: 'varbinary' }, guesses: ['its values are bytes of PostgreSQL'] };
+
   const jsonType = jsonTypes.find((each) => profile.findCandidate(each));
-  if (jsonType !== undefined) return { options: { type: jsonType }, guesses: ['its values are JSON'] };
+  if (jsonType !== undefined)
+    return { options: { type: jsonType }, guesses: [explainJsonType(jsonType, profile)] };
   if (profile.looksLikeJson) return chooseStringForJson(column, survey);
 
   const { misfit } = profile;
   if (misfit === null) return chooseStringBecause(null);
   const isSurprise = misfit.valuesAbove >= minValuesForMisfitNote || amountName.test(column.name);
   return chooseStringBecause(isSurprise ? describeCell(misfit) : null);
+}
+
+function explainJsonType(type: (typeof jsonTypes)[number], profile: ColumnProfile): string {
+  const hasPostgresArrays =
+    profile.arrayNotation === 'postgres' && profile.findCandidate('array') !== undefined;
+  if (!hasPostgresArrays) return 'its values are JSON';
+  if (type === 'map') return 'each value is {}: if these are arrays of PostgreSQL, use array';
+  return 'its values are arrays of PostgreSQL, whose items become strings';
 }
 
 /** Letters such as `x`, `y` and `f` can be codes, so only these pairs count. Digits stay numbers, because 0 and 1 can be counts. */
@@ -142,6 +157,9 @@ function findObstacleToNumber(
   if (numbers.codeCell !== null) return describeCell(numbers.codeCell);
   if (codeName.test(name)) return 'its name suggests a code, not a quantity';
   if (numbers.hasOnlyIpAddresses) return 'its values are IP addresses';
+  // Without a number that fits a decimal, `hasOnlyPairs` has seen no cell.
+  const canBePoints = numbers.hasOnlyPairs && Number.isFinite(numbers.max) && !amountName.test(name);
+  if (canBePoints) return 'its values can be points, such as (1,2)';
   if (numbers.hasOnlyGroups && String(numbers.min).length === String(numbers.max).length)
     return 'its digits are grouped like codes';
 

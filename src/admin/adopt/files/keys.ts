@@ -14,6 +14,8 @@ export type KeyType = 'integer' | 'uuid' | 'string';
 
 export function findKeyType({ entry: { type } }: FieldDraft): KeyType | null {
   if (type === 'unsigned' || type === 'integer') return 'integer';
+  // Bytes are compared by their hexadecimal digits.
+  if (type === 'varbinary') return 'string';
   return type === 'uuid' || type === 'string' ? type : null;
 }
 

@@ -31,6 +31,8 @@ export class NumberProfile {
   hasOnlyGroups = true;
   /** True while all cells are like `198.151.100.101`, whose points could also separate thousands. */
   hasOnlyIpAddresses = true;
+  /** True while all cells are like `(1,2)`, which is a point of PostgreSQL, but also a negative amount with a decimal comma. */
+  hasOnlyPairs = true;
   readonly currencySymbols = new Set<string>();
 
   /** `value` is the cell as the import reads it for a `decimal`. */
@@ -44,6 +46,7 @@ export class NumberProfile {
     if (codeSpelling.test(cell.text)) this.codeCell ??= cell;
 
     this.hasOnlyIpAddresses &&= isIPv4(cell.text.trim());
+    this.hasOnlyPairs &&= /^\(\d+,\d+\)$/.test(cell.text);
     this.hasOnlyGroups &&= /^\d+\s\d+\s[\d\s]+$/.test(cell.text);
     if (typeof value === 'string' && value.includes('.'))
       this.decimalSigns.add(/,[^.]*$/.test(cell.text) ? ',' : '.');

@@ -12,7 +12,7 @@ import type { StoredValue } from '../../../records/values/stored-value.js';
  */
 
 /** The types that a column can have besides `string`. If the cells fit several, the first is chosen. */
-export const scalarTypes = ['boolean', 'decimal', 'number', 'uuid', 'date', 'datetime'] as const;
+export const scalarTypes = ['boolean', 'decimal', 'number', 'uuid', 'date', 'datetime', 'varbinary'] as const;
 /** The types for cells that have JSON objects or arrays as text, the narrowest first. */
 export const jsonTypes = ['map', 'array', 'any'] as const;
 export const cellTypes = [...scalarTypes, ...jsonTypes] as const;
