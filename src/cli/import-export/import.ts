@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { DisposeStack } from '../../base/dispose-stack.js';
-import { hasTableEnding, isFolder } from '../../import-export/folder/folder.js';
+import { assertIsNoSqlDump, hasTableEnding, isFolder } from '../../import-export/folder/folder.js';
 import { Importer } from '../../import-export/import/import.js';
 import type { ImportSummary } from '../../import-export/import/report.js';
 import { openUnchangedFile } from '../../import-export/import/source.js';
@@ -36,6 +36,7 @@ export async function runImportCommand(args: CommandArguments, { signal }: Shutd
   const hasTables = hasTableEnding(spaceOrFolder) || (await isFolder(spaceOrFolder));
   if (hasTables) return importFolder(spaceOrFolder, args, signal);
 
+  await assertIsNoSqlDump(spaceOrFolder);
   const usage = 'use import SPACE FILE for one file, or import FOLDER for all files of a folder';
   process.stderr.write(`error: ${JSON.stringify(spaceOrFolder)} is not a folder: ${usage}\n`);
   return exitCodes.invalidUsage;

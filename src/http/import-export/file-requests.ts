@@ -8,6 +8,7 @@ import type { Clock } from '../../base/clock.js';
 import { formatFailure } from '../../import-export/failure.js';
 import { fileFormats, FileJob, type FileFormat } from '../../import-export/file-job.js';
 import { repeatableOptions } from '../../import-export/read/options.js';
+import { describeSqlDump, sqlScript } from '../../import-export/read/sql-dumps.js';
 import { errorCodes, isErrorCode } from '../../graphql/errors/error-codes.js';
 import { findInternalCause, requestIdKey } from '../../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
@@ -67,6 +68,9 @@ export function openFileJob(
   options: OpenFileJobOptions,
 ): { readonly job: FileJob; readonly format: FileFormat } {
   admitRequest(request, options);
+
+  if (options.isImport && /\.sql(\.gz)?$/.test(request.params.file))
+    throw new HttpRequestError(404, 'NOT_FOUND', describeSqlDump(sqlScript));
 
   const fileName = options.isImport ? request.params.file.replace(/\.json$/, '.jsonl') : request.params.file;
   const format = parseFormat(fileName);

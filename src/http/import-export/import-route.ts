@@ -15,6 +15,7 @@ import {
 import type { ImportEvent, ImportSummary } from '../../import-export/import/report.js';
 import { findRun } from '../../import-export/import/run.js';
 import { createFileSource } from '../../import-export/import/source.js';
+import { describeSqlDump, sqlScript } from '../../import-export/read/sql-dumps.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { isIdempotencyKey } from '../../records/query/idempotency-keys.js';
@@ -156,8 +157,10 @@ const createFileTooLargeError = () => new HttpRequestError(413, 'PAYLOAD_TOO_LAR
 
 function checkHeaders({ headers }: FileRouteRequest): void {
   const contentType = headers['content-type'] ?? '';
-  const [mediaType = ''] = contentType.split(';', 1);
-  if (!mediaTypes.includes(mediaType.trim().toLowerCase()))
+  const [typeWithoutParameters = ''] = contentType.split(';', 1);
+  const mediaType = typeWithoutParameters.trim().toLowerCase();
+  if (mediaType === 'application/sql') throw createUnsupportedMediaError(describeSqlDump(sqlScript));
+  if (!mediaTypes.includes(mediaType))
     throw createUnsupportedMediaError(
       `The body must be the file itself, with one of the content types ${mediaTypes.join(', ')}`,
     );

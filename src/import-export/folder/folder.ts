@@ -1,9 +1,11 @@
+import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
 import type { DisposeStack } from '../../base/dispose-stack.js';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { openUnchangedFile } from '../import/source.js';
 import { UnreadableFileError, type ByteSource } from '../read/row-file.js';
+import { describeSqlDump, detectSqlDump, type SqlDump } from '../read/sql-dumps.js';
 import { listSheetNames } from '../read/table.js';
 
 export const tableEndings = ['.csv', '.tsv', '.txt', '.dat', '.data', '.json', '.jsonl', '.ndjson', '.xlsx'];
@@ -12,6 +14,8 @@ const hiddenFileName = /^[.~]/;
 
 /** Matches the texts that come with a data set. */
 const documentName = /^(.*read[-_ ]?me(?![a-z]).*|licen[cs]e|changelog|copying|notice)\.txt$/i;
+/** The table of contents in the folder that `pg_dump --format=directory` writes. It has the ending of a table. */
+const dumpContentsName = 'toc.dat';
 /** All files of a folder stay open. A declaration has no room for nearly as many spaces. */
 const maxFiles = 500;
 
@@ -40,7 +44,8 @@ export async function openFolder(
   onNotice: (line: string) => void,
 ): Promise<readonly FolderTable[]> {
   const isOneFile = hasTableEnding(folder) && !(await isFolder(folder));
-  const paths = isOneFile ? [folder] : (await listTableFiles(folder)).map((name) => join(folder, name));
+  if (!isOneFile) await assertIsNoSqlDump(folder);
+  const paths = isOneFile ? [folder] : await listTablePaths(folder, onNotice);
 
   const tables: FolderTable[] = [];
   for (const path of paths) {
@@ -69,24 +74,60 @@ async function openTables(path: string, resources: DisposeStack): Promise<readon
 
 export const hasTableEnding = (path: string): boolean => tableEndings.includes(extname(path).toLowerCase());
 
-async function listTableFiles(folder: string): Promise<readonly string[]> {
+/** Resolves to null also for a path that is no readable file. */
+async function findSqlDump(path: string): Promise<SqlDump | null> {
+  const stats = await stat(path).catch(() => null);
+  if (stats?.isFile() !== true) return null;
+  return detectSqlDump(() => createReadStream(path)).catch(() => null);
+}
+
+const createSqlDumpError = (path: string, dump: SqlDump): OperatorError =>
+  new OperatorError(`${path} is ${dump.description}, which cannot be imported`, [dump.advice]);
+
+/** For a path that was given in place of a folder. Rejects with OperatorError. */
+export async function assertIsNoSqlDump(path: string): Promise<void> {
+  const dump = await findSqlDump(path);
+  if (dump !== null) throw createSqlDumpError(path, dump);
+}
+
+/** Resolves to the dumps by their paths. A dump with a name such as `orders.csv` counts as a table, and is refused when it is read. */
+async function findSqlDumps(paths: readonly string[]): Promise<ReadonlyMap<string, SqlDump>> {
+  const candidates = paths.filter((path) => !hasTableEnding(path) || basename(path) === dumpContentsName);
+  const dumps = new Map<string, SqlDump>();
+  for (const path of candidates.slice(0, maxFiles)) {
+    const dump = await findSqlDump(path);
+    if (dump !== null) dumps.set(path, dump);
+  }
+  return dumps;
+}
+
+async function listTablePaths(folder: string, onNotice: (line: string) => void): Promise<readonly string[]> {
   const names = await readdir(folder).catch((cause: unknown) => {
     throw new OperatorError(`Cannot read the folder ${folder}`, [getErrorMessage(cause)], { cause });
   });
 
-  const fileNames: string[] = [];
-  for (const name of names.toSorted()) {
-    if (hiddenFileName.test(name) || !hasTableEnding(name)) continue;
-    if (!(await isFolder(join(folder, name)))) fileNames.push(name);
+  const visibleNames = names.toSorted().filter((name) => !hiddenFileName.test(name));
+  const paths = visibleNames.map((name) => join(folder, name));
+  const dumps = await findSqlDumps(paths);
+
+  const tablePaths: string[] = [];
+  for (const path of paths) {
+    if (!hasTableEnding(path) || dumps.has(path)) continue;
+    if (!(await isFolder(path))) tablePaths.push(path);
   }
 
-  if (fileNames.length === 0)
+  for (const [path, dump] of dumps) {
+    if (tablePaths.length === 0) throw createSqlDumpError(path, dump);
+    onNotice(`${path}: warning: ${describeSqlDump(dump)}`);
+  }
+
+  if (tablePaths.length === 0)
     throw new OperatorError(`${folder} has no file to import`, [
       `its files must end in ${tableEndings.join(', ')}; folders within it are not read`,
     ]);
-  if (fileNames.length > maxFiles)
-    throw new OperatorError(`${folder} has ${fileNames.length} files`, [`at most ${maxFiles} are read`]);
-  return fileNames;
+  if (tablePaths.length > maxFiles)
+    throw new OperatorError(`${folder} has ${tablePaths.length} files`, [`at most ${maxFiles} are read`]);
+  return tablePaths;
 }
 
 export async function isFolder(path: string): Promise<boolean> {

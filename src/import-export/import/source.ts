@@ -3,6 +3,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import type { DisposeStack } from '../../base/dispose-stack.js';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import type { ByteSource } from '../read/row-file.js';
+import { describeSqlDump, detectSqlDump } from '../read/sql-dumps.js';
 import { maxFileBytes, tooLargeMessage } from './options.js';
 
 /** A chunk holds about one batch of rows, so it can be parsed while the database writes the previous batch. */
@@ -42,7 +43,11 @@ export async function openUnchangedFile(path: string, resources: DisposeStack): 
 
   const initialStats = await file.stat();
   if (!initialStats.isFile()) fail('it is read several times, so it must be a regular file');
-  if (initialStats.size > maxFileBytes) fail(tooLargeMessage);
+  if (initialStats.size > maxFileBytes) {
+    // Splitting a dump would not help.
+    const dump = await detectSqlDump(createFileSource(file));
+    fail(dump === null ? tooLargeMessage : describeSqlDump(dump));
+  }
 
   return async function* readUnchangedFile() {
     const readBlocks = createFileSource(file, blockBytes);

@@ -2,7 +2,8 @@ import type { FileFormat } from '../file-job.js';
 import { openText, readFirstBytes } from './encoding.js';
 import { openCsvGrid, readStart, type Grid } from './grid.js';
 import { openJsonRecords, type JsonRecords } from './json-records.js';
-import type { ByteSource, FileReadOptions } from './row-file.js';
+import { createUnreadableError, type ByteSource, type FileReadOptions } from './row-file.js';
+import { describeSqlDump, detectSqlDump } from './sql-dumps.js';
 
 export interface ContentOptions extends FileReadOptions {
   /** The format that the name of the file suggests. A workbook and JSON are recognized by their content in any case. */
@@ -33,6 +34,11 @@ export async function openContent(source: ByteSource, options: ContentOptions): 
     const { openSheetGrid } = await loadWorkbookReader();
     return { kind: 'grid', grid: await openSheetGrid(source, options, warnings), warnings };
   }
+
+  // With these options, the user says that the file is a table. Its cells can be statements, as in a log of queries.
+  const isKnownTable = options.delimiter !== undefined || options.columns !== undefined;
+  const dump = isKnownTable ? null : await detectSqlDump(source);
+  if (dump !== null) throw createUnreadableError(null, describeSqlDump(dump));
 
   const text = await openText(source, options.encoding, warnings);
   const start = await readStart(text);

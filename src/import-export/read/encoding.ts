@@ -21,6 +21,8 @@ export interface DecodedText {
 
 const saveAsCsv = 'in a spreadsheet, choose Save As and "CSV UTF-8"';
 
+export const gzipSignature = '\x1F\x8B';
+
 /** The formats that cannot be imported. A signature is the first bytes of such a file. */
 const unsupportedFormats = [
   {
@@ -28,7 +30,7 @@ const unsupportedFormats = [
     description:
       'an old Excel workbook (.xls), or a workbook with a password: save it as .xlsx without a password',
   },
-  { signature: '\x1F\x8B', description: 'compressed with gzip: unpack it first' },
+  { signature: gzipSignature, description: 'compressed with gzip: unpack it first' },
   { signature: '%PDF-', description: 'a PDF document: import the data that it was made from' },
   { signature: '\xFF\xFE\0\0', description: 'UTF-32: save it as UTF-8' },
   { signature: '\0\0\xFE\xFF', description: 'UTF-32: save it as UTF-8' },
@@ -66,8 +68,7 @@ export async function openText(
 }
 
 /** Resolves to the start of the file, as a string with one character for each byte. */
-export async function readFirstBytes(source: ByteSource): Promise<string> {
-  const maxLength = 512;
+export async function readFirstBytes(source: ByteSource, maxLength = 512): Promise<string> {
   let bytes = '';
   for await (const chunk of source()) {
     bytes += String.fromCharCode(...chunk.subarray(0, maxLength - bytes.length));

@@ -85,6 +85,21 @@ describe.each([
   });
 });
 
+test.each([
+  ['employees.csv', 'text/csv', 422],
+  ['employees.sql', 'text/csv', 404],
+  ['employees.csv', 'application/sql', 415],
+])('SQL that is posted to %s as %s gets the advice to export CSV', async (file, type, status) => {
+  await using gateway = await startGateway();
+  const response = await fetch(`${gateway.url}/import/${file}`, {
+    method: 'POST',
+    headers: { 'content-type': type },
+    body: 'INSERT INTO employees VALUES (1);\n',
+  });
+  expect(response.status).toBe(status);
+  expect(await response.text()).toContain('export each table as CSV');
+});
+
 test('an import takes no content type that a form can send', async () => {
   await using gateway = await startGateway();
   for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'multipart/form-data; boundary=x'])
