@@ -56,6 +56,7 @@ describe('the CSV of PostgreSQL', () => {
     [['\\xdead', '\\x'], 'varbinary'],
     [['(1,2)', '(3,4)'], 'string'],
     [['(1,2)', '3,4'], 'decimal'],
+    [['1e+300', '2'], 'number'],
     [['dead', 'Anna'], 'string'],
     [['\\xdead', 'Anna'], 'string'],
   ])('the cells %j get the type %s', async (cells, type) => {

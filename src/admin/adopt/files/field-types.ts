@@ -150,15 +150,15 @@ const hasPoints = ({ profile }: SurveyedColumn): boolean =>
   profile.findCandidate('decimal') !== undefined && profile.numbers.decimalSigns.has('.');
 
 /** Returns why a column of numbers must be a string, or null. */
-function findObstacleToNumber(
-  { name, profile: { numbers } }: SurveyedColumn,
-  { columns }: TableSurvey,
-): string | null {
+function findObstacleToNumber({ name, profile }: SurveyedColumn, { columns }: TableSurvey): string | null {
+  const { numbers } = profile;
   if (numbers.codeCell !== null) return describeCell(numbers.codeCell);
   if (codeName.test(name)) return 'its name suggests a code, not a quantity';
-  if (numbers.hasOnlyIpAddresses) return 'its values are IP addresses';
-  // Without a number that fits a decimal, `hasOnlyPairs` has seen no cell.
-  const canBePoints = numbers.hasOnlyPairs && Number.isFinite(numbers.max) && !amountName.test(name);
+
+  // `numbers` gets only the cells that fit a decimal, which `1e+300` does not.
+  const hasSeenAllCells = profile.findCandidate('decimal') !== undefined;
+  if (hasSeenAllCells && numbers.hasOnlyIpAddresses) return 'its values are IP addresses';
+  const canBePoints = hasSeenAllCells && numbers.hasOnlyPairs && !amountName.test(name);
   if (canBePoints) return 'its values can be points, such as (1,2)';
   if (numbers.hasOnlyGroups && String(numbers.min).length === String(numbers.max).length)
     return 'its digits are grouped like codes';
