@@ -5,7 +5,7 @@ import { combineAuthenticators } from './auth/combine-authenticators.js';
 import { createAuthenticator } from './auth/create-authenticator.js';
 import { limitRepeats } from './auth/ignored-authorization.js';
 import { DevelopmentTokens } from './auth/development-tokens.js';
-import { systemClock } from './base/clock.js';
+import { type Clock, systemClock } from './base/clock.js';
 import {
   allowsLocalVisitors,
   checkAccessMode,
@@ -79,6 +79,8 @@ export interface Gateway {
 }
 
 interface GatewayOptions {
+  /** For a test that moves the time of its project. */
+  readonly clock?: Clock;
   /** Controls the processes of the nodes; null if this process has not started them. */
   readonly localNodes?: LocalNodeControl | null;
   /** False for a test that runs the tasks itself, with `tasks.runDue`. */
@@ -93,7 +95,13 @@ interface GatewayOptions {
 export async function createGateway(
   configuration: Configuration,
   logger: Logger,
-  { localNodes = null, startsTasks = true, logOutput = { dropped: 0 }, showWarning }: GatewayOptions = {},
+  {
+    clock = systemClock,
+    localNodes = null,
+    startsTasks = true,
+    logOutput = { dropped: 0 },
+    showWarning,
+  }: GatewayOptions = {},
 ): Promise<Gateway> {
   // For a gateway that no command has started, as in a project's tests.
   repairJsonParse();
@@ -101,7 +109,6 @@ export async function createGateway(
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
   const tracesUrl = resolveTracesUrl(settings);
-  const clock = systemClock;
   const runsLocalNodes = localNodes !== null;
 
   const { loadExtensions, importedFiles, operationWarnings } = createExtensionLoader();

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { after, beforeEach, test } from 'node:test';
 import { startTestGateway } from 'employee-gateway/testing';
 
-const gateway = await startTestGateway();
+// With oneClock, gateway.advanceClock() also moves Date in your operations, and the timestamps in rows.
+const gateway = await startTestGateway({ oneClock: true });
 beforeEach(() => gateway.reset());
 after(() => gateway.stop());
 

@@ -4,7 +4,27 @@ export interface Clock {
   now(): number;
   /** Wall-clock time: for display and for other machines. */
   date(): Date;
+  /** Only in a test gateway, whose project can be ahead of `date`. */
+  readonly projectTime?: ProjectTime;
 }
+
+/** The time that a project's code, rows and clients see. Tokens, deadlines and the change log have the real time. */
+export interface ProjectTime {
+  date(): Date;
+  /** Returns what the project's time was at a real time. */
+  fromReal(realDate: Date): Date;
+  /** Returns the first real time at which the project's time was `date` or later. */
+  toFirstReal(date: Date): Date;
+  /** Returns the last real time at which the project's time was `date` or earlier. */
+  toLastReal(date: Date): Date;
+}
+
+/** Returns the present, for a comparison with a time from a project's code or rows. */
+export const readProjectDate = (clock: Clock): Date => (clock.projectTime ?? clock).date();
+
+/** Returns a time of the change log as a project sees it. */
+export const toProjectDate = (realDate: Date, clock: Clock): Date =>
+  clock.projectTime?.fromReal(realDate) ?? realDate;
 
 export const systemClock: Clock = {
   now: () => performance.now(),

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { readProjectDate } from '../base/clock.js';
 import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../records/model/errors.js';
 import type { Input } from '../records/query/inputs.js';
 import { createReadLog, ReadsChangedError, type ReadLog, type SeenRead } from '../records/query/read.js';
@@ -74,7 +75,7 @@ export async function commitCall<Value, Outcome>(
       spaces: context.spaces,
       projectPermissions: context.store.projectPermissions,
       needsWritePermissions: operation.hasDefaultPermissions === true,
-      nowMs: context.clock.date().getTime(),
+      nowMs: readProjectDate(context.clock).getTime(),
     });
   // A client can choose a guessable idempotency key, so the ids do not follow from the key. A retry gets them with the stored result.
   let idSeed: string | undefined;

@@ -1,3 +1,4 @@
+import type { Clock } from '../base/clock.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { Space } from './model/space.js';
 import type { IdempotencyKeys } from './query/idempotency-keys.js';
@@ -10,6 +11,7 @@ export interface RecordContext {
   readonly identity: { readonly permissions: Pick<ReadonlySet<string>, 'has'> };
   /** When the operation times out, in milliseconds on the monotonic clock. */
   readonly deadlineAt: number;
+  readonly clock: Clock;
   /** Aborted when the client has disconnected. */
   readonly signal: CancelSignal;
   /** All declared spaces. */

@@ -137,7 +137,7 @@ export class Attempt {
 
   /** Resolves to the writes of the function, or to undefined if its row is gone. Rejects with its error, or with the reason of an abort. */
   async #callFunction(): Promise<TaskWork | undefined> {
-    const { task, kind, spaces } = this.#context;
+    const { task } = this.#context;
     const { id, attempt, change, each } = task;
     if (each?.row !== undefined) {
       const source = this.#openRowSource();
@@ -148,7 +148,7 @@ export class Attempt {
 
     const author = change && { subject: change.subject ?? null, operation: change.operation ?? null };
     return callTask(this.#context, {
-      buildInput: () => buildTaskInput(task, kind, spaces),
+      buildInput: () => buildTaskInput(this.#context),
       run: { id, attempt, ...author },
       log: this.#createReadLog(),
     });

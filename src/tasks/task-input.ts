@@ -1,3 +1,4 @@
+import { type Clock, readProjectDate, toProjectDate } from '../base/clock.js';
 import { isObject } from '../base/json.js';
 import { OperationError } from '../extensions/api.js';
 import { createAbsentFieldGuard } from '../extensions/database/absent-fields.js';
@@ -19,18 +20,20 @@ import type { AttemptContext } from './task-call.js';
  * Returns the first argument for the function of a task: its arguments, its change, or the time of its schedule.
  * @throws TypeError if the stored task does not fit the present declaration, or OperationError if it has no input at all
  */
-export function buildTaskInput(
-  { args, at, change }: ClaimedTask,
-  kind: TaskKind,
-  spaces: readonly Space[],
-): Input {
+export function buildTaskInput({
+  task,
+  kind,
+  spaces,
+  clock,
+}: Pick<AttemptContext, 'task' | 'kind' | 'spaces' | 'clock'>): Input {
+  const { args, at, change } = task;
   const { on, times } = kind;
   // Either the task is older than the option `each`, or the leader is, and has left its input out.
   if (kind.each !== undefined) throw createOtherDeclarationError(kind);
   if (args !== undefined && on === undefined && times === undefined) return parseStoredArguments(args, kind);
   if (at !== undefined && times !== undefined) return { at: new Date(at).toISOString() };
   if (change !== undefined && on !== undefined && isNameOfSpace(change.space, on.space))
-    return toPlainChange(change, findSpace(change.space, spaces));
+    return toPlainChange(change, findSpace(change.space, spaces), clock);
 
   if (args === undefined && at === undefined && change === undefined)
     throw new OperationError('NO_INPUT', 'This task has no rows to run with: cancel it');
@@ -65,7 +68,7 @@ export function withStoredCaller(context: AttemptContext): AttemptContext {
   if (task.obstacle === 'expired') throw createExpiredError();
   const { caller: kept } = splitStoredArguments(task.each?.args ?? task.args ?? '');
   if (kept !== null) {
-    const restored = restoreCaller(kept, { kind, spaces, nowMs: clock.date().getTime() });
+    const restored = restoreCaller(kept, { kind, spaces, nowMs: readProjectDate(clock).getTime() });
     return { ...context, caller: { kept, restored } };
   }
   if (kind.as !== 'caller') return context;
@@ -89,7 +92,7 @@ function toFormerPlainRow(space: Space, row: Row): Input {
   return plain;
 }
 
-function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space): Input {
+function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space, clock: Clock): Input {
   const guard = createAbsentFieldGuard(space);
   function toPlain(values: readonly unknown[] | null | undefined): Input | null {
     const [row] = values == null ? [] : parseRows(space, [values], change.columns);
@@ -104,7 +107,7 @@ function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space)
       : row;
     return guard(addFormerProperties(space, toFormerPlainRow(space, shownRow)));
   }
-  const at = new Date(change.at).toISOString();
+  const at = toProjectDate(new Date(change.at), clock).toISOString();
   const plain = { kind: change.kind, at, before: toPlain(change.before), after: toPlain(change.after) };
   return change.is_erased ? { ...plain, isErased: true } : plain;
 }

@@ -17,7 +17,9 @@ export type TestProcessCall =
   | { readonly kind: 'reset' }
   /** Runs the due tasks, and returns their attempts as JSON. */
   | { readonly kind: 'runTasks' }
-  /** Moves the clock of tasks, schedules and expiry ahead. */
+  /** Returns the time of the test's clock, in milliseconds since 1970. */
+  | { readonly kind: 'now' }
+  /** Moves the test's clock ahead. */
   | { readonly kind: 'advanceClock'; readonly ms: number }
   /** Causes a failover, and returns the name of the killed node. An undefined `shard` means the first shard. */
   | { readonly kind: 'killLeader'; readonly shard: string | undefined };
@@ -30,6 +32,14 @@ export type TestProcessMessage =
   | { readonly id: number; readonly result: string }
   /** The call with this id has failed, and `refusal` is the error message. */
   | { readonly id: number; readonly refusal: string };
+
+/** The argument of the child process for the option `oneClock`. A variable could be inherited by accident. */
+export const oneClockArgument = '--one-clock';
+
+interface StartOptions {
+  readonly env: NodeJS.ProcessEnv;
+  readonly oneClock: boolean;
+}
 
 /** The time limit for a call. It exceeds the limits inside the child process, whose errors are more specific. */
 const callTimeoutMs = 120_000;
@@ -57,13 +67,14 @@ export class GatewayProcess {
   #startupOutput = '';
 
   /** Resolves when the gateway is ready. If the start fails, rejects with an error that has the output of the child. */
-  static async start(folder: string, env: NodeJS.ProcessEnv): Promise<GatewayProcess> {
+  static async start(folder: string, { env, oneClock }: StartOptions): Promise<GatewayProcess> {
     if (!existsSync(folder)) throw new Error(`The project ${resolve(folder)} does not exist`);
 
     // The wrapped command is killed when this process dies.
     const wrapCommand = await findParentDeathWrapper();
     const script = join(packageRoot, 'dist/bundled/test-process.js');
-    const [program = '', ...args] = wrapCommand([process.execPath, script]);
+    const scriptArgs = oneClock ? [oneClockArgument] : [];
+    const [program = '', ...args] = wrapCommand([process.execPath, script, ...scriptArgs]);
     const child = spawn(program, args, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
 
     const gateway = new GatewayProcess(child);

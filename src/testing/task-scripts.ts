@@ -1,7 +1,10 @@
 /* Lua scripts with which tests control the tasks of a project, and their clock. Each runs on a node, and gets its input as JSON. */
 
-/** For every node, because any can lead next. The input is the offset in milliseconds. */
-export const setClockScript = `require('records.tasks.clock').set_offset(...)`;
+/** For every node, because any can lead next. The input has the offsets in milliseconds. */
+export const setClockScript = `
+local offsets = ...
+require('records.tasks.clock').set_offset(offsets.tasks)
+require('records.values.stamps').set_offset(offsets.stamps)`;
 
 /** For a leader. Returns when all expired rows are gone. */
 export const removeExpiredRowsScript = `require('records.expiry.expiry').remove_due()`;

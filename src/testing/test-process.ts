@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { DevelopmentTokens } from '../auth/development-tokens.js';
 import { type DevelopmentViewer, viewerSchema } from '../auth/viewer.js';
 import { waitForFirstResponse } from '../cli/first-response.js';
-import { systemClock, createTimeoutSignal } from '../base/clock.js';
+import { type Clock, createTimeoutSignal, systemClock } from '../base/clock.js';
 import { decideAccessMode, servesVisitors } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
 import { DisposeStack } from '../base/dispose-stack.js';
@@ -21,7 +21,10 @@ import { prepareNodes } from '../local/prepare-nodes.js';
 import { createStartTimeoutError } from '../local/shard-reports.js';
 import { findTarantool } from '../node-setup/tarantool-binary.js';
 import { openTerminal } from '../base/terminal.js';
-import type { TestProcessCall, TestProcessMessage } from './gateway-process.js';
+import { oneClockArgument, type TestProcessCall, type TestProcessMessage } from './gateway-process.js';
+import { MovedTime } from './moved-time.js';
+import { shiftDate } from './shift-date.js';
+import { TestClock } from './test-clock.js';
 import { TestCluster } from './test-cluster.js';
 import { readTestConfiguration } from './test-configuration.js';
 import { TestTasks } from './test-tasks.js';
@@ -29,6 +32,13 @@ import { TestTasks } from './test-tasks.js';
 /** The time limit for the gateway's first response. The command `start` has the same limit. */
 const startTimeoutMs = 60_000;
 const maxLoggedErrors = 1_000;
+
+const hasOneClock = process.argv.includes(oneClockArgument);
+const movedTime = new MovedTime(Date.now);
+/** The clock of the gateway itself. With one clock, it must not read the real time from `Date`. */
+const clock: Clock = hasOneClock
+  ? { ...systemClock, date: () => movedTime.realDate(), projectTime: movedTime }
+  : systemClock;
 
 const terminal = openTerminal(process.stdout, process.env);
 /** The latest errors in the gateway's log. Responses mask unexpected errors, so a test asks for them by request id. */
@@ -97,7 +107,8 @@ async function startCluster(configuration: Configuration, releases: DisposeStack
   stopWatchingExits();
 
   for (const warning of [...configuration.warnings, ...gateway.operationWarnings]) terminal.say(warning);
-  return { url, testCluster, testTasks };
+  const testClock = new TestClock(movedTime, testCluster, { movesStamps: hasOneClock });
+  return { url, testCluster, testTasks, testClock };
 }
 
 /** Starts the gateway, and waits until it answers a query. */
@@ -111,7 +122,7 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
   const logger = createLog({ logLevel: 'error' }, { write: recordLoggedError });
   // The empty callback discards the progress output.
   const localNodes = new NodeControl(nodes, () => {});
-  const gateway = await createGateway(configuration, logger, { localNodes, startsTasks: false });
+  const gateway = await createGateway(configuration, logger, { clock, localNodes, startsTasks: false });
   const { url } = await gateway.start();
 
   const { shards } = gateway;
@@ -126,7 +137,7 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
 
 /** Creates a function that returns the token for a test user, or an empty string if the user needs no token. */
 function createTokenSigner({ settings, cluster }: Configuration) {
-  const tokens = new DevelopmentTokens({ settings, project: () => cluster, clock: systemClock });
+  const tokens = new DevelopmentTokens({ settings, project: () => cluster, clock });
   // A visitor normally sends no token. But if the gateway gives anonymous requests full access, the visitor needs a token that restricts
   // it.
   const restrictsAnonymousRequests =
@@ -138,10 +149,20 @@ function createTokenSigner({ settings, cluster }: Configuration) {
   };
 }
 
-function createCallHandler(configuration: Configuration, testCluster: TestCluster, testTasks: TestTasks) {
+interface TestControls {
+  readonly testCluster: TestCluster;
+  readonly testTasks: TestTasks;
+  readonly testClock: TestClock;
+}
+
+function createCallHandler(
+  configuration: Configuration,
+  { testCluster, testTasks, testClock }: TestControls,
+) {
   const signToken = createTokenSigner(configuration);
 
-  // Resets, failovers and runs of tasks must not overlap, so each change waits until the previous change has settled.
+  // Resets, failovers, moves of the clock and runs of tasks must not overlap, so each change waits until the previous change has settled.
+  // Thus no move of the clock ends the lease of a running task.
   let previousChange: Promise<unknown> = Promise.resolve();
   const enqueueChange = <T>(change: () => Promise<T>): Promise<T> => {
     const result = previousChange.then(change);
@@ -151,35 +172,39 @@ function createCallHandler(configuration: Configuration, testCluster: TestCluste
 
   async function reset(): Promise<void> {
     // The clock comes first, or the restored rows could expire.
-    await testTasks.resetClock();
+    await testClock.reset();
     await testCluster.reset();
     await testTasks.clear();
   }
 
   async function killLeader(shard: string | undefined): Promise<string> {
     const killedNode = await testCluster.killLeader(shard);
-    await testTasks.restoreClock();
+    await testClock.restore();
     return killedNode;
   }
 
   return async (call: TestProcessCall): Promise<string> => {
     if (call.kind === 'sign') return signToken(call.viewer);
     if (call.kind === 'explain') return describeLoggedErrors(call.requestId);
+    if (call.kind === 'now') return String(movedTime.date().getTime());
     if (call.kind === 'killLeader') return enqueueChange(() => killLeader(call.shard));
     if (call.kind === 'runTasks') return JSON.stringify(await enqueueChange(() => testTasks.runDue()));
-    if (call.kind === 'advanceClock') await enqueueChange(() => testTasks.advanceClock(call.ms));
+    if (call.kind === 'advanceClock') await enqueueChange(() => testClock.advance(call.ms));
     else await enqueueChange(reset);
     return '';
   };
 }
 
 async function serve(): Promise<void> {
+  // Before the project's code is loaded, which can keep a reference to `Date`.
+  if (hasOneClock) shiftDate(globalThis, () => movedTime.offsetMs);
+
   // This stack is never disposed: it holds locks, which end with the process.
   const releases = new DisposeStack();
   const configuration = await readTestConfiguration(createTemporaryDataDir(), releases);
-  const { url, testCluster, testTasks } = await startCluster(configuration, releases);
+  const { url, ...controls } = await startCluster(configuration, releases);
 
-  const handleCall = createCallHandler(configuration, testCluster, testTasks);
+  const handleCall = createCallHandler(configuration, controls);
   process.on('message', ({ id, call }: { id: number; call: TestProcessCall }) => {
     handleCall(call).then(
       (result) => sendToParent({ id, result }),

@@ -6,15 +6,14 @@ import type { RowFailure } from '../tasks/each/settlement.js';
 import { describeFailure } from '../tasks/failures.js';
 import type { TaskRunner } from '../tasks/runner.js';
 import type { AttemptReport } from '../tasks/running-attempts.js';
-import { clearTasksScript, removeExpiredRowsScript, setClockScript } from './task-scripts.js';
+import { clearTasksScript } from './task-scripts.js';
 import type { TestCluster } from './test-cluster.js';
 import type { TaskAttempt } from './testing.js';
 
-/** Runs the tasks of a test gateway on request, and keeps their clock. Call one method at a time. All reject with OperatorError. */
+/** Runs the tasks of a test gateway on request. Call one method at a time. All reject with OperatorError. */
 export class TestTasks {
   readonly #runner: TaskRunner;
   readonly #cluster: TestCluster;
-  #clockOffsetMs = 0;
 
   constructor(runner: TaskRunner, cluster: TestCluster) {
     this.#runner = runner;
@@ -45,24 +44,6 @@ export class TestTasks {
   async runDue(): Promise<readonly TaskAttempt[]> {
     const reports = await this.#runner.runDue();
     return reports.flatMap(listAttempts);
-  }
-
-  /** Moves the clock, and removes the rows that have expired by then. */
-  async advanceClock(ms: number): Promise<void> {
-    this.#clockOffsetMs += ms;
-    await this.restoreClock();
-    await this.#cluster.runOnLeaders(removeExpiredRowsScript);
-  }
-
-  async resetClock(): Promise<void> {
-    if (this.#clockOffsetMs === 0) return;
-    await this.#cluster.runOnAllNodes(setClockScript, 0);
-    this.#clockOffsetMs = 0;
-  }
-
-  /** Must follow the restart of a node, which forgets the offset of its clock. */
-  async restoreClock(): Promise<void> {
-    if (this.#clockOffsetMs > 0) await this.#cluster.runOnAllNodes(setClockScript, this.#clockOffsetMs);
   }
 }
 

@@ -23,6 +23,11 @@ export interface TestGatewayOptions {
    * `HOST`, `PORT`, `DATA_DIR`, `TRUSTED_PROXIES`, `METRICS_ADDRESS` and `LOG_LEVEL`.
    */
   readonly env?: Readonly<Record<string, string>>;
+  /**
+   * If true, `advanceClock` also moves `Date` in the project's code, the timestamps in rows, and the times of changes. Tokens and
+   * deadlines keep the real time. Default: false.
+   */
+  readonly oneClock?: boolean;
 }
 
 /** A user, as for `employee-gateway token`. Without roles and permissions, the user reads and writes all spaces (tables). */
@@ -69,10 +74,12 @@ export interface TestGateway {
    */
   runTasks(): Promise<readonly TaskAttempt[]>;
   /**
-   * Moves the clock of tasks, schedules and `expires` ahead, and removes the rows that have expired. Runs no task, and does not
-   * change `Date`.
+   * Moves the clock of tasks, schedules and `expires` ahead, and removes the rows that have expired. Runs no task. With the option
+   * `oneClock`, also moves `Date` in the project's code, and timestamps.
    */
   advanceClock(milliseconds: number): Promise<void>;
+  /** Resolves to the time of the clock that `advanceClock` moves. `Date` in the process of the test keeps the real time. */
+  now(): Promise<Date>;
   /**
    * Kills and restarts the leader of a shard, by default of the first shard. Resolves to the name of the killed node when
    * that node follows the new leader.
@@ -165,12 +172,18 @@ export class RequestError extends Error {
  * Starts the nodes and the gateway of a project, on free ports and with new data. The nodes ignore their configured hosts,
  * `log`, `process` and `replication.peers`. A failed start or migration cleans up, and rejects.
  */
-export async function startTestGateway({ project, env }: TestGatewayOptions = {}): Promise<TestGateway> {
+export async function startTestGateway({
+  project,
+  env,
+  oneClock = false,
+}: TestGatewayOptions = {}): Promise<TestGateway> {
+  if (typeof oneClock !== 'boolean') throw new TypeError('oneClock must be true or false');
+
   // A rate limit would also count the requests of earlier tests.
   const baseEnv: NodeJS.ProcessEnv = { ...process.env, RATE_LIMIT: '0' };
   // An inherited path of a config.yaml would override the chosen project.
   if (project !== undefined) delete baseEnv['CLUSTER_CONFIG'];
-  const child = await GatewayProcess.start(project ?? '.', { ...baseEnv, ...env });
+  const child = await GatewayProcess.start(project ?? '.', { env: { ...baseEnv, ...env }, oneClock });
 
   const stop = () => child.stop();
   return {
@@ -181,6 +194,7 @@ export async function startTestGateway({ project, env }: TestGatewayOptions = {}
     },
     runTasks: () => runTasks(child),
     advanceClock: (milliseconds) => advanceClock(child, milliseconds),
+    now: async () => new Date(Number(await child.call({ kind: 'now' }))),
     killLeader: (shard) => child.call({ kind: 'killLeader', shard }),
     stop,
     [Symbol.asyncDispose]: stop,

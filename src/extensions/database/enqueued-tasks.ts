@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import type { Clock } from '../../base/clock.js';
+import { type Clock, readProjectDate } from '../../base/clock.js';
 import { deriveUuid } from '../../base/derived-uuid.js';
 import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { asObject } from '../../base/json.js';
@@ -110,7 +110,7 @@ export class EnqueuedTasks {
     return {
       id: deriveUuid(`tracked ${source.getIdSeed()} ${this.#trackedCount}`),
       owner: createTaskOwner(caller),
-      lifetimeMs: caller.expiresAt - source.clock.date().getTime(),
+      lifetimeMs: caller.expiresAt - readProjectDate(source.clock).getTime(),
     };
   }
 

@@ -1,3 +1,4 @@
+import { readProjectDate } from '../../base/clock.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { findTreeViolations, treeViolation } from '../../records/model/tree.js';
 import type { FileJob } from '../file-job.js';
@@ -332,7 +333,7 @@ export class ImportCheck {
   #countIfExpired({ line, values }: FileRow): void {
     const { space, context } = this.#context.job;
     const time = space.expires === null ? null : values[space.expires.index];
-    if (typeof time !== 'string' || !(Date.parse(time) <= context.clock.date().getTime())) return;
+    if (typeof time !== 'string' || !(Date.parse(time) <= readProjectDate(context.clock).getTime())) return;
     this.#expired.count += 1;
     this.#expired.firstLine ||= line;
   }

@@ -1,4 +1,5 @@
 import type { GraphQLResolveInfo } from 'graphql';
+import { toProjectDate } from '../../base/clock.js';
 import { createGenerator, type ClosableGenerator } from '../../base/closable-generator.js';
 import type { RecordContext } from '../context.js';
 import { toReadPermission } from '../model/permissions.js';
@@ -129,7 +130,12 @@ function defineChange(
       Apollo Client: the cache would overwrite the current values with the old values. Select the \`id\` of the change instead.
       """
       previous: ${names.type}`,
-    members: { [names.changedRow]: { resolve: ({ row }: RowChange) => row } },
+    members: {
+      at: {
+        resolve: ({ at }: RowChange, _args: unknown, { clock }: RecordContext) => toProjectDate(at, clock),
+      },
+      [names.changedRow]: { resolve: ({ row }: RowChange) => row },
+    },
   });
   const description = `A committed change of one ${names.one}. Related rows are read when the change is sent.`;
   return { keyword: 'type', name: changeType, description, generate };

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { toProjectDate } from '../../base/clock.js';
 import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { isNameOfSpace } from '../model/former-names.js';
@@ -76,6 +77,10 @@ const defineEntry = (
       "Identifies the transaction. All of its changes have the same value, in every space."
       transaction: String!`,
     members: {
+      at: {
+        resolve: ({ at }: VisiblePastChange, _args: unknown, { clock }: RecordContext) =>
+          toProjectDate(at, clock),
+      },
       before: { resolve: ({ previous }: VisiblePastChange) => previous },
       after: { resolve: ({ row }: VisiblePastChange) => row },
       subject: { resolve: ({ author }: VisiblePastChange) => author?.subject },
@@ -101,15 +106,15 @@ const definePage = ({ pageType, entryType }: { pageType: string; entryType: stri
 async function readHistoryPage(
   space: Space,
   { id, since, until, subject, first, after }: HistoryArgs,
-  { store }: RecordContext,
+  { store, clock }: RecordContext,
 ) {
   const limit = first ?? defaultPageSize;
   if (limit < 1 || limit > maxPageSize) throw new BadInputError('first', `must be from 1 to ${maxPageSize}`);
 
   const filter = {
     id: id == null ? undefined : parseId(space, id, 'id'),
-    since: since ?? undefined,
-    until: until ?? undefined,
+    since: since == null ? undefined : (clock.projectTime?.toFirstReal(since) ?? since),
+    until: until == null ? undefined : (clock.projectTime?.toLastReal(until) ?? until),
     subject: subject ?? undefined,
   };
   const { changes, next, reach } = await store.history(space, {
@@ -118,7 +123,7 @@ async function readHistoryPage(
     after: after == null ? null : decodeCursor(space, after),
   });
   const nextCursor = next === null ? null : encodeCursor(space, next);
-  return { nodes: changes, nextCursor, reachesBackTo: reach.at };
+  return { nodes: changes, nextCursor, reachesBackTo: toProjectDate(reach.at, clock) };
 }
 
 /** The largest number of a log entry that is accepted in a client's cursor. */

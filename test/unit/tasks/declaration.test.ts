@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { systemClock } from '../../../src/base/clock.js';
 import { t } from '../../../src/extensions/api.js';
 import { EnqueuedTasks } from '../../../src/extensions/database/enqueued-tasks.js';
 import {
@@ -65,7 +66,7 @@ test.each([
 test('a stored task gets an enum value that its arguments no longer declare', () => {
   const kind = declare({ args: { levels: t.list(t.enum('Level', ['LOW'])) } });
   const task = { id: '', kind: kind.name, attempt: 1, depth: 0, bucket: 1, args: '{"levels":["HIGH"]}' };
-  expect(buildTaskInput(task, kind, spaces)).toEqual({ levels: ['HIGH'] });
+  expect(buildTaskInput({ task, kind, spaces, clock: systemClock })).toEqual({ levels: ['HIGH'] });
 });
 
 test('two tasks cannot have one name', () => {

@@ -8,10 +8,16 @@ local stamps = {}
 
 -- The times of stamps.with_time(), by the id of their fiber.
 local fixed_times = {}
+local offset_ms = 0
 
 -- Returns the milliseconds since 1970. The time advances only at a yield, so all rows of a memtx transaction get one time.
 function stamps.now_ms()
-    return fixed_times[fiber.id()] or math.floor(1000 * trusted_clock.now_for_rows())
+    return fixed_times[fiber.id()] or math.floor(1000 * trusted_clock.now_for_rows()) + offset_ms
+end
+
+-- For the tests of a project: makes the timestamps of this process run ahead of the real time, as tasks/clock.lua does.
+function stamps.set_offset(milliseconds)
+    offset_ms = milliseconds
 end
 
 -- Returns the result of fn(...), whose timestamps all have one time: `time_ms`, or the current time if that is nil.
