@@ -28,8 +28,9 @@ export async function renderWriteSteps(
   spaces: readonly SurveyedSpace[],
 ): Promise<string> {
   const introduction = [
-    'Reads work now: save the output as config.yaml in a new folder, and run employee-gateway serve there.',
-    'Writes, subscriptions and live queries need these steps (docs/existing-data.md). The nodes need a copy of the named files.',
+    'Reads and leadershipChanged work now: save the output as config.yaml in a new folder, and run employee-gateway serve there.',
+    'The output has no password: set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD.',
+    'Writes, changes of rows and live queries need these steps (docs/existing-data.md). The nodes need a copy of the named files.',
   ];
   const isSharded = findings.bucketCount !== null;
   if (isSharded) introduction.push(shardingNote);
@@ -96,7 +97,9 @@ function listInstallationSteps(configLines: readonly string[]): readonly StepLin
       'Have the master resign, unless it is the only node. When it prints the new leader, restart it in the same way.',
       `  ${loadElectionScript}.resign()`,
     ],
-    ["Run check and serve with the nodes' config.yaml, as the user gateway."],
+    [
+      "Run check and serve with the nodes' config.yaml, as the new user gateway: unset the earlier user and password.",
+    ],
   ];
 }
 

@@ -59,7 +59,7 @@ function explainNodeError(code: NodeErrorCode, { uri, user }: ConnectionAttempt)
   const explanations: Partial<Record<NodeErrorCode, Explanation>> = {
     ACCESS_DENIED: {
       text: `rejects user ${user}: password refused`,
-      fix: 'set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD to the password of this user on the nodes',
+      fix: 'set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD to the password of this user on the nodes; if they lack this user, follow docs/existing-data.md',
     },
     NOT_READY: {
       text: 'is not set up',

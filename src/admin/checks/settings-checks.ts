@@ -11,6 +11,7 @@ import {
   decideRateLimit,
   findUsersWithDefaultPassword,
   decideWebFeatures,
+  servesOnlyThisMachine,
   servesVisitors,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
@@ -154,10 +155,17 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   },
   user: {
     rule: 'The gateway does not log in to the nodes as `admin`, `replicator` or `guest`.',
-    run: ({ login: { user } }) =>
-      ['admin', 'replicator', 'guest'].includes(user)
-        ? error(`TARANTOOL_USER is ${user}, which has other privileges`, 'set TARANTOOL_USER to gateway')
-        : ok(user),
+    run: ({ login: { user }, cluster, settings }) => {
+      if (!['admin', 'replicator', 'guest'].includes(user)) return ok(user);
+      const text = `TARANTOOL_USER is ${user}, which has other privileges`;
+      if (!cluster.isSelectOnly) return error(text, 'set TARANTOOL_USER to gateway');
+
+      // Nodes without our role have no user `gateway`. A first look at them from this machine needs no change of the nodes.
+      const fix =
+        'before you serve other machines, create a user that can only read the declared spaces, and set TARANTOOL_USER to its name';
+      const isLocal = decideAccessMode(settings) === 'loopback-only' && servesOnlyThisMachine(settings);
+      return isLocal ? warning(text, fix) : error(text, fix);
+    },
   },
   'password-source': {
     // An environment is visible in /proc, and inherited by child processes.

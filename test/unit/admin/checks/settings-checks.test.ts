@@ -371,3 +371,11 @@ test('public routes need a trusted proxy, as visitors do', async () => {
   const findings = runChecks(settingsChecks, { ...facts, hasPublicRoutes: true });
   expect(findings.find(({ item }) => item === 'proxies')?.level).toBe('warning');
 });
+
+test('in select-only mode, the user admin fails only a gateway for other machines, and the fix names no missing user', async () => {
+  const text = await readFile(own, 'utf8');
+  await writeFile(own, text.replace(/^roles: .*/m, '').replace('failover: election', 'failover: manual'));
+  const environment = { CLUSTER_CONFIG: own, TARANTOOL_USER: 'admin' };
+  expect((await problemsOf(environment))['user']).toMatch(/^warning: .*create a user that can only read/);
+  expect((await problemsOf({ ...production(), ...environment }))['user']).toMatch(/^error: .*create a user/);
+});
