@@ -43,7 +43,9 @@ export async function adoptFiles(
   const proposal = await proposeForFolder(folder, args, { signal, notices });
   const hasSpaces = proposal.spaces.length > 0;
   return {
-    configText: hasSpaces ? await buildProjectConfigText(renderSpaces(proposal.spaces)) : null,
+    configText: hasSpaces
+      ? await buildProjectConfigText({ spaceLines: renderSpaces(proposal.spaces) })
+      : null,
     report: renderReport(proposal, notices),
     importAdvice: renderImportAdvice(proposal, folder, args),
   };

@@ -21,6 +21,11 @@ const developmentCommands: CommandDefinitions = {
         placeholder: 'folder',
         description: 'Declare a space for each file of this folder, in place of the example',
       },
+      '--from-config': {
+        placeholder: 'file',
+        description: 'Create it in a new folder, with the nodes and passwords of this Tarantool config.yaml',
+      },
+      '--devcontainer': { description: 'Also write a dev container, for macOS or Windows' },
       ...readingOptions,
     },
     example: 'init --from data',

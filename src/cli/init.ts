@@ -1,13 +1,22 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, posix, relative, resolve } from 'node:path';
+import { formatAddress } from '../base/address.js';
 import { OperatorError, getErrorMessage } from '../base/errors.js';
 import { asObject } from '../base/json.js';
 import { packageRoot } from '../base/package-root.js';
 import { readClusterConfig } from '../config/cluster-config.js';
+import {
+  adoptionAdvice,
+  explainWayToProject,
+  findPlainConfig,
+  newProjectFolder,
+  startNewProjectCommand,
+} from '../config/plain-config.js';
 import { findProjectConfig } from '../config/project-config.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
 import type { CommandArguments } from './command-arguments.js';
+import { buildConfigFromPlain } from './config-from-plain.js';
 import { exitCodes } from './exit-codes.js';
 import { buildProjectConfigText } from './project-config-text.js';
 import { buildProjectReadme, type ProjectContents } from './project-readme.js';
@@ -15,6 +24,10 @@ import type { Shutdown } from './run-command.js';
 
 const exampleTest = 'test/salaries.test.mjs';
 const exampleFiles = ['operations/salaries.ts', exampleTest];
+
+const devContainerFiles = ['.devcontainer/devcontainer.json', '.devcontainer/Dockerfile'];
+/** Where editors look for a dev container. Its files belong together, so none is added to an existing one. */
+const devContainerPaths = ['.devcontainer', '.devcontainer.json'];
 
 /** Matches a README in any case, with any ending or none. */
 const readmeName = /^readme(?:\.|$)/i;
@@ -54,11 +67,16 @@ export async function runInitCommand(
   args: CommandArguments,
   { signal }: Pick<Shutdown, 'signal'>,
 ): Promise<number> {
+  const plainPath = args.getValue('--from-config');
+  if (plainPath !== undefined) return initFromPlainConfig(plainPath, args);
+
   const { path: configPath = resolve('config.yaml'), problem } = await findProjectConfig(process.cwd());
+  const foundPlainPath = await findPlainConfig('.');
   // `problem` says that a file was found, but is unusable. That matters only if the file is at `configPath`: a file with a similar name,
   // such as the config.yml of another program, is not in the way.
-  if (problem !== undefined && existsSync(configPath))
-    throw new OperatorError('Cannot create a project here', [`${problem}: run init in another folder`]);
+  if (problem !== undefined && existsSync(configPath)) throw await createRefusal(problem, foundPlainPath);
+  if (foundPlainPath !== null && !existsSync(configPath))
+    printLine(`${foundPlainPath} is not used. ${await explainWayToProject('.', foundPlainPath)}\n`);
 
   const folder = args.getValue('--from');
   if (folder !== undefined) return initFromFiles(folder, { configPath, args, signal });
@@ -74,7 +92,40 @@ export async function runInitCommand(
 
   await createGitignore();
   await createReadme({ configPath });
+  if (args.has('--devcontainer')) await createDevContainer();
   printLine('\nNext: npx employee-gateway start');
+  return exitCodes.success;
+}
+
+async function createRefusal(problem: string, plainPath: string | null): Promise<OperatorError> {
+  const title = 'Cannot create a project here';
+  if (plainPath === null) return new OperatorError(title, [`${problem}: run init in another folder`]);
+  return new OperatorError(title, [`${problem}.\n${await explainWayToProject('.', plainPath)}`]);
+}
+
+/** Creates the project in a new folder, and only reads the plain config.yaml. */
+async function initFromPlainConfig(plainPath: string, args: CommandArguments): Promise<number> {
+  if (args.has('--from'))
+    throw new OperatorError('Conflicting options', ['give either --from or --from-config']);
+  if (existsSync(newProjectFolder))
+    throw new OperatorError(`${resolve(newProjectFolder)} exists already`, [
+      'if it has your project, run start there; else rename it, or run init in another folder',
+    ]);
+
+  const { text, nodes, keptUsers, droppedOptions } = await buildConfigFromPlain(plainPath, newProjectFolder);
+  const configPath = join(newProjectFolder, 'config.yaml');
+  await createFile(configPath, text);
+  await createGitignore(newProjectFolder);
+  await createReadme({ configPath: resolve(configPath) });
+  if (args.has('--devcontainer')) await createDevContainer(newProjectFolder);
+
+  const addresses = nodes.map((node) => `${node.name} at ${formatAddress(node)}`);
+  printLine(`\nTaken from ${plainPath}, which is unchanged:\n  ${addresses.join('\n  ')}`);
+  if (keptUsers.length > 0) printLine(`  the passwords of ${keptUsers.join(', ')}`);
+  if (droppedOptions.length > 0) printLine(`These options are not taken over: ${droppedOptions.join(', ')}`);
+  printLine('Stored rows are not taken over: the new nodes begin with an empty space employees.');
+  printLine(adoptionAdvice);
+  printLine(`\nNext, when no other node has these ports: ${startNewProjectCommand}`);
   return exitCodes.success;
 }
 
@@ -96,27 +147,43 @@ async function initFromFiles(
   await createFile(basename(configPath), configText);
   await createGitignore();
   await createReadme({ configPath, importAdvice });
+  if (args.has('--devcontainer')) await createDevContainer();
   printLine(`\nA comment in ${basename(configPath)} marks each guess. Correct them before the first start.`);
   printLine('\nNext:\nnpx employee-gateway start');
   printLine(`\nThen, in another terminal:\n${importAdvice}`);
   return exitCodes.success;
 }
 
-async function createGitignore(): Promise<void> {
-  const isNew = await createFile('.gitignore', `${gitignoreLines.join('\n')}\n`);
+async function createGitignore(folder = '.'): Promise<void> {
+  const isNew = await createFile(join(folder, '.gitignore'), `${gitignoreLines.join('\n')}\n`);
   if (!isNew) await printMissingPatterns();
 }
 
 async function createReadme(contents: Omit<ProjectContents, 'hasExampleTest'>): Promise<void> {
-  const fileNames = await readdir('.');
+  const folder = dirname(contents.configPath);
+  const fileNames = await readdir(folder);
   const existingName = fileNames.find((fileName) => readmeName.test(fileName));
   if (existingName !== undefined) {
     printLine(`Kept  ${existingName}`);
     return;
   }
 
-  const text = buildProjectReadme({ ...contents, hasExampleTest: existsSync(exampleTest) });
-  await createFile('README.md', text);
+  const text = buildProjectReadme({ ...contents, hasExampleTest: existsSync(join(folder, exampleTest)) });
+  await createFile(relative('.', join(folder, 'README.md')), text);
+}
+
+/** Copies the dev container of this package into the working directory, which has the package.json, also for a project in a subfolder. */
+async function createDevContainer(projectFolder = '.'): Promise<void> {
+  const existingPath = devContainerPaths.find((path) => existsSync(path));
+  if (existingPath !== undefined) {
+    printLine(`Kept  ${existingPath}. To compare it with ours, see ${join(packageRoot, '.devcontainer')}`);
+    return;
+  }
+
+  for (const file of devContainerFiles) {
+    const text = await readFile(join(packageRoot, file), 'utf8');
+    await createFile(file, text.replaceAll('.data', posix.join(projectFolder, '.data')));
+  }
 }
 
 async function copyExamples(): Promise<void> {

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
 import { isPortFree } from '../local/ports.js';
 import { generateDevelopmentPassword, isDefaultPassword } from '../config/access-mode.js';
@@ -9,11 +9,14 @@ import { readClusterConfig } from '../config/cluster-config.js';
 import { loadDotEnv } from '../config/dot-env.js';
 import { chooseDefaultDataDir } from '../config/variables.js';
 import { getAppliedConfigPath } from '../local/applied-config.js';
+import { findInstalledPackage, installedPackage } from './project-readme.js';
 
-const installedDocsFolder = 'node_modules/employee-gateway/docs/';
-
-/** Makes editors complete and check the file. */
-const schemaComment = '# yaml-language-server: $schema=node_modules/employee-gateway/config.schema.json\n';
+interface ProjectChoices {
+  /** These lines replace the spaces of the example. */
+  readonly spaceLines?: readonly string[];
+  /** The folder of the project. Default: the working directory. */
+  readonly folder?: string;
+}
 
 /** Shows the forms that most projects need. */
 const sampleSpaceLines = [
@@ -35,14 +38,20 @@ const sampleSpaceLines = [
 const declaredSpaces = /(?<=^(?<indentation> +)spaces:\n).*?\n(?=\n)/ms;
 
 /**
- * Adapts the config.yaml of this package to a project that has installed the package. `spaceLines` replace the spaces of the
- * example. The project gets its own ports and passwords, so that it runs beside other projects, and cannot log in to their nodes.
+ * Adapts the config.yaml of this package to a project that has installed the package. The project gets its own ports and
+ * passwords, so that it runs beside other projects, and cannot log in to their nodes.
  */
-export async function buildProjectConfigText(spaceLines?: readonly string[]): Promise<string> {
+export async function buildProjectConfigText({
+  spaceLines,
+  folder = '.',
+}: ProjectChoices = {}): Promise<string> {
   const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
-  const ownText = await replacePorts(await replacePasswords(shippedText));
+  const ownText = await replacePorts(await replacePasswords(shippedText, resolve(folder)));
   const projectText = moveSpacesToTop(addNewerSettings(ownText));
-  const text = schemaComment + projectText.replaceAll('docs/', installedDocsFolder);
+  const packagePath = findInstalledPackage(folder) ?? installedPackage;
+  // Makes editors complete and check the file.
+  const schemaComment = `# yaml-language-server: $schema=${packagePath}/config.schema.json\n`;
+  const text = schemaComment + projectText.replaceAll('docs/', `${packagePath}/docs/`);
 
   return text.replace(declaredSpaces, (shippedSpaces, indentation: string) => {
     const indent = (lines: readonly string[]) => lines.map((line) => `${indentation}  ${line}\n`).join('');
@@ -51,11 +60,11 @@ export async function buildProjectConfigText(spaceLines?: readonly string[]): Pr
 }
 
 /** Matches a password, and captures its user. */
-const userPassword = /(?<=^ +(\w+):\n(?: *#.*\n)* +password: ')[^']+/gm;
+export const userPassword = /(?<=^ +(\w+):\n(?: *#.*\n)* +password: ')[^']+/gm;
 
 /** The nodes of an earlier `start` have stored their passwords. With other passwords, they could not connect to elect a leader. */
-async function replacePasswords(configText: string): Promise<string> {
-  const dataDir = await findDataDir();
+async function replacePasswords(configText: string, folder: string): Promise<string> {
+  const dataDir = await findDataDir(folder);
   const hasData = existsSync(join(dataDir, 'instance001'));
   if (!hasData) return configText.replaceAll(userPassword, generateDevelopmentPassword);
 
@@ -67,11 +76,11 @@ async function replacePasswords(configText: string): Promise<string> {
   });
 }
 
-async function findDataDir(): Promise<string> {
+async function findDataDir(folder: string): Promise<string> {
   const environment = { ...process.env };
   // `start` reports an invalid .env.
   await loadDotEnv(environment).catch(() => {});
-  return environment['DATA_DIR'] || chooseDefaultDataDir(process.cwd(), undefined);
+  return environment['DATA_DIR'] || chooseDefaultDataDir(folder, undefined);
 }
 
 /** Ten ports per project leave room for further nodes. The range ends below the ports of test gateways, and of outgoing connections. */

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 
 export interface ProjectContents {
   /** The absolute path of config.yaml or config.yml. */
@@ -10,14 +10,15 @@ export interface ProjectContents {
   readonly importAdvice?: string;
 }
 
-const installedManual = 'node_modules/employee-gateway/docs/README.md';
+export const installedPackage = 'node_modules/employee-gateway';
+const manual = 'docs/README.md';
 
 /** Returns the README.md of a project: its commands, and a link to the manual in the installed package. */
 export function buildProjectReadme({ configPath, hasExampleTest, importAdvice }: ProjectContents): string {
   const folder = dirname(configPath);
-  const manualPath = findManual(folder);
+  const packagePath = findInstalledPackage(folder);
   const commands = [
-    manualPath === null
+    packagePath === null
       ? 'npm install PACKAGE            # the tarball or git URL of employee-gateway'
       : 'npm install                    # once, in a fresh clone',
     'npx employee-gateway start     # runs the nodes and the gateway, and prints their URLs',
@@ -36,17 +37,21 @@ export function buildProjectReadme({ configPath, hasExampleTest, importAdvice }:
       formatCommands(importAdvice),
     );
 
-  const link = manualPath === null ? installedManual : relative(folder, manualPath);
+  const link = `${packagePath ?? installedPackage}/${manual}`;
   paragraphs.push(`After \`npm install\`, the manual is at [${link}](${link}).`);
   return `${paragraphs.join('\n\n')}\n`;
 }
 
-/** Looks in the folders above too, because the projects of a workspace share one `node_modules`. Null if the package is not installed. */
-function findManual(folder: string): string | null {
-  const path = join(folder, installedManual);
-  if (existsSync(path)) return path;
-  const parent = dirname(folder);
-  return parent === folder ? null : findManual(parent);
+/**
+ * Returns the path of the installed package, relative to the folder; null if the package is not installed. Looks in the folders above
+ * too, because the projects of a workspace share one `node_modules`.
+ */
+export function findInstalledPackage(folder: string): string | null {
+  if (existsSync(join(folder, installedPackage, manual))) return installedPackage;
+  const parent = resolve(folder, '..');
+  if (parent === resolve(folder)) return null;
+  const pathFromParent = findInstalledPackage(parent);
+  return pathFromParent === null ? null : `../${pathFromParent}`;
 }
 
 const formatCommands = (commands: string): string => ['```sh', commands, '```'].join('\n');

@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
 import { ConfigError } from '../base/errors.js';
 import { packageRoot } from '../base/package-root.js';
@@ -6,6 +6,7 @@ import { type ClusterDefinition, type Login, readClusterConfig } from './cluster
 import { isVariableSet } from './environment.js';
 import { readLogin } from './login.js';
 import { inspectPermissionSettings, warnOfPermissionSettings } from './permission-settings.js';
+import { explainWayToProject, findPlainConfig } from './plain-config.js';
 import { type ProjectSearchResult, findNearestProject } from './project-config.js';
 import { readTrustedManifest } from './setting-files.js';
 import { type Settings, warnOfSettingNames, parseSettings } from './settings.js';
@@ -62,8 +63,7 @@ export async function readConfiguration(
   validateConfiguration(settings, cluster);
   const trustedManifest = await readTrustedManifest(settings);
 
-  const projectProblem = project === null ? null : explainProjectProblem(project, cwd);
-  const projectWarnings = projectProblem === null ? [] : [`${projectProblem}: using ${cluster.path}`];
+  const projectWarnings = project === null ? [] : await warnOfOtherConfig(project, cwd, cluster);
   const warnings = [
     ...projectWarnings,
     ...warnOfSettingNames(environment),
@@ -84,6 +84,26 @@ function findImpliedUser(cluster: ClusterDefinition, environment: NodeJS.Process
   if (!cluster.isSelectOnly || cluster.users.size !== 1) return undefined;
   const [onlyUser] = cluster.users.keys();
   return onlyUser;
+}
+
+/** Resolves to a warning if `cluster` is from another config.yaml than the user may expect. */
+async function warnOfOtherConfig(
+  project: ProjectSearchResult,
+  cwd: string,
+  cluster: ClusterDefinition,
+): Promise<readonly string[]> {
+  const problem = explainProjectProblem(project, cwd);
+  if (problem === null) return [];
+
+  const plainPath = project.path === undefined ? await findPlainConfig(cwd) : null;
+  if (plainPath === null) return [`${problem}: using ${cluster.path}`];
+
+  const lines = [
+    `${join(cwd, plainPath)} is not used, because its Tarantool nodes lack the role roles.records.`,
+    `This command uses the example of the package instead: ${cluster.path}`,
+    await explainWayToProject(cwd, plainPath),
+  ];
+  return [lines.join('\n')];
 }
 
 /** Returns why the gateway may use another config.yaml than the user expects; null if there is no reason. */

@@ -66,7 +66,8 @@ async function examineConfigFile(path: string): Promise<ProjectSearchResult> {
   // An empty file counts as a broken project: a failed `employee-gateway adopt > config.yaml` leaves such a file.
   if (text === '') return { path, problem: `${path} is empty` };
 
-  // `roles.employees` is the former name of the role.
-  const namesRole = /\broles\.(?:records|employees)\b/.test(text);
-  return namesRole ? { path } : { problem: `${path} does not name the role roles.records` };
+  return namesRecordsRole(text) ? { path } : { problem: `${path} does not name the role roles.records` };
 }
+
+/** True if the text of a config.yaml has the name of our role, or its former name `roles.employees`. */
+export const namesRecordsRole = (text: string): boolean => /\broles\.(?:records|employees)\b/.test(text);

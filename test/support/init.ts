@@ -7,6 +7,12 @@ import { runInitCommand } from '../../src/cli/init.js';
 
 /** Runs `init` in a new folder `shop` with these files. Resolves to the folder and the output. */
 export async function runInit(files: Readonly<Record<string, string>>, options: readonly GivenOption[] = []) {
+  const folder = await createFolder(files);
+  return { folder, output: await runInitIn(folder, options) };
+}
+
+/** Resolves to a new folder `shop` with these files, which lasts as long as the test. */
+export async function createFolder(files: Readonly<Record<string, string>>): Promise<string> {
   const parent = await mkdtemp(join(tmpdir(), 'init-'));
   onTestFinished(() => rm(parent, { recursive: true }));
   const folder = join(parent, 'shop');
@@ -16,7 +22,7 @@ export async function runInit(files: Readonly<Record<string, string>>, options: 
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, text);
   }
-  return { folder, output: await runInitIn(folder, options) };
+  return folder;
 }
 
 /** Resolves to the output. */

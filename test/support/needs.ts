@@ -32,6 +32,8 @@ const probes: Record<Need, () => boolean> = {
   Firefox: () => firefox !== null,
   curl: () => succeeds('curl', '--version'),
   faketime: () => findFaketime() !== undefined,
+  Python: () => succeeds('python3', '--version'),
+  'the Python module tarantool': () => succeeds('python3', '-c', 'import tarantool'),
   rclone: () => succeeds('rclone', 'version'),
   SeaweedFS: () => succeeds('weed', 'version'),
   'the Git history': hasGitHistory,

@@ -1,5 +1,5 @@
 /** What a test can need. The gate installs or requires these, so it fails if a test is skipped for lack of one. */
-type SuppliedNeed = 'Chromium' | 'Firefox' | 'curl' | 'faketime' | 'rclone' | 'the Git history';
+type SuppliedNeed = 'Chromium' | 'Firefox' | 'curl' | 'faketime' | 'Python' | 'rclone' | 'the Git history';
 
 /** The gate expects a skip for lack of a version only on a machine without that version. */
 type VersionNeed = 'Tarantool 2' | 'Tarantool 3';
@@ -9,6 +9,7 @@ export const optionalNeeds = [
   'Tarantool 3.7',
   'vshard',
   'SeaweedFS',
+  'the Python module tarantool',
   'IPv6',
   'mount namespaces',
   'user namespaces',
@@ -28,6 +29,7 @@ export const remedies: ReadonlyMap<string, string> = new Map<Need, string>([
   ['the Git history', 'Use a clone with its whole history.'],
   ['vshard', 'Install that module where Tarantool 3 finds it.'],
   ['SeaweedFS', 'Put its program weed on the PATH.'],
+  ['the Python module tarantool', 'Run pip install tarantool.'],
   ['mount namespaces', 'Run the tests as root.'],
   ['network namespaces', 'Run the tests as root, with iproute2 and /dev/net/tun.'],
 ]);

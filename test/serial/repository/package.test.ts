@@ -26,6 +26,8 @@ test('The package holds the program, its pages and the cluster, no tests or tria
       'README.md',
       'LICENSE',
       'CHANGELOG.md',
+      '.devcontainer/devcontainer.json',
+      '.devcontainer/Dockerfile',
       'docs/runbook.md',
       'schema.graphql',
       'config.schema.json',

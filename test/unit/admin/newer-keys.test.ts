@@ -143,7 +143,10 @@ test('a refusal names only what the oldest version does not know', () => {
 });
 
 test('a new project has read_own_writes, with the example or with other spaces', async () => {
-  for (const text of [await buildProjectConfigText(), await buildProjectConfigText(['rooms: {}'])])
+  for (const text of [
+    await buildProjectConfigText(),
+    await buildProjectConfigText({ spaceLines: ['rooms: {}'] }),
+  ])
     expect(parse(text).roles_cfg['roles.records'].read_own_writes).toBe(true);
 });
 

@@ -66,7 +66,7 @@ test('the schema allows the options of Tarantool and of other roles', () => {
 test('new projects and the examples link the schema in their first line', async () => {
   const texts = [
     await buildProjectConfigText(),
-    await buildProjectConfigText(['rooms: {}']),
+    await buildProjectConfigText({ spaceLines: ['rooms: {}'] }),
     ...exampleFiles.map(read),
   ];
   for (const text of texts)
