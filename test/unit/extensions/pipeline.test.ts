@@ -7,6 +7,7 @@ import { FieldUse } from '../../../src/records/query/field-use.js';
 import { leaderMode } from '../../../src/records/query/read-mode.js';
 import { createRowRead, ReadsChangedError, type ReadLog } from '../../../src/records/query/read.js';
 import type { LeaderTurn } from '../../../src/records/query/write.js';
+import { SeededRandom } from '../../../tools/testkit/random.js';
 import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
 import { declare } from '../../support/spaces.js';
 
@@ -32,12 +33,15 @@ let contention: Contention;
 
 beforeEach(() => {
   vi.useFakeTimers();
+  const random = new SeededRandom(1);
+  vi.spyOn(Math, 'random').mockImplementation(() => random.next());
   balance = 0;
   runCount = 0;
   contention = new Contention(createFailedKeys());
 });
 afterEach(() => {
   vi.useRealTimers();
+  vi.restoreAllMocks();
 });
 
 async function askLeader<T>(answer: () => T): Promise<T> {
@@ -95,6 +99,14 @@ async function depositOften(pauseMs = 0): Promise<number> {
   return clock.now() - startedAt;
 }
 
+/** Has one timer at a time, because fake timers get slow with many. */
+async function depositInBursts(plan: { bursts: number; size: number; intervalMs: number }): Promise<void> {
+  for (let burst = 0; burst < plan.bursts; burst++) {
+    for (let index = 0; index < plan.size; index++) void deposit('deposit');
+    await sleep(plan.intervalMs);
+  }
+}
+
 test('calls on a hot row do not wait for the round trips of each other', async () => {
   const depositing = depositOften();
   await vi.runAllTimersAsync();
@@ -123,9 +135,7 @@ test.each(['deposit', 'another'])('pipelined calls do not starve a slow call of 
 });
 
 test('calls that have not waited for long still let the leader order the gateways', async () => {
-  for (let burst = 0; burst < 200; burst++) {
-    for (let index = 0; index < 5; index++) setTimeout(() => void deposit('deposit'), burst * 10 * turnMs);
-  }
+  void depositInBursts({ bursts: 200, size: 5, intervalMs: 10 * turnMs });
   await vi.runAllTimersAsync();
   expect(contention.pipeline.admits('deposit')).toBe(true);
   expect(lastLeaderTurn?.claims.size).toBe(1);
@@ -147,7 +157,7 @@ test('pipelining ends when the row has cooled down', async () => {
   void depositOften();
   await vi.runAllTimersAsync();
   expect(contention.pipeline.admits('deposit')).toBe(true);
-  for (let index = 0; index < 1_000; index++) setTimeout(() => void deposit('deposit'), index * 2 * turnMs);
+  void depositInBursts({ bursts: 1_000, size: 1, intervalMs: 2 * turnMs });
   await vi.runAllTimersAsync();
   expect(contention.pipeline.admits('deposit')).toBe(false);
 });
