@@ -1,4 +1,5 @@
 import { readValidValue } from '../../import-export/import/differences.js';
+import { createConditionalKeyBuilder } from '../../records/model/conditional-keys.js';
 import { listSpaceUniqueKeys, type Space } from '../../records/model/space.js';
 import { createRowKeyBuilder } from '../../records/model/values.js';
 import type { Reversal } from './undo-plan.js';
@@ -36,7 +37,10 @@ function createValueLister(): (reversal: Reversal) => readonly string[] {
   // With a collation, only the strings of the same builder can be compared.
   const buildersBySpace = new Map<Space, readonly ReturnType<typeof createRowKeyBuilder>[]>();
   return ({ space, first, last }) => {
-    const builders = buildersBySpace.get(space) ?? listSpaceUniqueKeys(space).map(createRowKeyBuilder);
+    const builders = buildersBySpace.get(space) ?? [
+      ...listSpaceUniqueKeys(space).map(createRowKeyBuilder),
+      ...space.conditionalKeys.map(createConditionalKeyBuilder),
+    ];
     buildersBySpace.set(space, builders);
     const rows = [last.row, first.previous].filter((row) => row !== null);
     const versions = rows.map((row) => space.fields.map((field) => readValidValue(row, field) ?? null));

@@ -73,7 +73,11 @@ export function checkAndIndexRow(plan: ImportPlan, row: FileRow): readonly FileP
   const problems = [...row.problems];
   reportMissingValues(problems, plan, row);
 
-  for (const index of plan.uniqueIndexes) {
+  const indexes = [...plan.uniqueIndexes];
+  for (const [key, index] of plan.conditionalIndexes) {
+    if (plan.certainlyMatches(row, key)) indexes.push(index);
+  }
+  for (const index of indexes) {
     const keyParts = plan.getCertainKeyParts(row, index.key);
     if (keyParts === null) continue;
 

@@ -1,3 +1,4 @@
+import { matchesCondition } from '../../records/model/conditional-keys.js';
 import { findOwnConstraint } from '../../records/model/constraints.js';
 import type { Id } from '../../records/model/ids.js';
 import { fillInitialValues, getConstantDefault } from '../../records/model/initial-values.js';
@@ -8,6 +9,7 @@ import {
   listInputFields,
   isRequired,
   listSpaceUniqueKeys,
+  type ConditionalKey,
   type NonEmptyFields,
   type Space,
   type SpaceField,
@@ -46,6 +48,8 @@ export class ImportPlan {
   readonly idIndex: KeyIndex;
   /** An index for each unique key, beginning with `idIndex`. The check of the file fills them to find duplicates. */
   readonly uniqueIndexes: readonly KeyIndex[];
+  /** The same for each unique key with a condition, with only the rows that match. */
+  readonly conditionalIndexes: ReadonlyMap<ConditionalKey, KeyIndex>;
   /** The fields that the file must give for a new row. */
   readonly requiredFields: readonly SpaceField[];
   /** The fields that refer to rows of the same space, and so possibly to other rows of the file. */
@@ -74,6 +78,7 @@ export class ImportPlan {
     this.idIndex = new KeyIndex(space.key);
     const secondaryIndexes = listSecondaryKeys(space, upsertKey).map((key) => new KeyIndex(key));
     this.uniqueIndexes = [this.idIndex, ...secondaryIndexes];
+    this.conditionalIndexes = new Map(space.conditionalKeys.map((key) => [key, new KeyIndex(key.fields)]));
 
     // The import can use the former name of a renamed space, but references have the current name.
     const currentSpaceName = space.renamedTo ?? space.name;
@@ -115,6 +120,20 @@ export class ImportPlan {
       row.values[field.index] == null && this.canChange(field);
     if (!this.isAlwaysAdded(row) && key.some(canKeepStoredValue)) return null;
     return this.getKeyParts(row, key);
+  }
+
+  /** True if the row matches the condition of a key once it is imported. False if that depends on a value which the plan lacks. */
+  certainlyMatches(row: FileRow, key: ConditionalKey): boolean {
+    const isUnknown = (field: SpaceField): boolean => {
+      if (row.pendingReferences?.includes(field)) return true;
+      if (row.values[field.index] === undefined && !this.isAlwaysAdded(row)) return true;
+      // The leader sets these values.
+      return this.getValueOrFallback(row, field) === null && (field.defaultsToNow || field.isKey);
+    };
+    // An invalid cell has no value, which is not the same as null.
+    if (row.problems.length > 0 || key.comparedFields.some(isUnknown)) return false;
+    const values = this.space.fields.map((field) => this.getValueOrFallback(row, field));
+    return matchesCondition(key, values);
   }
 
   hasId(row: FileRow): boolean {

@@ -166,7 +166,8 @@ function explainMissingRow(plan: ImportPlan, row: FileRow, field: SpaceField, ta
 function findTakenKey(plan: ImportPlan, { code, fields }: RowRefusal): NonEmptyFields | undefined {
   if (code !== 'EXISTS') return undefined;
 
-  const candidates = plan.uniqueIndexes.filter(({ key }) => fields.some((field) => key.includes(field)));
+  const indexes = [...plan.uniqueIndexes, ...plan.conditionalIndexes.values()];
+  const candidates = indexes.filter(({ key }) => fields.some((field) => key.includes(field)));
   return candidates.length === 1 ? candidates[0]?.key : undefined;
 }
 

@@ -10,6 +10,7 @@ import {
 import { singularizeLegacy, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
 import { findPatternDoubt } from '../values/patterns.js';
+import { parseConditionalKeys } from './declared-conditional-keys.js';
 import { parseConstraints } from './declared-constraints.js';
 import { addDerivedFields, addImplicitFields } from './declared-derived.js';
 import { asDeclaredList, isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
@@ -76,13 +77,16 @@ export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<Pars
     // A former space has the same constraints as its renamed space, whose problems are reported.
     const reportOnce = space.renamedTo === null ? reportIfComplete : () => {};
     const constraints = parseConstraints({ space, spaces: withDerived, declaration, report: reportOnce });
-    return { ...space, constraints };
+    return { ...space, constraints, conditionalKeys: parseConditionalKeys(space, declaration, reportOnce) };
   });
   const { spaces: withRules, warnings: ruleWarnings } = addParsedRules(withConstraints, declaration);
   yield;
   const spaces = yield* mapInSlices(withRules, (space) => addImplicitFields(space, withRules));
 
-  for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);
+  for (const { space, rows } of parsedSpaces) {
+    const conditionalKeys = spaces.find(({ name }) => name === space.name)?.conditionalKeys ?? [];
+    checkFirstRows({ ...space, conditionalKeys }, rows, report);
+  }
   checkFormerNames(parsedSpaces, declaration, report);
   checkDerivedShards(spaces, report);
   checkTreeShards(spaces, report);

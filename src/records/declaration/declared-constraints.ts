@@ -28,7 +28,7 @@ interface ConstraintContext {
 }
 
 /** Returns the YAML of a space. The alias of a renamed space is declared under the new name. */
-const getSpaceEntry = (space: Space, declaration: DeclaredMap): DeclaredMap =>
+export const getSpaceEntry = (space: Space, declaration: DeclaredMap): DeclaredMap =>
   asObject(declaration[space.renamedTo ?? space.name]);
 
 const getFieldEntry = (field: SpaceField, space: Space, declaration: DeclaredMap): DeclaredMap =>
@@ -42,7 +42,7 @@ export function parseConstraints(context: ConstraintContext): readonly Constrain
   const { space, declaration, report } = context;
   const constraints: Constraint[] = [];
   const addIfValid = (path: string, parsed: Constraint | string): void => {
-    const problem = typeof parsed === 'string' ? parsed : findLeak(parsed);
+    const problem = typeof parsed === 'string' ? parsed : findLeak(parsed.fields);
     report(path, problem);
     if (typeof parsed !== 'string' && problem === null) constraints.push(parsed);
   };
@@ -94,10 +94,10 @@ function listChecks({ space, declaration, report }: ConstraintContext): readonly
 
 /**
  * A caller who changes a field of a constraint needs the permission to read the other fields. Returns a problem if a field can change
- * without being given, because no permission is checked then.
+ * without being given, because no permission is checked then. Only a change of one of `triggers` can violate the constraint.
  */
-function findLeak({ fields }: Constraint): string | null {
-  const automaticField = fields.find(
+export function findLeak(fields: readonly SpaceField[], triggers = fields): string | null {
+  const automaticField = triggers.find(
     ({ onRemove, isSetOnUpdate }) => onRemove === 'set_null' || isSetOnUpdate,
   );
   const hiddenField = fields.find((field) => field !== automaticField && canBeHidden(field));

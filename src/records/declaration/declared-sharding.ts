@@ -15,7 +15,10 @@ const shardableTypes = typeNames.filter((name) => fieldTypes[name].isShardable);
 /** The types that the bucket field can have. vshard ignores an index of any other type. */
 export const bucketTypes = ['unsigned', 'integer', 'number'];
 
-type PartialSpace = Pick<Space, 'name' | 'isExisting' | 'fields' | 'unique'>;
+type PartialSpace = Pick<Space, 'name' | 'isExisting' | 'fields' | 'unique'> & {
+  /** The position in config.yaml of each key of `unique`. The keys with a condition have the other positions. */
+  readonly uniquePositions: readonly number[];
+};
 
 /**
  * Reports the problems of a sharding key, and finds the bucket field of an existing space. A null key means not
@@ -59,18 +62,23 @@ function findKeyPartProblem(field: SpaceField): string | null {
   return null;
 }
 
+/** Returns why the shards cannot enforce a unique key, or null. A null `shardingKey` means not sharded. */
+export function findShardedKeyProblem(
+  uniqueKey: NonEmptyFields,
+  shardingKey: NonEmptyFields | null,
+): string | null {
+  if (shardingKey === null || shardingKey.every((field) => uniqueKey.includes(field))) return null;
+  return 'must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded';
+}
+
 /** Reports each unique key that does not contain the whole sharding key. */
 function checkUniqueKeys(
-  { name, fields, unique }: PartialSpace,
+  { name, fields, unique, uniquePositions }: PartialSpace,
   shardingKey: NonEmptyFields,
   report: ReportProblem,
 ): void {
   const checkKey = (uniqueKey: NonEmptyFields, path: string): void => {
-    if (shardingKey.every((field) => uniqueKey.includes(field))) return;
-    report(
-      `spaces.${name}.${path}`,
-      'must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
-    );
+    report(`spaces.${name}.${path}`, findShardedKeyProblem(uniqueKey, shardingKey));
   };
 
   const primaryKey = fields.filter(({ isKey }) => isKey);
@@ -78,5 +86,5 @@ function checkUniqueKeys(
     const isWholePrimaryKey = field.isKey && primaryKey.length === 1;
     if (field.isUnique && !isWholePrimaryKey) checkKey([field], `fields[${field.index}].unique`);
   }
-  for (const [index, uniqueKey] of unique.entries()) checkKey(uniqueKey, `unique[${index}]`);
+  for (const [index, uniqueKey] of unique.entries()) checkKey(uniqueKey, `unique[${uniquePositions[index]}]`);
 }

@@ -120,6 +120,7 @@ export function parseSpace(
     ruleMistakes: [],
     updateCases: null,
     constraints: [],
+    conditionalKeys: [],
 
     renamedFrom: keys.renamed_from ?? null,
     hasMutations: !isReadOnly && keys.mutations !== false,
@@ -141,7 +142,14 @@ function parseStructure(
   // Invalid fields are missing from `fields`, so checking the sharding key, `expires` and the rows would report false problems.
   const areAllFieldsValid = fields.length === asDeclaredList(keys['fields']).length;
   const shardingKey = areAllFieldsValid ? parseFieldList('sharding_key', context) : null;
-  const sharding = parseSharding({ name, isExisting, fields, unique: indexes.unique }, shardingKey, report);
+  const uniquePositions = asDeclaredList(keys['unique']).flatMap((entry, index) =>
+    isNonEmptyMap(entry) ? [] : index,
+  );
+  const sharding = parseSharding(
+    { name, isExisting, fields, unique: indexes.unique, uniquePositions },
+    shardingKey,
+    report,
+  );
   const expiresName = keys['expires'];
   const hasExpires = areAllFieldsValid && typeof expiresName === 'string';
   const derivedProblem = hasExpires ? findDerivedNameProblem([expiresName], keys) : null;
@@ -215,7 +223,8 @@ function parseIndexes(context: SpaceContext): SpaceIndexes {
     unique: parseCompositeIndexes('unique', context),
   };
 
-  const count = countIndexes(parsed, fields);
+  // A unique key with a condition needs one index.
+  const count = countIndexes(parsed, fields) + asDeclaredList(keys['unique']).filter(isNonEmptyMap).length;
   if (count > maxIndexes)
     report(
       `${path}.fields`,
@@ -230,6 +239,8 @@ function parseCompositeIndexes(
 ): readonly NonEmptyFields[] {
   const indexes: NonEmptyFields[] = [];
   for (const [index, fieldNames] of asDeclaredList(keys[key]).entries()) {
+    // declared-conditional-keys.ts parses such an entry.
+    if (key === 'unique' && isNonEmptyMap(fieldNames)) continue;
     const indexPath = `${path}.${key}[${index}]`;
     const positions = findFieldPositions(fieldNames, keys) ?? [];
     if (positions.length < 2)
@@ -241,14 +252,16 @@ function parseCompositeIndexes(
 
     const parts = pickFields(positions, fields);
     for (const part of parts) report(indexPath, findIndexProblem(part));
-    if (key === 'unique' && parts.some(({ updateClaim }) => updateClaim !== null))
-      report(
-        indexPath,
-        'cannot have a field with a claim in on_update: a repeated author would block updates',
-      );
+    if (key === 'unique') report(indexPath, findAuthorProblem(parts));
     if (hasFields(parts)) indexes.push(parts);
   }
   return indexes;
+}
+
+/** Returns why a unique key cannot have these fields, or null. */
+export function findAuthorProblem(fields: readonly SpaceField[]): string | null {
+  if (fields.every(({ updateClaim }) => updateClaim === null)) return null;
+  return 'cannot have a field with a claim in on_update: a repeated author would block updates';
 }
 
 /** Returns the number of Tarantool indexes that a space needs. A unique key needs both a regular and a unique index. */
@@ -292,7 +305,7 @@ function parseSearch({
   return { search: searchFields, isSearchDeclared: true };
 }
 
-const explainInvalidList = (names: unknown, keys: DeclaredMap): string =>
+export const explainInvalidList = (names: unknown, keys: DeclaredMap): string =>
   findDerivedNameProblem(names, keys) ??
   `must be a list of different fields of the space${hintAtFieldList(names, keys['fields'])}`;
 

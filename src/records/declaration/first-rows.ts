@@ -1,3 +1,4 @@
+import { createConditionalKeyBuilder } from '../model/conditional-keys.js';
 import { listSpaceUniqueKeys, type NonEmptyFields, type Space } from '../model/space.js';
 import { findTreeViolations, treeViolation } from '../model/tree.js';
 import { createRowKeyBuilder } from '../model/values.js';
@@ -35,9 +36,12 @@ function checkTree(space: Space, rows: FirstRows, report: ReportProblem): void {
 
 /** Reports duplicate ids and unique values, which would keep the nodes from storing any of the rows. */
 function checkDuplicates(space: Space, rows: FirstRows, report: ReportProblem): void {
-  const uniqueKeys = listSpaceUniqueKeys(space).map((fields) => ({
+  const uniqueKeys = [
+    ...listSpaceUniqueKeys(space).map((fields) => [fields, createRowKeyBuilder(fields)] as const),
+    ...space.conditionalKeys.map((key) => [key.fields, createConditionalKeyBuilder(key)] as const),
+  ].map(([fields, encodeKey]) => ({
     fields,
-    encodeKey: createRowKeyBuilder(fields),
+    encodeKey,
     rowIndexByKey: new Map<string, number>(),
   }));
 

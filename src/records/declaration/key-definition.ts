@@ -21,7 +21,7 @@ export interface ValueShape {
 }
 
 /** The first version that knows something. 0.5.0, the first that takes releases, also stands for all earlier ones. */
-type Version = '0.5.0' | '0.6.0' | '0.7.0' | '0.8.0' | '0.9.0';
+type Version = '0.5.0' | '0.6.0' | '0.7.0' | '0.8.0' | '0.9.0' | '0.10.0';
 
 /** Values of a key that are newer than the key. */
 export interface NewerForm {
@@ -58,6 +58,14 @@ const permissions = { ...strings, type: ['array', 'null'] };
 // The keys of a rule are the fields and relations of its space, which a schema cannot know. A string is the name of another rule.
 const rule = { type: ['boolean', 'object', 'string'] };
 
+const fieldNameList = { ...strings, minItems: 2 };
+const conditionalKey = {
+  type: 'object',
+  properties: { fields: { ...strings, minItems: 1 }, where: { type: 'object' } },
+  required: ['fields', 'where'],
+  additionalProperties: false,
+};
+
 export const shapes = {
   name: { text: 'string', schema: { type: 'string' } },
   list: { text: 'list', schema: { type: 'array' } },
@@ -84,7 +92,11 @@ export const shapes = {
   fieldNames: { text: 'list of field names', schema: strings },
   fieldNameLists: {
     text: 'list of lists of field names',
-    schema: { type: 'array', items: { ...strings, minItems: 2 } },
+    schema: { type: 'array', items: fieldNameList },
+  },
+  uniqueKeys: {
+    text: 'list of lists of field names, or of `{ fields, where }`',
+    schema: { type: 'array', items: { anyOf: [fieldNameList, conditionalKey] } },
   },
   permissions: { text: 'list of permissions', schema: permissions },
   permissionsByRole: { text: 'map', schema: { type: ['object', 'null'], additionalProperties: permissions } },

@@ -20,6 +20,11 @@ function listInheritedRules(rule: unknown, path: string): readonly string[] {
 
 const isClaim = (value: unknown): boolean => 'claim' in asObject(value);
 
+function listConditions(uniqueKeys: unknown): readonly string[] {
+  if (!Array.isArray(uniqueKeys)) return [];
+  return uniqueKeys.flatMap((key, index) => ('where' in asObject(key) ? `[${index}].where` : []));
+}
+
 export const newerForms = {
   inheritedRule: { since: '0.6.0', find: (rule) => listInheritedRules(rule, '') },
   limitOfBytes: { since: '0.6.0', find: (_limit, field) => (field['type'] === 'varbinary' ? [''] : []) },
@@ -29,4 +34,5 @@ export const newerForms = {
     since: '0.7.0',
     find: (value, field) => (field['is_nullable'] === true && value !== null && !isClaim(value) ? [''] : []),
   },
+  conditionalKey: { since: '0.10.0', find: listConditions },
 } satisfies Record<string, NewerForm>;

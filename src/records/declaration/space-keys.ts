@@ -157,9 +157,11 @@ export const spaceKeys = {
   },
   unique: {
     since: '0.5.0',
+    newerForm: newerForms.conditionalKey,
     type: 'list',
-    shape: shapes.fieldNameLists,
-    description: 'Composite unique indexes, such as `[[tenant, email]]`.',
+    shape: shapes.uniqueKeys,
+    description:
+      'Unique keys over several fields, such as `[[tenant, email]]`, or [with a condition](constraints.md#unique-keys-with-a-condition).',
   },
   update: {
     since: '0.5.0',

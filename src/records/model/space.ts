@@ -188,8 +188,9 @@ export interface Space {
   readonly key: NonEmptyFields;
   /** The indexes over several fields, without those of `unique`. */
   readonly indexes: readonly NonEmptyFields[];
-  /** The unique keys over several fields. */
+  /** The unique keys over several fields, without those that have a condition. */
   readonly unique: readonly NonEmptyFields[];
+  readonly conditionalKeys: readonly ConditionalKey[];
   /** The string fields that full-text search covers. Empty if the space cannot be searched. */
   readonly search: readonly SpaceField[];
   /**
@@ -229,6 +230,14 @@ export type Check =
       readonly operator: string;
       readonly operand: { readonly field: SpaceField } | { readonly values: readonly StoredValue[] };
     };
+
+/** No two rows for which `where` is true have the same values in `fields`. Such a key identifies no row, as for an upsert. */
+export interface ConditionalKey {
+  readonly fields: NonEmptyFields;
+  readonly where: Check;
+  /** `fields`, followed by the other fields that `where` reads. The rejection of a duplicate reveals something about each. */
+  readonly comparedFields: NonEmptyFields;
+}
 
 interface NamedConstraint {
   /** The name of a check, or a field and its key, such as `status.transitions`. */

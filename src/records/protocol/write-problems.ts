@@ -72,7 +72,11 @@ function listPermissionsForDetails(problem: WriteProblem, { origin, spaces }: Wr
     const conflictingSpaces = spaces.filter((space) => code === `${space.names.code}_EXISTS`);
     return conflictingSpaces.flatMap((space) => {
       const keyFields = space.fields.filter(({ name }) => fieldNames.includes(name));
-      return [toReadPermission(space.name), ...listPermissionsToReveal(keyFields)];
+      // The other row also matches the condition of the key.
+      const conditionFields = space.conditionalKeys
+        .filter(({ fields }) => fields.every((field) => keyFields.includes(field)))
+        .flatMap(({ comparedFields }) => comparedFields);
+      return [toReadPermission(space.name), ...listPermissionsToReveal([...keyFields, ...conditionFields])];
     });
   }
 

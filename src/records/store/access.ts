@@ -463,7 +463,8 @@ function listComparedFields(step: WriteStep): readonly SpaceField[] {
 
   // A conflict in a unique key reveals that a stored row has the same values in all fields of that key.
   const givenFields = listGivenFields(step);
-  for (const uniqueKey of listSpaceUniqueKeys(step.space)) {
+  const conditionalKeys = step.space.conditionalKeys.map(({ comparedFields }) => comparedFields);
+  for (const uniqueKey of [...listSpaceUniqueKeys(step.space), ...conditionalKeys]) {
     if (uniqueKey.some((field) => givenFields.includes(field))) fields.push(...uniqueKey);
   }
 

@@ -61,6 +61,18 @@ local function build_tuple(fields, row)
     return ffi.cast('box_tuple_t &', tuple)
 end
 
+-- Returns the fields of a unique key with a condition, followed by those of the condition. The cases declare pinned fields first.
+local function list_columns(declared, key)
+    local columns = table.copy(key.fields)
+    local condition = require('json').encode(key.where)
+    for _, field in ipairs(declared.fields) do
+        if condition:find(('"%s"'):format(field.name), 1, true) then
+            table.insert(columns, field.name)
+        end
+    end
+    return columns
+end
+
 local function create_indexes(space, declared)
     local collations = {}
     for _, field in ipairs(declared.fields) do
@@ -87,8 +99,12 @@ local function create_indexes(space, declared)
     for _, field_names in ipairs(declared.indexes or {}) do
         create_index(field_names, {unique = false})
     end
-    for _, field_names in ipairs(declared.unique or {}) do
-        create_index(field_names, {unique = true})
+    for _, key in ipairs(declared.unique or {}) do
+        if key.where == nil then
+            create_index(key, {unique = true})
+        else
+            create_index(list_columns(declared, key), {unique = false})
+        end
     end
 end
 

@@ -258,7 +258,7 @@ const declarations: readonly Story[] = [
     `
     bills: {sharding_key: [room], fields: [${id}]}
     carts: {sharding_key: [title], fields: [${id}, ${title}, {name: bucket_id, type: unsigned}]}
-    desks: {sharding_key: [id], unique: [[title, id], [title, code]], fields: [${id}, ${title}, {name: code, type: string, unique: true}]}
+    desks: {sharding_key: [id], unique: [[title, id], {fields: [id], where: {code: {eq: a}}}, [title, code]], fields: [${id}, ${title}, {name: code, type: string, unique: true}]}
     fines: {sharding_key: [sum], fields: [{name: sum, type: decimal}]}
     items: {sharding_key: [title], key: [id, title], fields: [${id}, ${title}]}
     logs: {existing: true, sharding_key: [city], fields: [${id}, {name: city, type: string, is_nullable: true}]}
@@ -269,7 +269,7 @@ const declarations: readonly Story[] = [
       'spaces.carts.sharding_key: title must be a part of the primary key: add it to key, or shard by the id',
       'spaces.carts.fields[2].name: is reserved in a sharded space',
       'spaces.desks.fields[2].unique: must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
-      'spaces.desks.unique[1]: must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
+      'spaces.desks.unique[2]: must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
       'spaces.fines.sharding_key: sum must have one of the types integer, number, string, unsigned, uuid',
       'spaces.logs.sharding_key: city cannot be nullable, or have a collation or a default',
       'spaces.logs.fields: must have the number of the bucket, named bucket_id',

@@ -80,6 +80,11 @@ export interface Relation {
   readonly isRecursive?: true;
 }
 
+export interface ConditionalKey {
+  readonly fields: readonly string[];
+  readonly where: Value;
+}
+
 export interface Space {
   readonly name: string;
   readonly relations: Relation[];
@@ -88,6 +93,8 @@ export interface Space {
   key: readonly string[];
   indexes?: readonly (readonly string[])[];
   unique?: readonly (readonly string[])[];
+  /** The entries of `unique` that have a condition. */
+  conditionalKeys?: readonly ConditionalKey[];
   checks?: Readonly<Record<string, Value>>;
   search?: readonly string[];
   label?: readonly string[];
@@ -161,11 +168,19 @@ export const isJson = ({ type }: Field): boolean => ['map', 'array', 'any', 'sca
 /** True if the leader's clock gives the value. */
 export const isTimestamp = (field: Field): boolean => field.default === 'now' || field.on_update === 'now';
 
-/** Without the primary key. */
-export const listUniqueKeys = ({ fields, unique = [] }: Space): readonly (readonly string[])[] => [
-  ...fields.filter((field) => field.unique === true).map(({ name }) => [name]),
-  ...unique,
+/** Without the primary key. A key without a condition has one that is always true. */
+export const listUniqueKeys = ({
+  fields,
+  unique = [],
+  conditionalKeys = [],
+}: Space): readonly ConditionalKey[] => [
+  ...fields.filter((field) => field.unique === true).map(({ name }) => ({ fields: [name], where: {} })),
+  ...unique.map((names) => ({ fields: names, where: {} })),
+  ...conditionalKeys,
 ];
+
+export const isInUniqueKey = (space: Space, name: string): boolean =>
+  listUniqueKeys(space).some(({ fields }) => fields.includes(name));
 
 /** Returns the keys of `roles.records`, without the first rows. */
 export function declareWithoutRows(declaration: Declaration): Row {
@@ -199,13 +214,14 @@ const visits = {
 };
 
 function declareSpace(space: Space, rows: readonly Row[]): object {
-  const { name: _name, relations: _relations, fields, derived, key, ...keys } = space;
+  const { name: _name, relations: _relations, fields, derived, key, conditionalKeys, ...keys } = space;
   const declareRow = (row: Row) =>
     Object.fromEntries(fields.map((field) => [field.name, declareValue(field, row[field.name])]));
   const formulas = derived.map(({ name, formula }) => [name, formula && declareFormula(formula)]);
   return {
     ...keys,
     ...(key.length > 1 && { key }),
+    ...(conditionalKeys && { unique: [...(space.unique ?? []), ...conditionalKeys] }),
     fields: fields.map(declareField),
     ...(formulas.length > 0 && { derived: Object.fromEntries(formulas) }),
     ...(rows.length > 0 && { rows: rows.map(declareRow) }),

@@ -4,7 +4,7 @@ import {
   getField,
   getRows,
   isTimestamp,
-  listUniqueKeys,
+  isInUniqueKey,
   nameRow,
   rulePermissions,
   usualRowCount,
@@ -20,7 +20,13 @@ import {
   type Value,
 } from './declaration.js';
 import { combineKeys } from './draw-combinations.js';
-import { drawRule, drawSelective, drawUpdateRule, type RuleScope } from './draw-conditions.js';
+import {
+  drawComparison,
+  drawRule,
+  drawSelective,
+  drawUpdateRule,
+  type RuleScope,
+} from './draw-conditions.js';
 import {
   canBeIndexed,
   createEditor,
@@ -72,6 +78,8 @@ export function drawDeclaration(
   const declaration = { spaces, firstRows, settings, users: drawUsers(dice, spaces) };
   drawRules(dice, declaration);
   if (combinesKeys) combineKeys(dice, declaration, seed);
+  for (const space of spaces)
+    if (space.unique !== undefined && dice.chance(0.6)) drawConditionalKey(dice, space);
   return declaration;
 }
 
@@ -219,6 +227,15 @@ function drawSpaceKeys(dice: Dice, space: Space, valueFields: readonly Field[]):
   if (dice.chance(0.6)) space.label = [dice.pick(['owner', 'code'])];
 }
 
+/** Replaces the key over `tenant` and `code` with a key over `code`, whose condition tests `tenant` and another field. */
+function drawConditionalKey(dice: Dice, space: Space): void {
+  const fields = ['tenant', dice.pick(['amount', 'is_done'])].map((name) => getField(space, name));
+  const comparisons = fields.map((field) => drawComparison(dice, [field]));
+  const parts = comparisons.map((comparison) => (dice.chance(0.3) ? { not: comparison } : comparison));
+  delete space.unique;
+  space.conditionalKeys = [{ fields: ['code'], where: { [dice.pick(['and', 'or'])]: parts } }];
+}
+
 function drawRows(dice: Dice, space: Space, count: number): readonly Row[] {
   const rows: Row[] = [];
   const drawValue = (field: Field, number: number): Value => {
@@ -336,8 +353,7 @@ function drawFieldRules(scope: RuleScope, field: Field): void {
 
   // `same` must not compare a hidden field, and a walk in a tree has a model only for a visible reference.
   if (field.name === 'tenant' || field.tree === true || isTimestamp(field)) return;
-  const isProminent =
-    ['amount', 'owner', 'body'].includes(field.name) || listUniqueKeys(space).flat().includes(field.name);
+  const isProminent = ['amount', 'owner', 'body'].includes(field.name) || isInUniqueKey(space, field.name);
   if (!dice.chance(isProminent ? 0.4 : 0.2)) return;
   const permission = dice.oneOf(rulePermissions);
   const form = dice.pick(['private', 'long form', 'rule', 'rule', 'either', 'either', 'both']);

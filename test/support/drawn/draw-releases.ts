@@ -3,7 +3,7 @@ import {
   getField,
   getRows,
   getSpace,
-  listUniqueKeys,
+  isInUniqueKey,
   type Data,
   type Declaration,
   type Field,
@@ -141,7 +141,7 @@ const requireFields: Change = ({ dice, space }) => {
 
 /** draw-writes.ts repeats a code only in a space that has a unique key with that field. */
 const addUniqueKey: Change = ({ dice, space }) => {
-  if (listUniqueKeys(space).flat().includes('code')) return undefined;
+  if (isInUniqueKey(space, 'code')) return undefined;
   if (dice.chance(0.5)) getField(space, 'code').unique = true;
   else space.unique = [['code', 'tenant']];
   return undefined;

@@ -5,7 +5,7 @@ import {
   getSpace,
   isJson,
   isTimestamp,
-  listUniqueKeys,
+  isInUniqueKey,
   type Field,
   type Row,
   type Space,
@@ -42,7 +42,7 @@ function drawValue(scope: WriteScope, field: Field): Value {
   const { project, sight, space } = scope;
   const { dice } = project;
   // Null in a unique key needs other permissions than a value, which the model does not know.
-  const canBeNull = field.is_nullable === true && !listUniqueKeys(space).flat().includes(field.name);
+  const canBeNull = field.is_nullable === true && !isInUniqueKey(space, field.name);
   if (canBeNull && dice.chance(0.2)) return null;
   if (field.domain.invalid !== undefined && dice.chance(0.04)) return field.domain.invalid;
   if (field.references !== undefined) {
@@ -51,8 +51,7 @@ function drawValue(scope: WriteScope, field: Field): Value {
   }
 
   // A space without a unique key on `code` can get one by a release.
-  const canRepeat =
-    field.name === 'code' && listUniqueKeys(space).flat().includes('code') && dice.chance(0.2);
+  const canRepeat = field.name === 'code' && isInUniqueKey(space, 'code') && dice.chance(0.2);
   if (['id', 'slot', 'code'].includes(field.name) && !canRepeat)
     return toUniqueValue(field, project.nextNumber());
   const claimed = field.domain.claim === undefined ? [] : sight.readClaim(field.domain.claim, field);
@@ -79,7 +78,7 @@ function drawNewValues(scope: WriteScope): Row {
   const isCopied = ({ name, references }: Field) =>
     (references !== undefined || rules.includes(`"${name}"`)) &&
     givenRow[name] !== null &&
-    !listUniqueKeys(space).flat().includes(name) &&
+    !isInUniqueKey(space, name) &&
     name !== 'code';
   return { ...values, ...pickValues(listSettableFields(space).filter(isCopied), givenRow) };
 }

@@ -284,6 +284,35 @@ const withNullInCheck: Search = {
   },
 };
 
+/** An update that gives a row the code of another row, once for each pair of results of the condition in the two rows. */
+const withConditionalKey: Search = {
+  drawCount: 200,
+  requiredCases: ['a condition refuses an equal code', 'a condition allows an equal code'],
+  draw({ project, sight: { actor }, space }) {
+    const [conditionalKey] = space.conditionalKeys ?? [];
+    if (conditionalKey === undefined) return null;
+    const [stored, other] = project.dice.someOf(getRows(project.data, space), 2, 2);
+    if (stored === undefined || other === undefined) return null;
+    const scope = { project, space, sight: project.bypassingSightOf(actor.user) };
+    const fields = listCheckedNames(conditionalKey.where).map((name) => getField(space, name));
+    const values = { ...drawValues(scope, project.dice.someOf(fields, 0, 2)), code: other['code'] ?? null };
+    const write: Write = { kind: 'update', space, key: toKey(space, stored), values };
+    const attempt = callCode(scope, 'makeWritesBypassing', [write]);
+    const {
+      causes,
+      rows: [row = {}],
+    } = attempt.outcome;
+
+    if (causes.some((cause) => cause !== 'duplicate under a condition')) return null;
+    const variant = [row, other].map((each) => evaluateCheck(conditionalKey.where, space, each));
+    return {
+      attempt,
+      name: `a condition ${causes.length === 0 ? 'allows' : 'refuses'} an equal code`,
+      variant,
+    };
+  },
+};
+
 /** An applied batch in which two rows give different fields, so that the fields of one row must not apply to the other row. */
 const withUnequalRows: Search = {
   drawCount: 120,
@@ -310,7 +339,14 @@ const withUnequalRows: Search = {
 };
 
 /** The removals come first, while the first rows still have all their links. */
-const searches = [belowCascade, afterEarlierWrite, withComputedValue, withNullInCheck, withUnequalRows];
+const searches = [
+  belowCascade,
+  afterEarlierWrite,
+  withComputedValue,
+  withNullInCheck,
+  withConditionalKey,
+  withUnequalRows,
+];
 
 export const listIndirectCases = (): readonly string[] =>
   searches.flatMap(({ requiredCases }) => requiredCases);

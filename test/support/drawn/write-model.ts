@@ -9,6 +9,7 @@ import {
   nameRow,
   toText,
   writePermission,
+  type ConditionalKey,
   type Data,
   type Field,
   type Row,
@@ -173,6 +174,7 @@ class WriteModel {
     const compared = Object.keys({ ...increment, ...expected });
     compared.push(
       ...listUniqueKeys(this.#space)
+        .map(listKeyNames)
         .filter((names) => names.some(isGiven))
         .flat(),
     );
@@ -222,7 +224,9 @@ class WriteModel {
       );
     else if (kind !== 'update')
       revealed.push(
-        ...(space.unique ?? []).flat().map((name): [Space, Field] => [space, getField(space, name)]),
+        ...[...(space.unique ?? []), ...(space.conditionalKeys ?? []).map(listKeyNames)]
+          .flat()
+          .map((name): [Space, Field] => [space, getField(space, name)]),
       );
     if (revealed.some((reference) => !sight.canCompare(...reference)))
       this.#refuse('request', 'FORBIDDEN', 'compares a hidden field');
@@ -328,12 +332,15 @@ class WriteModel {
     const differs = (other: Row, name: string) => !isDeepStrictEqual(row[name], other[name]);
     const isNew = (name: string) => stored === null || differs(stored, name);
 
-    for (const names of listUniqueKeys(space)) {
+    for (const key of listUniqueKeys(space)) {
+      const matches = (each: Row) => evaluateCheck(key.where, space, each) === true;
       const isEqualIn = (other: Row, name: string) =>
         row[name] !== null && compareValues(getField(space, name), row[name], other[name]) === 0;
-      const isDuplicate = (other: Row) => other !== stored && names.every((name) => isEqualIn(other, name));
-      if (names.some(isNew) && getRows(this.#data, space).some(isDuplicate))
-        this.#refuse('constraint', 'EXISTS', 'duplicate');
+      const isDuplicate = (other: Row) =>
+        other !== stored && matches(other) && key.fields.every((name) => isEqualIn(other, name));
+      const cause = space.conditionalKeys?.includes(key) ? 'duplicate under a condition' : 'duplicate';
+      if (listKeyNames(key).some(isNew) && matches(row) && getRows(this.#data, space).some(isDuplicate))
+        this.#refuse('constraint', 'EXISTS', cause);
     }
     for (const check of Object.values(space.checks ?? {}))
       if (evaluateCheck(check, space, row) === false) violate('check');
@@ -405,6 +412,12 @@ class WriteModel {
     return { refusals: this.#refusals, data: Object.fromEntries(entries), row: stored, access };
   }
 }
+
+/** The fields of a condition count as fields of its key. */
+const listKeyNames = ({ fields, where }: ConditionalKey): readonly string[] => [
+  ...fields,
+  ...listCheckedNames(where),
+];
 
 function allowsTransition(
   { name, default: start, transitions = {} }: Field,

@@ -124,6 +124,14 @@ test('named rules and the update rule of a field are refused beside version 0.8.
   expect(checkBeside('0.9.0')).not.toThrow();
 });
 
+test('a unique key with a condition is refused beside version 0.9.0', () => {
+  const project = declaring({ unique: [['a', 'b'], { fields: ['a'], where: { b: { is_null: true } } }] });
+  const checkBeside = (packageVersion: string) => () =>
+    checkVersionsKnowKeys(project, [{ name: 'a', status: { packageVersion } }]);
+  expect(checkBeside('0.9.0')).toThrow('spaces.rooms.unique[1].where: version 0.9.0 does not know this');
+  expect(checkBeside('0.10.0')).not.toThrow();
+});
+
 test('beside a node of version 0.10.0, the refusal names a node of 0.6.0 as the oldest', () => {
   const project = { ...declaring({}), readOwnWrites: true };
   const nodes = ['0.10.0', '0.6.0'].map((name) => ({ name, status: { packageVersion: name } }));

@@ -122,7 +122,7 @@ function listRequired(): readonly string[] {
   );
   const words = [...Object.values(ruleWords).flat(), 'true', 'false'].map((word) => `rule: ${word}`);
   const defaults = ['a claim', 'now', 'a falsy value', 'a truthy value'].map((kind) => `default: ${kind}`);
-  return [...keys, ...words, ...defaults];
+  return [...keys, ...words, ...defaults, 'unique: where'];
 }
 
 /** Lists the keys of a map of config.yaml, the values of these keys, and the words of its rules. */
@@ -173,7 +173,14 @@ function listDrawn(declaration: Declaration): readonly string[] {
   const defaults = declaration.spaces.flatMap(({ fields }) =>
     fields.map((field) => `default: ${describeDefault(field)}`),
   );
-  return [...entries.flatMap(([place, entry]) => listUses(place, entry, declaration)), ...defaults];
+  const conditions = declaration.spaces.flatMap(({ conditionalKeys = [] }) =>
+    conditionalKeys.map(() => 'unique: where'),
+  );
+  return [
+    ...entries.flatMap(([place, entry]) => listUses(place, entry, declaration)),
+    ...defaults,
+    ...conditions,
+  ];
 }
 
 describe.each(Object.entries(suites))('the drawn declarations of %s', (name, suite) => {

@@ -1,4 +1,5 @@
 import { memoize } from '../../../base/memoize.js';
+import { listCompositeKeyFields } from '../../model/conditional-keys.js';
 import { describeFieldConstraints } from '../../model/constraint-texts.js';
 import { isTakenFromParent } from '../../model/constraints.js';
 import { startsAtNow } from '../../model/initial-values.js';
@@ -55,7 +56,7 @@ export const buildNewRowSpec = memoize((space: Space) => ({
   kind: 'add' as const,
   printFields: () => printLines(listInputFields(space), (field) => printNewRowField(space, field)),
   // An error such as EMPLOYEE_EXISTS reveals the values of a whole unique key, even of fields that the input omits.
-  requires: listPermissionsToReveal(space.unique.flat()),
+  requires: listPermissionsToReveal(listCompositeKeyFields(space).flat()),
   listFieldPermissions: listNewValuePermissions,
 }));
 

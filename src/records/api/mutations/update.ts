@@ -1,4 +1,5 @@
 import { memoize } from '../../../base/memoize.js';
+import { listCompositeKeyFields } from '../../model/conditional-keys.js';
 import { describeFieldConstraints } from '../../model/constraint-texts.js';
 import { listConstraintPermissions } from '../../model/constraints.js';
 import { toSomeRowsPermissions, listPermissionsToReveal } from '../../model/permissions.js';
@@ -85,7 +86,7 @@ function defineIncrementInput(space: Space, name: string): GeneratedType {
  * the rejection of a duplicate reveals the values of that key.
  */
 export function listChangePermissions(space: Space, field: SpaceField): readonly string[] {
-  const uniqueKeys = space.unique.filter((key) => key.includes(field));
+  const uniqueKeys = listCompositeKeyFields(space).filter((key) => key.includes(field));
   return [...listNewValuePermissions(field), ...listPermissionsToReveal(uniqueKeys.flat())];
 }
 

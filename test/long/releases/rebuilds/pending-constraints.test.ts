@@ -64,7 +64,7 @@ const constrained = declare(
     nick: { unique: true, collation: 'unicode_ci' },
     note: { is_nullable: false },
   },
-  { unique: [['shirt', 'season']] },
+  { unique: [['shirt', 'season'], { fields: ['town_id'], where: { note: { eq: 'captain' } } }] },
   ' league_id:unsigned',
 );
 
@@ -194,12 +194,13 @@ describe('after a start with new constraints', needs('Tarantool 3'), () => {
       upsert('by: CODE, code: "C1"'),
       'mutation { addTwinNow }',
       update('id: 2, shirt: 1'),
+      update('id: 2, note: "captain"'),
       add('nick: "NICK 1"'),
       upsert('by: NICK, nick: "NICK 1"'),
     ]);
 
     const keys = messages.map((message) => /the unique key (.+) of players/.exec(message)?.[1]);
-    expect(keys).toEqual(['code', 'code', 'code', 'code', 'shirt with season', 'nick', 'nick']);
+    expect(keys).toEqual(['code', 'code', 'code', 'code', 'shirt with season', 'town_id', 'nick', 'nick']);
     expect(await lua('return box.space.players:len()')).toBe(playerCount);
   });
 

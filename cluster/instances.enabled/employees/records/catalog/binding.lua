@@ -56,6 +56,7 @@ local binding = {}
 ---@field origin table The declared space.
 ---@field fields BoundField[] One field for each position of a stored row.
 ---@field listed BoundField[] The declared fields, in the declared order.
+---@field conditional_keys ConditionalKey[]
 ---@field conflict string? The reason why the space cannot be served.
 ---@field changes_meaning boolean? True if catalog/meanings.lua has found the conflict.
 ---@field has_namesake boolean True if another stored space has the declared name.

@@ -8,6 +8,7 @@
 local binding = require('records.catalog.binding')
 local bound_spaces = require('records.catalog.bound_spaces')
 local comparisons = require('records.catalog.comparisons')
+local conditional_columns = require('records.declaration.conditional_columns')
 local expiry_needs = require('records.catalog.expiry_needs')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
@@ -83,6 +84,35 @@ function catalog.bind(declared, changed_meanings)
     return bound, name_problems
 end
 
+-- Returns the fields of `space` at the positions of fields of another declaration, or nil if one is missing or has another type.
+local function find_same_fields(space, other_fields)
+    local fields = {}
+    for i, other in ipairs(other_fields) do
+        local field = space.fields[other.number]
+        if field == nil or field.type_name ~= other.type_name or field.is_incompatible then
+            return nil
+        end
+        fields[i] = field
+    end
+    return fields
+end
+
+-- Makes an older gateway obey the new unique keys with a condition. For a plain key, its unique index does that.
+local function add_newer_keys(space, node_space)
+    local is_declared = {}
+    for _, key in ipairs(space.conditional_keys) do
+        is_declared[key.signature] = true
+    end
+    for _, key in ipairs(node_space.conditional_keys) do
+        local columns = not is_declared[key.signature] and find_same_fields(space, key.columns)
+        if columns then
+            local copy = conditional_columns.replace(key, columns)
+            copy.is_newer = true
+            table.insert(space.conditional_keys, copy)
+        end
+    end
+end
+
 -- Completes `space`, which a gateway has declared, with `node_space`: the same space in the declaration of this node.
 local function merge_node_declaration(space, node_space, is_gateway_older)
     space.has_rules = space.has_rules or node_space.has_rules
@@ -105,6 +135,9 @@ local function merge_node_declaration(space, node_space, is_gateway_older)
                 space.has_constraints = space.has_constraints or field.is_tree
             end
         end
+    end
+    if is_gateway_older then
+        add_newer_keys(space, node_space)
     end
 end
 

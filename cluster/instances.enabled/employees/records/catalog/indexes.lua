@@ -184,19 +184,35 @@ function indexes.of(space, existing)
     return found
 end
 
--- The first index of Tarantool that finds rows by values of these fields, or nil.
-function indexes.beginning_with(existing, fields)
+-- The first index of Tarantool that finds rows by values of these fields, or nil. `accepts(handle)` is an optional further test.
+function indexes.beginning_with(existing, fields, accepts)
     for _, handle in ipairs(indexes.handles(existing)) do
         local fits = is_plain(handle, #fields) and (handle.type == 'TREE' or #handle.parts == #fields)
         for i, field in ipairs(fields) do
             local part = handle.parts[i]
             fits = fits and part ~= nil and part.fieldno == field.number and serves(handle, part, field)
         end
-        if fits then
+        if fits and (accepts == nil or accepts(handle)) then
             return handle
         end
     end
     return nil
+end
+
+--- Returns the index of a stored space in which constraints/conditional_keys.lua can search for the duplicates of a key, or nil.
+---@param key ConditionalKey
+function indexes.find_for_conditional_key(stored_space, key)
+    local function can_be_searched(handle)
+        for position, field in ipairs(key.columns) do
+            local part = handle.parts[position]
+            -- Another collation would put a row that matches into one group with a row that does not.
+            if part.sort_order == 'desc' or part.collation ~= field.collation then
+                return false
+            end
+        end
+        return handle.type == 'TREE' and is_plain(handle, 0)
+    end
+    return indexes.beginning_with(stored_space, key.columns, can_be_searched)
 end
 
 -- The key_def of an index of Tarantool, or of its first `count` parts. Version 2.6 has none for varbinary.

@@ -116,6 +116,11 @@ function needs.for_writes(space, existing)
             return 'a unique key ' .. needs.index(space, fields, 'unique')
         end
     end
+    for _, key in ipairs(space.conditional_keys) do
+        if not key.is_newer and indexes.find_for_conditional_key(existing, key) == nil then
+            return 'a unique key with a condition ' .. needs.index(space, key.columns)
+        end
+    end
     return nil
 end
 
@@ -154,11 +159,19 @@ function needs.of_served(space, existing)
     for _, fields in ipairs(space.unique) do
         is_unique[indexes.names_of(fields, ' ')] = 'unique'
     end
+    local key_by_columns = {}
+    for _, key in ipairs(space.conditional_keys) do
+        key_by_columns[indexes.names_of(key.columns, ' ')] = key
+    end
     for _, fields in ipairs(space.sorted_by) do
         local kind = is_unique[indexes.names_of(fields, ' ')]
         -- A constraint needs only lookups, which a hash index or a longer one serves, too.
         local is_constraint = kind ~= nil or (#fields == 1 and fields[1].references ~= nil)
         local has_index = is_constraint and indexes.beginning_with(existing, fields) or can_sort(space, fields)
+        local conditional = key_by_columns[indexes.names_of(fields, ' ')]
+        if conditional ~= nil then
+            has_index = indexes.find_for_conditional_key(existing, conditional) ~= nil
+        end
         report(fields[1].number, not has_index and needs.index(space, fields, kind))
     end
     report(nil, not space.is_read_only and (lacks_sharding_key(space) and space.write_obstacle or space.add_obstacle))

@@ -5,7 +5,8 @@
 --   catalog, columns    see catalog/catalog.lua
 --   indexes, orders     for reads: catalog/indexes.lua, and the cache of read/orders.lua; `join_indexes` is that of read/relations.lua
 --   unique_keys         a list of {handle, fields, name}; for an index that is not declared, with its `definition`. A declared key
---                       without an index has `pending` in place of `handle`: catalog/pending_constraints.lua
+--                       without an index has `pending` in place of `handle`: catalog/pending_constraints.lua. A key with a
+--                       condition also has `conditional`, a ConditionalKey
 --   referrers           catalog/referrers.lua; `has_dependents` is true if any of them has `on_remove`
 --   pending_referrers   the references to this space that cannot be checked yet: catalog/pending_constraints.lua
 --   timed_fields        for values/stamps.lua; also those that the leader is still filling, so that no new row lacks them
@@ -22,6 +23,7 @@ local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
+local conditional_columns = require('records.declaration.conditional_columns')
 local formats = require('records.catalog.formats')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
@@ -69,6 +71,20 @@ local function declared_key(space, existing, fields)
     return key
 end
 
+-- Like declared_key(). A key of a newer declaration holds as soon as it has its index, and never makes a write wait.
+---@param conditional ConditionalKey
+local function conditional_key(space, existing, conditional)
+    local key = unique_key(indexes.find_for_conditional_key(existing, conditional), conditional.fields)
+    key.conditional = conditional
+    if key.handle ~= nil then
+        return key
+    elseif space.is_existing or conditional.is_newer then
+        return nil
+    end
+    key.pending = pending_constraints.new_unique_key(space, conditional.fields)
+    return key
+end
+
 local function unique_keys_of(space, existing)
     local keys, is_declared, format = {}, {}, formats.read_shared(existing.name)
     for _, fields in ipairs(space.unique) do
@@ -77,6 +93,11 @@ local function unique_keys_of(space, existing)
         local collated = collated_fields.with_awaited_collations(fields)
         keys[#keys + 1] = collated and declared_key(space, existing, collated)
         is_declared[indexes.stored_names_of(fields, ' ')] = not space.is_existing
+    end
+    for _, conditional in ipairs(space.conditional_keys) do
+        keys[#keys + 1] = conditional_key(space, existing, conditional)
+        local collated = collated_fields.with_awaited_collations(conditional.columns)
+        keys[#keys + 1] = collated and conditional_key(space, existing, conditional_columns.replace(conditional, collated))
     end
     for _, handle in ipairs(indexes.handles(existing)) do
         local is_covered = is_declared[indexes.stored_names_of(layout.unique_fields_of(handle, format) or {}, ' ')]

@@ -1,4 +1,5 @@
 -- The `sharding_key` of a space in a declaration, as in src/records/declaration/declared-sharding.ts.
+local entries = require('records.declaration.entries')
 local types = require('records.values.types')
 local validation = require('records.values.validation')
 
@@ -14,6 +15,7 @@ end
 table.sort(HASHED_TYPES)
 local IS_HASHED = validation.set(HASHED_TYPES)
 local IS_BUCKET_TYPE = validation.set({'unsigned', 'integer', 'number'})
+local LACKS_SHARDING_KEY = 'must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded'
 
 local function problem_with_part(space, field)
     if field.name == BUCKET_FIELD then
@@ -43,9 +45,11 @@ local function check_unique_keys(space, path, report)
     for _, field in ipairs(space.fields) do
         places[#places + 1] = field.is_unique and ('.fields[%d].unique'):format(field.number - 1) or nil
     end
+    for i, entry in ipairs(space.entry.unique or {}) do
+        places[#places + 1] = not entries.is_map(entry) and ('.unique[%d]'):format(i - 1) or nil
+    end
     for i, fields in ipairs(space.unique) do
-        report(path .. (places[i] or ('.unique[%d]'):format(i - #places - 1)), not contains(fields, space.sharding_key)
-            and 'must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded')
+        report(path .. places[i], not contains(fields, space.sharding_key) and LACKS_SHARDING_KEY)
     end
 end
 
@@ -59,6 +63,9 @@ function declared_sharding.add(space, sharding_key, report)
     end
     for _, field in ipairs(space.fields) do
         named = named or (field.name == BUCKET_FIELD and field or nil)
+    end
+    for _, key in ipairs(space.conditional_keys) do
+        report(path .. '.' .. key.name, not contains(key.fields, sharding_key) and LACKS_SHARDING_KEY)
     end
     if space.existing then
         space.bucket_field = named and IS_BUCKET_TYPE[named.type_name] and named or nil

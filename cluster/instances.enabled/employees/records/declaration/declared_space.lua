@@ -1,6 +1,7 @@
 -- One space of a declaration (declaration/declaration.lua): {name, singular, plural, existing, is_read_only, is_sync, fields, key,
 -- sorted_by, unique, rows, has_rules, renamed_from, removed}. `key` is a list of fields. `sorted_by` has such a list for each secondary
 -- index, `unique` for each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
+-- The unique keys with `where` are in `conditional_keys` instead, and their columns in `sorted_by`: declaration/conditional_columns.lua.
 -- `entry` is the space as config.yaml has it, from which constraints/compilation.lua builds the constraints if it `has_constraints`.
 -- `source` is all that the parser has read for the space: {given, outlines of other spaces, has_text_times}.
 -- `memo` is what the node has found out about the space since: declaration/memos.lua.
@@ -8,6 +9,7 @@
 -- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
 -- one; and `bucket_field` if it is an existing one.
 local are_same = require('records.values.same_values')
+local conditional_columns = require('records.declaration.conditional_columns')
 local declared_expiry = require('records.declaration.declared_expiry')
 local declared_field = require('records.declaration.declared_field')
 local declared_sharding = require('records.declaration.declared_sharding')
@@ -26,6 +28,7 @@ local SPACE_KEYS = {
     remove = 'any', removed = 'list', renamed_from = 'string', rows = 'list', search = 'list', sharding_key = 'list', singular = 'string',
     unique = 'list', update = 'any', write = 'any', derived = 'any', rules = 'any',
 }
+local CONDITIONAL_KEY_KEYS = {fields = 'any', where = 'any'}
 -- Used by permissions, JavaScript objects, and an internal space.
 local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})
 -- Of payloads and inputs.
@@ -200,6 +203,39 @@ local function parse_fields(given, place, path, report)
     return fields
 end
 
+local function report_unfit_fields(kind, fields, place, report)
+    for _, field in ipairs(fields) do
+        report(place, declared_field.problem_with_index_on(field))
+        report(place, kind == 'unique' and field.is_author
+            and 'cannot have a field with a claim in on_update: a repeated author would block updates')
+    end
+end
+
+local function add_composite_index(space, kind, list, place, report)
+    local numbers = numbers_of(list, space.entry) or {}
+    report(place, problem_with_derived(list, space.entry) or #numbers < 2 and 'must be a list of 2 or more different fields of the space')
+    local fields = fields_at(numbers, space.fields)
+    report_unfit_fields(kind, fields, place, report)
+    space.sorted_by[#space.sorted_by + 1] = fields[1] and fields
+    space.unique[#space.unique + 1] = kind == 'unique' and fields[1] and fields or nil
+end
+
+local function add_conditional_key(space, name, entry, place, report)
+    local given = entries.check_keys(entry, CONDITIONAL_KEY_KEYS, place, report)
+    local numbers = numbers_of(given.fields, space.entry)
+    local has_condition = entries.is_map(given.where)
+    report(place .. '.fields', numbers == nil and problem_with_list(given.fields, space.entry))
+    report(place .. '.where', not has_condition and 'must be a filter, such as { deleted_at: { is_null: true } }')
+    local fields = fields_at(numbers or {}, space.fields)
+    if fields[1] == nil or not has_condition then
+        return
+    end
+    local key = conditional_columns.new_key({name = name, fields = fields, where = given.where}, space.fields)
+    report_unfit_fields('unique', key.columns, place, report)
+    table.insert(space.conditional_keys, key)
+    table.insert(space.sorted_by, key.columns)
+end
+
 local function add_indexes(space, given, path, report)
     report(path .. '.key', given.key and not numbers_of(given.key, given) and problem_with_list(given.key, given))
     space.key, space.sorted_by, space.unique = fields_at(outline_of(given).key, space.fields), {}, {}
@@ -207,18 +243,15 @@ local function add_indexes(space, given, path, report)
         space.sorted_by[#space.sorted_by + 1] = field.is_indexed and {field} or nil
         space.unique[#space.unique + 1] = field.is_unique and {field} or nil
     end
+    space.conditional_keys = {}
     for _, kind in ipairs({'indexes', 'unique'}) do
-        for i, list in ipairs(given[kind] or {}) do
-            local place, numbers = ('%s.%s[%d]'):format(path, kind, i - 1), numbers_of(list, given) or {}
-            report(place, problem_with_derived(list, given) or #numbers < 2 and 'must be a list of 2 or more different fields of the space')
-            local fields = fields_at(numbers, space.fields)
-            for _, field in ipairs(fields) do
-                report(place, declared_field.problem_with_index_on(field))
-                report(place, kind == 'unique' and field.is_author
-                    and 'cannot have a field with a claim in on_update: a repeated author would block updates')
+        for i, entry in ipairs(given[kind] or {}) do
+            local name = ('%s[%d]'):format(kind, i - 1)
+            if kind == 'unique' and entries.is_map(entry) then
+                add_conditional_key(space, name, entry, path .. '.' .. name, report)
+            else
+                add_composite_index(space, kind, entry, path .. '.' .. name, report)
             end
-            space.sorted_by[#space.sorted_by + 1] = fields[1] and fields
-            space.unique[#space.unique + 1] = kind == 'unique' and fields[1] and fields or nil
         end
     end
     local count = 1 + #space.sorted_by + #space.unique
@@ -378,6 +411,10 @@ function declared_space.copy(declared, change)
     end
     for _, key in ipairs({'fields', 'listed', 'key', 'sorted_by', 'unique', 'search', 'sharding_key'}) do
         space[key] = declared[key] and copy_of(declared[key])
+    end
+    space.conditional_keys = {}
+    for i, key in ipairs(declared.conditional_keys) do
+        space.conditional_keys[i] = conditional_columns.replace(key, copy_of(key.columns))
     end
     space.expires = copies[declared.expires]
     return space

@@ -2,7 +2,7 @@
 -- declaration that has the space. catalog/spaces.lua explains what else a node remembers.
 local memos = {}
 
---- The bound and served copies of a parsed space share its memo. The keys of the three maps are declared fields.
+--- The bound and served copies of a parsed space share its memo. The keys of the maps are declared fields, unless noted.
 ---@class Memo
 ---@field claims Claims? Of declaration/names.lua.
 ---@field binding KeptBinding? Of catalog/bound_spaces.lua.
@@ -11,10 +11,11 @@ local memos = {}
 ---@field collation_states table<table, 'applied'|'replaced'> Of catalog/collated_fields.lua.
 ---@field values_valid_in table<table, integer|false> The term in which all rows had declared `values` (schema/enums.lua).
 ---@field times_filled_in table<table, integer> The term in which all rows have got the default `now` (schema/space_schema.lua).
+---@field keys_valid_in table<string, integer> By the signature of a key: the term in which it held (schema/conditional_duplicates.lua).
 
 ---@return Memo
 function memos.new()
-    return {collation_states = {}, values_valid_in = {}, times_filled_in = {}}
+    return {collation_states = {}, values_valid_in = {}, times_filled_in = {}, keys_valid_in = {}}
 end
 
 return memos

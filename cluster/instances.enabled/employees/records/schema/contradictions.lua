@@ -143,8 +143,32 @@ function contradictions.in_values(space, field)
         and ('%s of %s is not among its values; list the value, or change the rows'):format(field.name, name_rows(space, wrong, count)) or nil
 end
 
--- Returns a message that names the first groups of rows with equal values, or nil. `index` has the fields and the key.
-function contradictions.in_unique(space, fields, index)
+-- Returns a string that is the same for rows with equal values in a unique key, with the texts of a collation in lower case. Returns nil
+-- if a value is null. Here and below, `matches(row)` is the condition of the key, if it has one.
+function contradictions.encode_key(fields, row, matches)
+    if matches ~= nil and not matches(row) then
+        return nil
+    end
+    local compared = {}
+    for _, field in ipairs(fields) do
+        local value = row[field.number]
+        if value == nil then
+            value = field.default
+        elseif field.collation ~= nil and type(value) == 'string' then
+            value = utf8.lower(value)
+        end
+        compared[field.number] = value
+    end
+    -- The type of a field with `lowercase: true` has the same key for all spellings.
+    return values.key_of(fields, compared)
+end
+
+local function describe_key(fields, matches)
+    return ('%s is unique%s'):format(indexes.names_of(fields, ' with '), matches and ' among the rows that match its condition' or '')
+end
+
+-- Returns a message that names the first groups of rows with equal values, or nil. `index` begins with the fields.
+function contradictions.in_unique(space, fields, index, matches)
     local named, groups, pace = {}, 0, garbage.pacer()
     local of_fields, key, previous, group, count = indexes.definition_of(index, #fields), nil, nil, {}, 0
     local function end_group()
@@ -154,7 +178,7 @@ function contradictions.in_unique(space, fields, index)
         end
         count = 0
     end
-    for _, row in index:pairs() do
+    local function add_row(row)
         local own = values.key_of(fields, row)
         -- With a collation, values with different keys can be equal.
         if not own or not key or (own ~= key and of_fields:compare(row, previous) ~= 0) then
@@ -162,6 +186,11 @@ function contradictions.in_unique(space, fields, index)
         end
         key, previous, count = own, row, count + 1
         group[math.min(count, problems.MAX_IDS + 1)] = row
+    end
+    for _, row in index:pairs() do
+        if matches == nil or matches(row) then
+            add_row(row)
+        end
         row_progress.add(1)
         pace()
     end
@@ -169,20 +198,19 @@ function contradictions.in_unique(space, fields, index)
     while #named > 1 and #table.concat(named) > MAX_GROUPS_BYTES do
         table.remove(named)
     end
-    named[1] = named[1] and ('%s is unique, but %s have equal values'):format(indexes.names_of(fields, ' with '), named[1])
+    named[1] = named[1] and ('%s, but %s have equal values'):format(describe_key(fields, matches), named[1])
     return named[1] and table.concat(named, '; so do ') .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
 end
 
 -- The same before there is such an index. It names each row whose values an earlier one has; texts with a collation in lower case.
-function contradictions.in_unique_by_scan(space, fields)
+function contradictions.in_unique_by_scan(space, fields, matches)
     -- With room for the rows that arrive during the scan.
     local add = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)
     local rows = contradictions.find_rows(space, function(row)
-        local key = values.key_of(fields, row)
-        key = key and fields[1].collation and utf8.lower(key) or key or ''
-        return key ~= '' and add(tostring(key))
+        local key = contradictions.encode_key(fields, row, matches)
+        return key ~= nil and add(tostring(key))
     end, {can_borrow = true})
-    return rows and ('%s is unique, but earlier rows have the values of %s'):format(indexes.names_of(fields, ' with '), rows)
+    return rows and ('%s, but earlier rows have the values of %s'):format(describe_key(fields, matches), rows)
 end
 
 return contradictions

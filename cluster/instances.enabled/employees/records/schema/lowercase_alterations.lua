@@ -8,6 +8,7 @@
 --   complete     The same, after the last older gateway has gone and all rows were checked again.
 local agreement = require('records.schema.agreement')
 local backfill = require('records.storage.backfill')
+local conditional_keys = require('records.constraints.conditional_keys')
 local contradictions = require('records.schema.contradictions')
 local digest_set = require('records.values.digest_set')
 local field_edits = require('records.schema.field_edits')
@@ -16,8 +17,6 @@ local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local json = require('json')
 local lowercase = require('records.values.lowercase')
-local utf8 = require('utf8')
-local values = require('records.values.values')
 
 local lowercase_alterations = {}
 
@@ -55,30 +54,18 @@ local function list_unique_keys(space, field)
     return found
 end
 
--- Returns a string that is the same for rows that are equal in these fields after the conversion, or nil if a value is null.
-local function encode_values(fields, row)
-    local compared = {}
-    for _, field in ipairs(fields) do
-        local value = row[field.number]
-        if value == nil then
-            value = field.default
-        elseif field.collation ~= nil and type(value) == 'string' then
-            value = utf8.lower(value)
-        end
-        compared[field.number] = value
-    end
-    -- The type of a field with `lowercase: true` has the same key for all spellings.
-    return values.key_of(fields, compared)
-end
-
 -- Returns a message that names the first groups of rows which would violate a unique key after the conversion, or nil.
-local function find_collisions_in_key(space, fields)
+-- `matches` is the condition of the key, if it has one.
+local function find_collisions_in_key(space, fields, matches)
+    local function encode_key(row)
+        return contradictions.encode_key(fields, row, matches)
+    end
     -- With room for the rows that arrive during the scan.
     local add_to_seen = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)
     local repeated_values = {}
     local repetition_count = 0
     contradictions.find_rows(space, function(row)
-        local encoded = encode_values(fields, row)
+        local encoded = encode_key(row)
         if encoded ~= nil and add_to_seen(encoded) then
             repetition_count = repetition_count + 1
             if #repeated_values < MAX_GROUPS and fun.index(encoded, repeated_values) == nil then
@@ -88,7 +75,7 @@ local function find_collisions_in_key(space, fields)
         return false
     end)
 
-    local groups = contradictions.find_groups(space, repeated_values, function(row) return encode_values(fields, row) end)
+    local groups = contradictions.find_groups(space, repeated_values, encode_key)
     if #groups == 0 then
         return nil
     end
@@ -110,11 +97,18 @@ end
 
 local function find_collisions(space, field)
     local unique_keys = list_unique_keys(space, field)
-    if #unique_keys == 0 or not has_unconverted_row(space, field) then
+    local keys_with_condition = fun.filter(function(key) return fun.index(field, key.fields) ~= nil end, space.conditional_keys):totable()
+    if #unique_keys + #keys_with_condition == 0 or not has_unconverted_row(space, field) then
         return nil
     end
     for _, fields in ipairs(unique_keys) do
         local message = find_collisions_in_key(space, fields)
+        if message ~= nil then
+            return message
+        end
+    end
+    for _, key in ipairs(keys_with_condition) do
+        local message = find_collisions_in_key(space, key.fields, conditional_keys.compile_condition(space, key))
         if message ~= nil then
             return message
         end

@@ -7,6 +7,7 @@ local binding = require('records.catalog.binding')
 local bound_spaces = require('records.catalog.bound_spaces')
 local buckets = require('records.catalog.buckets')
 local comparisons = require('records.catalog.comparisons')
+local conditional_duplicates = require('records.schema.conditional_duplicates')
 local earlier_outcomes = require('records.sharding.earlier_outcomes')
 local enums = require('records.schema.enums')
 local fiber = require('fiber')
@@ -331,6 +332,7 @@ local function ensure_spaces(on_served, found, ensure_again)
         local changed_spaces = spaces.find_changing()
         stored.remove_others()
         enums.check_again(changed_spaces)
+        conditional_duplicates.check_again(changed_spaces)
     end
     word_schema.ensure(found)
     local function is_agreed()
@@ -340,6 +342,7 @@ local function ensure_spaces(on_served, found, ensure_again)
         table.insert(left, step)
     end
     enums.check_rows(spaces.declared(), found)
+    conditional_duplicates.check_rows(spaces.declared(), found)
     remaining = left
     -- If no step waits, the next pass has work only when the earlier declarations can be removed.
     local handled_stage = #left == 0 and math.max(stage, agreement.NODES_AGREE) or stage

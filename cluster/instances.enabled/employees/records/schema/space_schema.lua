@@ -81,7 +81,8 @@ end
 
 local function ensure_composite_index(space, fields)
     local existing, wanted = box.space[space.name], layout.sort_index(space, fields)
-    if #fields == 1 or layout.find_index(existing, wanted) ~= nil then
+    -- complete_fields() has made the index of a single indexed field.
+    if (#fields == 1 and fields[1].is_indexed) or layout.find_index(existing, wanted) ~= nil then
         return
     end
     -- A rebuild stores the defaults by itself.

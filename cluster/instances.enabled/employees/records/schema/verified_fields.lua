@@ -2,7 +2,9 @@
 -- each row. So no election, start or unrelated release reads these rows again. Small spaces need no such mark.
 --
 -- A mark has the values that rows can have. It lasts while the declarations restrict the field, and takes up their values.
--- It knows nothing of the writes of other programs, which `plan --all-constraints` finds.
+-- A unique key with a condition gets a mark too, which lasts while all declarations have that key.
+-- A mark knows nothing of the writes of other programs, which `plan --all-constraints` finds.
+local fun = require('fun')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local spaces = require('records.catalog.spaces')
@@ -11,8 +13,8 @@ local write_pause = require('records.storage.write_pause')
 
 local verified_fields = {}
 
---- The stored name of the space, the position of the field, and the values of an enum.
----@alias FieldMark [string, integer, string[]]
+--- The stored name of the space, the position of the field or the signature of the key, and the values of an enum.
+---@alias FieldMark [string, integer|string, string[]]
 
 -- Of a row in _schema: {KEY, list of marks}.
 local KEY = 'records_verified_fields'
@@ -28,6 +30,9 @@ end
 ---@param declared table<string, table> The spaces, by their stored names.
 local function widen(mark, declared)
     local name, number, values = mark[1], mark[2], mark[3]
+    if type(number) == 'string' then
+        return declared[name] ~= nil and fun.any(function(key) return key.signature == number end, declared[name].conditional_keys)
+    end
     local field = declared[name] and declared[name].fields[number]
     if field == nil then
         return false
@@ -71,9 +76,9 @@ end
 
 ---@param marks FieldMark[]
 ---@return integer?
-local function find_position(marks, space, field)
+local function find_position(marks, space, subject)
     for position, mark in ipairs(marks) do
-        if mark[1] == space.name and mark[2] == field.number then
+        if mark[1] == space.name and mark[2] == subject then
             return position
         end
     end
@@ -89,7 +94,7 @@ end
 ---@param space BoundSpace
 function verified_fields.has(space, field)
     local marks = read_marks()
-    local position = find_position(marks, space, field)
+    local position = find_position(marks, space, field.number)
     if position == nil then
         return false
     end
@@ -105,8 +110,23 @@ end
 ---@param space BoundSpace
 function verified_fields.add(space, field)
     local marks = read_marks()
-    local position = find_position(marks, space, field) or #marks + 1
+    local position = find_position(marks, space, field.number) or #marks + 1
     marks[position] = {space.name, field.number, table.copy(field.values or {})}
+    store_valid_marks(marks)
+end
+
+--- True if the rows need not be searched for duplicates in a key.
+---@param key ConditionalKey
+function verified_fields.has_key(space, key)
+    return find_position(read_marks(), space, key.signature) ~= nil
+end
+
+--- Notes that no rows violate a key now, on the leader.
+---@param key ConditionalKey
+function verified_fields.add_key(space, key)
+    local marks = read_marks()
+    local position = find_position(marks, space, key.signature) or #marks + 1
+    marks[position] = {space.name, key.signature, {}}
     store_valid_marks(marks)
 end
 

@@ -4,6 +4,7 @@
 -- A transaction cannot read both memtx and vinyl, so references between them are checked before it.
 local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
+local conditional_keys = require('records.constraints.conditional_keys')
 local field_values = require('records.constraints.field_values')
 local indexes = require('records.catalog.indexes')
 local needs = require('records.catalog.needs')
@@ -31,7 +32,8 @@ local function is_new(fields, row, previous)
 end
 
 -- The keys under which an index can have the values of a row. Texts are looked up in each of their forms, all in the same one.
-local function keys_of(fields, row)
+-- `finish` makes a key of each list of values.
+local function keys_of(fields, row, finish)
     local forms, count, keys = {}, 1, {}
     for i, field in ipairs(fields) do
         local value = values.for_index(field, row[field.number])
@@ -43,7 +45,7 @@ local function keys_of(fields, row)
         for i = 1, #fields do
             key[i] = forms[i][form] or forms[i][1]
         end
-        keys[form] = binary.pack(key)
+        keys[form] = finish(key)
     end
     return keys
 end
@@ -69,9 +71,57 @@ local function can_become_duplicate(fields, row, previous)
     return has_changed
 end
 
+local function keep_as_list(key)
+    return key
+end
+
+-- Like find_duplicate(), for a key with a condition. An update can also violate that key by making the row match.
+---@param is_removed (fun(row: table): boolean)? True for the rows that the transaction is about to remove.
+local function find_conditional_duplicate(space, unique, row, previous, is_removed)
+    if not field_values.has_any_changed(unique.conditional.columns, row, previous) then
+        return nil
+    end
+    local compiled = conditional_keys.compile(space, unique)
+    if not compiled.matches(row) then
+        return nil
+    elseif unique.pending ~= nil then
+        if can_become_duplicate(unique.fields, row, nil) then
+            pending_constraints.refuse(unique.pending)
+        end
+        return nil
+    end
+
+    local function is_ignored(other)
+        local is_same_row = previous ~= nil and space.key_definition:compare(other, previous) == 0
+        return is_same_row or (is_removed ~= nil and is_removed(other))
+    end
+    for _, key in ipairs(is_new(unique.fields, row, nil) and keys_of(unique.fields, row, keep_as_list) or NONE) do
+        local other = conditional_keys.find_row(compiled.search, key, is_ignored)
+        if other ~= nil then
+            return other
+        end
+    end
+    return nil
+end
+
+-- Returns the first key with a condition that forbids `on_remove: set_null` to turn `previous` into `row`, or nil. A null can make a
+-- row match a condition, but it never violates a plain key.
+---@param is_removed fun(row: table): boolean
+---@return ConditionalKey?
+function constraints.find_key_against_clearing(space, row, previous, is_removed)
+    for _, unique in ipairs(space.unique_keys) do
+        if unique.conditional ~= nil and find_conditional_duplicate(space, unique, row, previous, is_removed) ~= nil then
+            return unique.conditional
+        end
+    end
+    return nil
+end
+
 -- Another row with the same values in a unique key, or nil. Raises a PendingRefusal if only a missing index could tell.
 function constraints.find_duplicate(space, unique, row, previous)
-    if unique.pending ~= nil then
+    if unique.conditional ~= nil then
+        return find_conditional_duplicate(space, unique, row, previous)
+    elseif unique.pending ~= nil then
         if can_become_duplicate(unique.fields, row, previous) then
             pending_constraints.refuse(unique.pending)
         end
@@ -79,7 +129,7 @@ function constraints.find_duplicate(space, unique, row, previous)
     end
     local handle = unique.handle
     local keys = unique.definition and extracted_keys(unique.definition, row)
-        or is_new(unique.fields, row, previous) and keys_of(unique.fields, row) or NONE
+        or is_new(unique.fields, row, previous) and keys_of(unique.fields, row, binary.pack) or NONE
     for _, key in ipairs(keys) do
         local first, second
         if handle.unique and #handle.parts == #key and not space.is_vinyl then

@@ -100,8 +100,10 @@ local function plan_removal(space, rows, spent)
     return plan
 end
 
--- Returns the constraint that forbids the change, or nil if the reference was cleared.
-local function clear_reference(space, planned_row, field, removal)
+-- Returns the constraint or the unique key that forbids the change, or nil if the reference was cleared.
+---@param change AffectedRow
+local function clear_reference(plan, change, removal)
+    local space, planned_row, field = change.space, change.row, change.field
     -- The row is read again, because another of its references can have been cleared since it was planned.
     local row = indexes.get(space.name, space.key_definition:extract_key(planned_row))
     local changes = {[field.number] = box.NULL}
@@ -110,7 +112,11 @@ local function clear_reference(space, planned_row, field, removal)
         changes = authors.stamp(space, stamps.advance(space, row, changes), removal.authors)
     end
     local changed = spaces.change(row, changes)
+    local function is_removed(other)
+        return is_marked_removed(plan, space, other)
+    end
     local obstacle = row_constraints.find_obstacle_to_clearing(space, changed, row)
+        or constraints.find_key_against_clearing(space, changed, row, is_removed)
     if obstacle == nil then
         held_rows.note_change(space, row, changed)
         box.space[space.name]:replace(changed)
@@ -176,7 +182,7 @@ function dependents.release(space, rows, progress, removal)
     for _, change in ipairs(plan.set_null) do
         yield_points.pass()
         if not is_marked_removed(plan, change.space, change.row) then
-            local obstacle = clear_reference(change.space, change.row, change.field, removal)
+            local obstacle = clear_reference(plan, change, removal)
             if obstacle ~= nil then
                 local details = {space = change.space.declared_name, constraint = obstacle.name, place = change.place}
                 details.id = wire.id(space.key, rows[change.place + 1])

@@ -22,7 +22,7 @@ local ITEM_KEYS = validation.set({'count', 'changes'})
 local NO_EXPECTED_VALUES = {}
 
 -- Returns a function that finds the stored row with the same values in these fields as a given row. Refuses the request unless
--- the fields are the primary key or a declared unique key.
+-- the fields are the primary key or a declared unique key without a condition.
 local function new_row_finder(space, field_names)
     local names = table.concat(field_names, ', ')
     if names == indexes.names_of(space.key, ', ') then
@@ -33,7 +33,7 @@ local function new_row_finder(space, field_names)
     for _, unique in ipairs(space.unique_keys) do
         -- Only a unique index that config.yaml does not declare has a `definition` (catalog/served_space.lua).
         local is_declared = unique.definition == nil
-        if is_declared and names == indexes.names_of(unique.fields, ', ') then
+        if is_declared and unique.conditional == nil and names == indexes.names_of(unique.fields, ', ') then
             table.insert(keys, unique)
         end
     end
