@@ -33,3 +33,13 @@ test.each([
 ])('users of 0.8.0 are told once to act because %s', (_change, words) => {
   expect(readRequiredActions('0.9.0').match(words)).toHaveLength(1);
 });
+
+test('each version from 0.4.0 on begins with at most five highlights, and its actions with the risks to data', () => {
+  const versions = changelog.split(/^## /m).filter((text) => /^\[0\.(?:[4-9]|\d\d)\./.test(text));
+  expect(versions.length).toBeGreaterThan(6);
+  for (const text of versions) {
+    const [highlights = '', actions] = text.split(/^### /m);
+    expect(highlights.match(/^- /gm)?.length).toBeLessThanOrEqual(5);
+    expect(actions).toMatch(/^Action required\s+#### Risks to data/);
+  }
+});
