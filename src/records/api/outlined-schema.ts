@@ -16,7 +16,13 @@ import type { SlicedWork } from '../../base/slices.js';
 import { Deferrals, deferralsBySchema } from './deferred-types.js';
 import { toDirective, toType } from './member-configs.js';
 import { TypeBuilder } from './type-builder.js';
-import { isTypeHead, listSections, type TypeOutline } from './type-outlines.js';
+import { isTypeDefinition, listSections, type TypeOutline } from './type-outlines.js';
+
+/*
+ * Creates a schema whose types are built at their first use: they are "deferred" (deferred-types.ts). Until then, a type has only an
+ * "outline" (type-outlines.ts): its name, and where its definitions come from. A "section" of an outline is one definition or extension
+ * of the type. The "base" is a finished schema, whose types the outlines can extend.
+ */
 
 interface SchemaOutline {
   readonly base: GraphQLSchema;
@@ -26,7 +32,6 @@ interface SchemaOutline {
   readonly directives: readonly DirectiveDefinitionNode[];
 }
 
-/** Creates a schema whose types are deferred: see deferred-types.ts. */
 export function* createOutlinedSchema({ base, types, directives }: SchemaOutline): SlicedWork<GraphQLSchema> {
   const deferrals = new Deferrals((name) => printSource(types.get(name)));
   const { findType } = new TypeBuilder(types, deferrals);
@@ -86,8 +91,9 @@ function listTypeReferences(type: GraphQLNamedType): { type: GraphQLType }[] {
   return fields.flatMap((field) => [field, ...('args' in field ? field.args : [])]);
 }
 
+/** Prints the definition of a type with its extensions. Null for a type that exists as an object already, as in the base. */
 function printSource(outline: TypeOutline | undefined): string | null {
-  if (outline === undefined || !isTypeHead(outline.origin)) return null;
+  if (outline === undefined || !isTypeDefinition(outline.origin)) return null;
   const texts = listSections(outline).map((section) => section.print());
   return texts.join('\n');
 }

@@ -28,7 +28,7 @@ import {
   keywordsByKind,
   parseTypeDefs,
   type Section,
-  type TypeHead,
+  type TypeDefinition,
   type TypeOutline,
 } from './type-outlines.js';
 
@@ -134,8 +134,8 @@ export class SchemaDraft {
   }
 
   /** Replaces an earlier type with this name: several spaces define `IntFilter`, and a class of the project can be named `PageInfo`. */
-  #defineType(name: string, head: TypeHead): void {
-    this.#getOutline(name).origin = head;
+  #defineType(name: string, definition: TypeDefinition): void {
+    this.#getOutline(name).origin = definition;
   }
 
   #extendType(typeName: string, section: Section): void {

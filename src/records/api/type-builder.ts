@@ -18,7 +18,13 @@ import { defineLazyProperty } from '../../base/lazy-property.js';
 import { isRootTypeName, type Deferrals } from './deferred-types.js';
 import { findMemberOfType, type SchemaMember } from './feature.js';
 import { listMemberNodes, toEnumValues, toInputFields, toOutputFields } from './member-configs.js';
-import { isTypeHead, listSections, type Section, type TypeHead, type TypeOutline } from './type-outlines.js';
+import {
+  isTypeDefinition,
+  listSections,
+  type Section,
+  type TypeDefinition,
+  type TypeOutline,
+} from './type-outlines.js';
 
 /** Creates the types of one schema from their outlines. A type gets its fields or enum values when they are first read. */
 export class TypeBuilder {
@@ -43,7 +49,7 @@ export class TypeBuilder {
     if (outline?.origin == null) throw new Error(`${name} is not in the schema`);
 
     const { origin } = outline;
-    const type = isTypeHead(origin) ? this.#createEmptyType(outline, origin) : origin;
+    const type = isTypeDefinition(origin) ? this.#createEmptyType(outline, origin) : origin;
     if (isObjectType(type) || isInterfaceType(type)) this.#addInterfaces(type, outline);
 
     const sections = listSections(outline);
@@ -54,7 +60,7 @@ export class TypeBuilder {
 
   #createEmptyType(
     { name, relatedTypes }: TypeOutline,
-    { keyword, description }: TypeHead,
+    { keyword, description }: TypeDefinition,
   ): GraphQLNamedType {
     const listUnionTypes = () => relatedTypes.map((related) => assertObjectType(this.findType(related)));
     const createByKeyword = {

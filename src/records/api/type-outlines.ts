@@ -22,14 +22,14 @@ export interface Section {
 export interface TypeOutline {
   readonly name: string;
   /** A type of graphql-js that gets further fields, or what is needed to create the type. Null while there are only extensions. */
-  origin: GraphQLNamedType | TypeHead | null;
+  origin: GraphQLNamedType | TypeDefinition | null;
   extensions: Section[] | null;
   /** The names of the interfaces that the type implements, or of the types in a union. */
   relatedTypes: readonly string[];
 }
 
 /** The definition of a type. A large schema has tens of thousands of generated types, so their sections are created on demand. */
-export type TypeHead = GeneratedType | WrittenType;
+export type TypeDefinition = GeneratedType | WrittenType;
 
 interface WrittenType {
   readonly keyword: TypeKeyword;
@@ -37,12 +37,12 @@ interface WrittenType {
   readonly section: Section;
 }
 
-export const isTypeHead = (origin: TypeOutline['origin']): origin is TypeHead =>
+export const isTypeDefinition = (origin: TypeOutline['origin']): origin is TypeDefinition =>
   origin !== null && 'keyword' in origin;
 
 export function listSections({ origin, extensions }: TypeOutline): readonly Section[] {
   const added = extensions ?? [];
-  if (!isTypeHead(origin)) return added;
+  if (!isTypeDefinition(origin)) return added;
   const own = 'section' in origin ? origin.section : new GeneratedSection(origin);
   return [own, ...added];
 }

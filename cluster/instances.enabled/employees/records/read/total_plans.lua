@@ -4,7 +4,9 @@
 --   seek    an index has the related rows in the order of the operand, so the first match from one end is the minimum or maximum
 --   scan    all related rows are read
 --
--- A path (read/paths.lua) is the parts of one index to read. Its parameter is the value of the join.
+-- A relation (read/relations.lua) joins two fields. For the payroll of a team, `near` is the id of the team, and `far` is the team_id of
+-- its workers. A path (read/paths.lua) is the parts of one index to read. Its parameter is the value of the join. The residual of a path
+-- is the rest of the filter, which the index does not enforce, and which is tested on each row.
 local paths = require('records.read.paths')
 local residuals = require('records.read.residuals')
 local rewrites = require('records.read.rewrites')
@@ -18,7 +20,7 @@ local total_plans = {}
 ---@field filter table What the rows are tested with.
 ---@field path Path? Nil for a scan, whose index read/relations.lua chooses.
 ---@field key_filter table? What the value of the join is tested with, in place of each row.
----@field has_rival boolean? True if a seek can pass more rows than a scan of another index would read.
+---@field has_rival boolean? True if another index, the rival, can have fewer rows than the seek passes: read/extremes.lua reads both.
 
 local NOT_NULL_RANGES = {{low = {value = box.NULL, is_exclusive = true}}}
 
