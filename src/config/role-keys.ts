@@ -54,7 +54,7 @@ export const roleKeys = {
     type: 'boolean',
     default: '`false`',
     description:
-      'With `true`, tasks and routes [see their own writes](own-operations.md#reading-and-writing), unless they declare `readOwnWrites: false`. `init` writes `true`.',
+      'With `true`, tasks and routes [see their own writes](own-operations.md#forms-of-custom-code), unless they declare `readOwnWrites: false`. `init` writes `true`.',
   },
   rebuild_min_rows: {
     since: '0.8.0',

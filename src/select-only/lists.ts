@@ -28,6 +28,11 @@ import { toWireRow } from './wire.js';
  * Reads pages and counts with SELECT requests alone. Ranges of an index supply candidate rows, and the gateway tests each candidate
  * against the filter. For a scan (a request for a page), two sets of ranges compete: the narrowest ranges have the fewest candidates, and
  * the ordered ranges yield their candidates in the requested order. All functions reject if the reader fails or reaches a limit.
+ *
+ * From Tarantool 3.3 on, a count without a filter has no limit in a tree index of memtx.
+ *
+ * A collation matches fewer spellings here than on a node with the Lua role. A filter on an indexed field tells ’ from ', and a claim
+ * ignores case and accents only in Latin, Greek and Cyrillic letters.
  */
 
 /**

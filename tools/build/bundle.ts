@@ -1,6 +1,6 @@
 /**
  * The last step of `npm run build`: bundles the program with its libraries into `dist/bundled`. This halves the start time,
- * compared with 700 separate modules (docs/development.md#other-benchmarks).
+ * compared with 700 separate modules.
  */
 import { readFileSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';

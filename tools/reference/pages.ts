@@ -8,8 +8,6 @@ import { taskChecks } from '../../src/admin/checks/task-checks.js';
 import { accessKeys } from '../../src/auth/declared-access.js';
 import { inputErrorCodes } from '../../src/base/errors.js';
 import { replicaSetChecks, wholeClusterChecks } from '../../src/cli/check.js';
-import { parseCommandLine } from '../../src/cli/command-line.js';
-import { commandGroups } from '../../src/cli/commands.js';
 import { changeLogKeys, roleKeys } from '../../src/config/role-keys.js';
 import { type ErrorCodeDefinition, errorCodeGroups } from '../../src/graphql/errors/error-codes.js';
 import { derivedKeys } from '../../src/records/declaration/derived-keys.js';
@@ -20,7 +18,8 @@ import { spaceKeys } from '../../src/records/declaration/space-keys.js';
 import { recordErrorKinds } from '../../src/records/model/errors.js';
 import { transferRefusals } from '../../src/replicaset/errors.js';
 import { taskFailureCodes } from '../../src/tasks/failure-codes.js';
-import { code, listAsCode, type Parts, renderGroups, renderTable } from './markdown.js';
+import { renderCommands } from './commands.js';
+import { listAsCode, type Parts, renderGroups, renderTable } from './markdown.js';
 import { renderMetrics } from './metrics.js';
 import { renderSettings } from './settings.js';
 
@@ -49,25 +48,6 @@ function renderCheckTable(checks: Readonly<Record<string, DeploymentCheck<never>
   return renderTable(['Check', 'What must be true'], checks, ({ rule, severity = '' }) => [
     `${rule} ${severity}`,
   ]);
-}
-
-function renderCommands(): Parts {
-  const overview: string[] = [];
-  const sections: string[] = [];
-  for (const { heading, commands } of commandGroups) {
-    const title = heading.replace(/:$/, '');
-    const names = Object.keys(commands);
-    const links = names.map((name) => `[${code(name)}](#${name})`);
-    overview.push(`- ${title}: ${links.join(', ')}`);
-    sections.push(`## ${title}`, ...names.map(renderHelp));
-  }
-  return { commands: [overview.join('\n'), ...sections].join('\n\n') };
-}
-
-function renderHelp(command: string): string {
-  const reply = parseCommandLine(['help', command]);
-  if (reply.kind !== 'information') throw new Error(`${command} has no help`);
-  return `### ${command}\n\n\`\`\`text\n${reply.text}\`\`\``;
 }
 
 function renderDeclaration(): Parts {

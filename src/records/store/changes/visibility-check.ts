@@ -66,7 +66,10 @@ const entriesPerRead = 500;
 /** If a subscriber is behind by more changes, loading its list again is cheaper than the check. */
 const maxBacklog = 10_000;
 
-/** Checks for one subscriber that the changes of related spaces show or hide nothing. */
+/**
+ * Checks for one subscriber that the changes of related spaces show or hide nothing. In spaces of other programs, adding or removing a
+ * parent together with its children can end a subscription to the children.
+ */
 export class VisibilityCheck {
   readonly #subscription: SubscribedRows;
   readonly #sources: CheckSources;

@@ -1,4 +1,5 @@
--- Finds Tarantool's own foreign keys, which only other programs create.
+-- Finds Tarantool's own foreign keys, which only other programs create. With such a key, a batch of removals must list the
+-- referring rows first.
 local foreign_keys = {}
 
 --- Returns the set of the ids of the spaces to which the foreign keys of a space lead.

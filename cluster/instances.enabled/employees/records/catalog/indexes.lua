@@ -61,7 +61,8 @@ function indexes.comparison(field, part)
     end
 end
 
--- False for a hash index that misses equal values of this field.
+-- False for a hash index that misses equal values of this field, a time or a decimal. Lists do not use such an index, and a space is not
+-- served if that is its primary index.
 function indexes.can_find(handle, field)
     local stored_type = types[indexes.stored_type(field)] or {}
     return handle.type ~= 'HASH' or not stored_type.is_unhashable

@@ -71,6 +71,7 @@ function coverage.parse(space, wanted)
 end
 
 -- Refuses a continued count whose buckets have moved: a position in a hash index means nothing on another shard.
+-- So with shards, a list of a space whose primary index is a hash index needs another order.
 function Coverage:check_continuation(query)
     if query.after ~= nil and query.path.is_hash_order and self.covered.text ~= self.wanted then
         validation.lack('counting while buckets move ' .. needs.index(self.space, self.space.key))

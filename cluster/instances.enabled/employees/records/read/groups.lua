@@ -3,7 +3,7 @@
 -- and `max` are lists of field names. `offsets` describes the time zone of the periods (values/periods.lua).
 --
 -- A reply has only the groups of the rows that this call has read. The gateway merges the replies of all calls, so one group may
--- also occur twice in a reply, such as with two spellings of a string.
+-- also occur twice in a reply, such as with two spellings of a string. Aggregates skip a value that does not fit its declared type.
 --
 -- A meter (read/meters.lua) limits the work of a read. Once the time is over, its pause() yields in a 'long' read. A 'short' read never
 -- yields, and is deferred instead: abandoned, to be repeated as a long read. A 'bounded' read cannot be continued by another call.
