@@ -75,8 +75,6 @@ export async function runInitCommand(
   // `problem` says that a file was found, but is unusable. That matters only if the file is at `configPath`: a file with a similar name,
   // such as the config.yml of another program, is not in the way.
   if (problem !== undefined && existsSync(configPath)) throw await createRefusal(problem, foundPlainPath);
-  if (foundPlainPath !== null && !existsSync(configPath))
-    printLine(`${foundPlainPath} is not used. ${await explainWayToProject('.', foundPlainPath)}\n`);
 
   const folder = args.getValue('--from');
   if (folder !== undefined) return initFromFiles(folder, { configPath, args, signal });
@@ -94,13 +92,18 @@ export async function runInitCommand(
   await createReadme({ configPath });
   if (args.has('--devcontainer')) await createDevContainer();
   printLine('\nNext: npx employee-gateway start');
+  if (foundPlainPath !== null && isConfigNew) {
+    printLine(`\nThat runs a new example with other ports and passwords. ${foundPlainPath} is not used.`);
+    printLine(await explainWayToProject('.', foundPlainPath));
+  }
   return exitCodes.success;
 }
 
 async function createRefusal(problem: string, plainPath: string | null): Promise<OperatorError> {
   const title = 'Cannot create a project here';
   if (plainPath === null) return new OperatorError(title, [`${problem}: run init in another folder`]);
-  return new OperatorError(title, [`${problem}.\n${await explainWayToProject('.', plainPath)}`]);
+  const reason = `${plainPath} describes only Tarantool nodes, which may run on it, so init does not change it`;
+  return new OperatorError(title, [`${reason}.\n${await explainWayToProject('.', plainPath)}`]);
 }
 
 /** Creates the project in a new folder, and only reads the plain config.yaml. */

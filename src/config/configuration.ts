@@ -99,8 +99,8 @@ async function warnOfOtherConfig(
   if (plainPath === null) return [`${problem}: using ${cluster.path}`];
 
   const lines = [
-    `${join(cwd, plainPath)} is not used, because its Tarantool nodes lack the role roles.records.`,
-    `This command uses the example of the package instead: ${cluster.path}`,
+    `${join(cwd, plainPath)} is not used, because it describes only Tarantool nodes, and no gateway.`,
+    `This command uses the example of the package instead, with its own nodes and rows: ${cluster.path}`,
     await explainWayToProject(cwd, plainPath),
   ];
   return [lines.join('\n')];

@@ -49,7 +49,7 @@ export async function explainWayToProject(folder: string, path: string): Promise
     return `The folder ${newProjectFolder} has a project. To run it:\n  ${startNewProjectCommand}`;
 
   return [
-    `For a project with the nodes, ports and passwords of ${path}, stop all nodes, and run:`,
+    `For a project with the nodes, ports and passwords of ${path}, stop your nodes and any running example, and run:`,
     `  npx employee-gateway init --from-config ${path}`,
     `  ${startNewProjectCommand}`,
     adoptionAdvice,
