@@ -100,10 +100,8 @@ function parseUpsertKey(space: Space, text: string): NonEmptyFields {
   const keyByCurrentNames = keys.find((key) => formatKeyNames(key) === currentNames.join(','));
   if (keyByCurrentNames !== undefined) return keyByCurrentNames;
 
-  throw new BadInputError(
-    'by',
-    `must be a unique key of ${space.name}: ${keys.map(formatKeyNames).join(' or ')}`,
-  );
+  const kind = space.conditionalKeys.length > 0 ? 'a unique key without a condition' : 'a unique key';
+  throw new BadInputError('by', `must be ${kind} of ${space.name}: ${keys.map(formatKeyNames).join(' or ')}`);
 }
 
 /** Lists the accepted names of a key, such as `tenantId,email`, `tenant_id,email` and `TENANT_ID_AND_EMAIL`, each normalized. */

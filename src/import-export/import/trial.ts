@@ -133,6 +133,10 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
     return explainMissingRow(plan, row, field, field.references);
 
   const takenKey = findTakenKey(plan, refusal);
+  if (mayBeFreedByFile(plan, refusal)) {
+    const advice = 'If this file frees the value, import the rows that free it first';
+    return plan.createProblem(row, takenKey ?? refusal.fields, `is already taken by another row. ${advice}`);
+  }
   if (takenKey !== undefined) return explainTakenKey(plan, row, takenKey);
 
   // A check can refuse the missing value of a deferred reference, although the cell has a value.
@@ -143,6 +147,13 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
       ? '. The row is first written without this reference, because the referenced row is written later'
       : '';
   return plan.createProblem(row, refusal.fields, refusal.reason + explanation);
+}
+
+/** True if an update of another row could make that row stop matching the condition of the violated key. A trial does not see that. */
+function mayBeFreedByFile(plan: ImportPlan, { code, fields, row }: RowRefusal): boolean {
+  if (code !== 'EXISTS' || plan.isAlwaysAdded(row)) return false;
+  const names = new Set(fields.map(({ name }) => name));
+  return plan.space.conditionalKeys.some((key) => key.fields.some(({ name }) => names.has(name)));
 }
 
 function explainMissingRow(plan: ImportPlan, row: FileRow, field: SpaceField, target: string): FileProblem {

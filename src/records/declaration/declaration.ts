@@ -98,7 +98,7 @@ export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<Pars
       ...warnings,
       ...ruleWarnings,
       ...declaredSpaces.flatMap(warnOfPatterns),
-      ...declaredSpaces.flatMap(warnOfDeletionMarks),
+      ...withConstraints.filter(({ renamedTo }) => renamedTo === null).flatMap(warnOfDeletionMarks),
     ],
   };
 }

@@ -1,5 +1,5 @@
 import { snakeCase } from '../model/names.js';
-import type { Space } from '../model/space.js';
+import type { NonEmptyFields, Space } from '../model/space.js';
 
 /*
  * A unique key does not compare rows that have null in one of its fields. So `[code, deleted_at]`, which is meant to keep `code`
@@ -53,8 +53,13 @@ export function adviseOnDeletionMarks(key: readonly KeyField[]): string | null {
   return `the unique key [${printNames(key)}] accepts duplicates while ${firstMark.name} is null; to refuse them, write ${conditionalKey}`;
 }
 
-/** Returns a warning for each unique key of the space that has a nullable mark of deletion. */
-export function warnOfDeletionMarks({ name, unique }: Space): readonly string[] {
-  const advice = unique.flatMap((key) => adviseOnDeletionMarks(key) ?? []);
+/** Returns a warning for each unique key with a nullable mark of deletion, unless a key with a condition on that mark covers it. */
+export function warnOfDeletionMarks({ name, unique, conditionalKeys }: Space): readonly string[] {
+  const isCovered = (key: NonEmptyFields) =>
+    conditionalKeys.some(({ fields, comparedFields }) => {
+      const testsMark = key.some((field) => isDeletionMark(field) && comparedFields.includes(field));
+      return testsMark && fields.every((field) => key.includes(field));
+    });
+  const advice = unique.filter((key) => !isCovered(key)).flatMap((key) => adviseOnDeletionMarks(key) ?? []);
   return advice.map((text) => `spaces.${name}.unique: ${text}`);
 }

@@ -162,6 +162,10 @@ test('an import compares only the rows that match, with each other and with the 
     code: 1,
     output: expect.stringContaining('is already taken by another row'),
   });
+  expect(await importRates('1,a,false\n2,a,true', '--upsert')).toEqual({
+    code: 1,
+    output: expect.stringContaining('import the rows that free it first'),
+  });
   expect(await send('{ rates { totalCount } }')).toEqual({ rates: { totalCount: 3 } });
 });
 
