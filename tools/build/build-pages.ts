@@ -89,6 +89,10 @@ async function bundle(
     resolve: { dedupe: ['graphql', 'react', 'preact'] },
   });
   if (page === 'playground') inventory.add(await addPlaygroundFiles(into, { packageRoot }));
+  if (page === 'console') {
+    const { writeManual } = await import('./manual.js');
+    await writeManual(join(into, 'assets/manual'), packageRoot);
+  }
   await inventory.write(into, 'assets/licenses.md');
 }
 
@@ -102,7 +106,7 @@ async function isFresh(page: string, directories: PageDirectories): Promise<bool
   return built !== null && built === (await currentHash(page, directories));
 }
 
-/** A page can import its own directory, the files in `web/`, `src/base`, `src/client`, and installed packages. */
+/** A page can import its own directory, the files in `web/`, `src/base`, `src/client`, and installed packages. The console has the manual. */
 async function currentHash(page: string, { packageRoot }: PageDirectories): Promise<string> {
   const web = join(packageRoot, 'web');
   const entries = await readdir(web, { withFileTypes: true });
@@ -110,6 +114,7 @@ async function currentHash(page: string, { packageRoot }: PageDirectories): Prom
   const modules = ['src/base', 'src/client'].map((path) => join(packageRoot, path));
   const libraries = ['package-lock.json', 'tools/build/libraries'].map((path) => join(packageRoot, path));
   const sources = [join(web, page), ...shared, ...modules, ...libraries];
+  if (page === 'console') sources.push(join(packageRoot, 'docs'), join(packageRoot, 'tools/build/manual.ts'));
   return `${await sourceHashOf(sources, packageRoot)} ${hashPageScript(page)}`;
 }
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { TokenlessAccess } from '../../auth/identity.js';
@@ -122,9 +122,10 @@ function addStaticFiles(app: FastifyInstance, pages: readonly Page[], directory:
     lastModified: false,
     setHeaders(response, filePath) {
       // The route of a page sets the headers of its HTML.
-      if (htmlFilePattern.test(filePath)) return;
+      if (basename(filePath).startsWith('index.html')) return;
 
-      response.setHeader('cache-control', assetCacheControl);
+      // The name of a page of the manual does not change with its content.
+      if (!htmlFilePattern.test(filePath)) response.setHeader('cache-control', assetCacheControl);
       // Assets need a Content-Security-Policy too, because a web worker takes its policy from its own file.
       const securityHeaders = buildPageSecurityHeaders('strict');
       for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
