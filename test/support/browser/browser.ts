@@ -17,6 +17,8 @@ export interface VisitOptions {
   readonly width?: number;
   readonly height?: number;
   readonly colorScheme?: 'light' | 'dark';
+  /** True for a device with a touch screen. */
+  readonly hasTouch?: boolean;
   /** The time zone of the browser. The default is UTC, whatever the zone of the machine. */
   readonly timezoneId?: string;
   /** Runs in the page before anything of its own. */
@@ -85,13 +87,19 @@ async function open(
     width = 1280,
     height = 800,
     colorScheme = 'light',
+    hasTouch = false,
     timezoneId = 'UTC',
     script = '',
     forgives,
     intercepts = false,
   }: VisitOptions & { readonly url: string },
 ): Promise<Visit> {
-  const context = await browser.newContext({ viewport: { width, height }, colorScheme, timezoneId });
+  const context = await browser.newContext({
+    viewport: { width, height },
+    colorScheme,
+    hasTouch,
+    timezoneId,
+  });
   const page = await context.newPage();
   const problems: string[] = [];
   const complain = (problem: string) => {

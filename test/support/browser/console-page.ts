@@ -38,6 +38,39 @@ export async function addFilter(page: Page, field: string, operator: string): Pr
   return condition.getByLabel(`${field} ${operator}`);
 }
 
+/** The button that opens a dropdown of the toolbar. */
+export const dropdownButton = (page: Page, name: 'Sort' | 'Columns' | 'More actions'): Locator =>
+  page.locator('.toolbar summary', { hasText: name });
+
+/** Opens the menu of the toolbar. Resolves to one of its items. */
+export async function openMenuAt(page: Page, name: string): Promise<Locator> {
+  await dropdownButton(page, 'More actions').click();
+  return page.getByRole('group', { name: 'More actions' }).getByText(name, { exact: true });
+}
+
+/** Uses an item of the toolbar's menu. */
+export async function chooseFromMenu(
+  page: Page,
+  name: 'Refresh' | 'Export' | 'Import' | 'Paste',
+): Promise<void> {
+  const item = await openMenuAt(page, name);
+  await item.click();
+}
+
+/** Opens the query of the table in Playground. Resolves to the new tab. */
+export async function openInPlayground(page: Page): Promise<Page> {
+  const link = await openMenuAt(page, 'Open in Playground');
+  const [tab] = await Promise.all([page.context().waitForEvent('page'), link.click()]);
+  return tab;
+}
+
+/** Chooses an option in the dropdown Sort, and closes the dropdown. */
+export async function chooseOrder(page: Page, select: 'Sort by' | 'Then by', label: string): Promise<void> {
+  await dropdownButton(page, 'Sort').click();
+  await page.getByRole('combobox', { name: select }).selectOption({ label });
+  await page.keyboard.press('Escape');
+}
+
 /** Waits until the header, which both views have, names a leader other than `not`. Resolves to its name. */
 export async function untilLeader(page: Page, { not = '' } = {}): Promise<string> {
   const headline = page.locator('.cluster-status .headline', { hasText: new RegExp(`^Leader: (?!${not}$)`) });

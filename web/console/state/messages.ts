@@ -135,6 +135,8 @@ const obstacleLabels: Readonly<Record<NonNullable<SicknessState['obstacle']>, st
 export interface HealthNotice {
   /** A few words for the header. */
   readonly label: string;
+  /** One word, which replaces the label on a narrow screen. */
+  readonly topic: 'Sick' | 'Detour' | 'Archive';
   readonly explanation: string;
   /** True if writes are held up, or have had no backup for long. */
   readonly isSevere: boolean;
@@ -147,6 +149,7 @@ export function listHealthNotices(topologies: readonly TopologyState[]): readonl
     if (via !== null)
       notices.push({
         label: `Detour to ${name} through ${via}`,
+        topic: 'Detour',
         explanation: `This gateway has no direct connection to ${name}. Its requests go through ${via}.`,
         isSevere: false,
       });
@@ -165,6 +168,7 @@ function describeLateArchive(archive: ArchiveState): HealthNotice {
     : 'Start employee-gateway archive.';
   return {
     label,
+    topic: 'Archive',
     explanation: `${label}. Newer writes have no backup. ${advice}`,
     isSevere: isArchiveFarBehind(archive),
   };
@@ -174,9 +178,10 @@ function describeLateArchive(archive: ArchiveState): HealthNotice {
 function describeSickness(name: string, { reason, seconds, obstacle }: SicknessState): HealthNotice {
   const label = `${name} is sick: ${sicknessLabels[reason]}`;
   const explanation = `${name} has been sick for ${formatUptime(seconds)}: ${sicknessLabels[reason]}.`;
-  if (obstacle === null) return { label, explanation, isSevere: false };
+  if (obstacle === null) return { label, topic: 'Sick', explanation, isSevere: false };
   return {
     label,
+    topic: 'Sick',
     explanation: `${explanation} It stays the leader, because ${obstacleLabels[obstacle]}.`,
     isSevere: true,
   };

@@ -6,7 +6,12 @@ import type { ConsoleAddress } from '../state/address.js';
 import { formatTimeSpan, formatTime, formatUptime } from '../state/format.js';
 import { findLastLeaderlessInterval } from '../state/leaderless-interval.js';
 import type { LiveState } from '../state/live-state.js';
-import { describeClusterStatus, describeTopologyDetails, sicknessLabels } from '../state/messages.js';
+import {
+  describeClusterStatus,
+  describeTopologyDetails,
+  hasQuorum,
+  sicknessLabels,
+} from '../state/messages.js';
 import { Button } from './button.js';
 import { dropDrafts, signOut } from './drafts.js';
 import { HealthLabels } from './health-labels.js';
@@ -43,9 +48,10 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
   if (showsCluster || seesOperations) tabs.push('cluster');
   const { tone, headline } = describeClusterStatus(live);
   const problems = listDeclarationProblems(live);
+  const lacksQuorum = live.snapshot?.topologies.every(hasQuorum) === false;
 
   return (
-    <header class={isCluster ? 'top' : 'top compact'}>
+    <header class={isCluster ? 'top' : 'top compact'} data-no-quorum={lacksQuorum || undefined}>
       <div class="bar">
         <ProjectHeading status={showsCluster ? headline : null} />
         <Tabs
@@ -56,7 +62,7 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
             isCurrent: view === tab,
           }))}
         />
-        <ConnectionState link={live.link} hasProblems={problems.length > 0} />
+        <ConnectionState link={live.link} hasProblems={problems.length > 0 || lacksQuorum} />
         <PageLinks />
         <ViewAs onChange={dropDrafts} />
         <TokenButton />
@@ -81,9 +87,10 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
   );
 }
 
+/** GraphiQL stays in this tab, because only this tab has the token that GraphiQL shares with the console. */
 const otherPages = [
   { name: 'GraphiQL', path: '/graphiql' },
-  { name: 'Playground', path: '/playground' },
+  { name: 'Playground', path: '/playground', target: '_blank' },
   { name: 'Schema', path: '/schema.graphql' },
 ];
 
@@ -93,8 +100,8 @@ function PageLinks() {
   const pages = otherPages.filter(({ path }) => isPageServed(path));
   return (
     <nav class="pages" aria-label="Other pages">
-      {pages.map(({ name, path }) => (
-        <a key={name} href={`.${path}`}>
+      {pages.map(({ name, path, target }) => (
+        <a key={name} href={`.${path}`} target={target}>
           {name}
         </a>
       ))}
@@ -105,7 +112,7 @@ function PageLinks() {
 /** How long the header mentions a failover: enough for a user who was in another window. */
 const failoverShownMs = 10 * 60_000;
 
-/** Reports a recent failover, because an election can be over before the user notices it. */
+/** Reports a recent failover or re-election, because an election can be over before the user notices it. */
 function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   const now = useNow(60_000);
   if (snapshot === null) return null;
@@ -120,12 +127,14 @@ function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   if (failoverToSnapshotMs + snapshotAgeMs > failoverShownMs) return null;
 
   const time = formatTime(new Date(failover.at).toISOString(), snapshot.at);
+  const isReelection = failover.from === failover.to;
+  const outcome = isReelection ? `${failover.to} leads again` : `${failover.from} to ${failover.to}`;
   return (
     <p class="failover" data-testid="failover">
-      Failover
+      {isReelection ? 'Re-election' : 'Failover'}
       <span class="failover-details">
         {' '}
-        at {time}: {failover.from} to {failover.to}, {formatTimeSpan(failover.ms)} without a leader
+        at {time}: {outcome}, {formatTimeSpan(failover.ms)} without a leader
         {failover.reason !== null && ` (${failover.from} resigned: ${sicknessLabels[failover.reason]})`}
       </span>{' '}
     </p>
@@ -193,8 +202,10 @@ function DisconnectedNotice({ live: { problem, snapshot, receivedAt } }: { live:
   return (
     <p class="lost-notice" data-testid="lost" title={problem ?? undefined}>
       <strong role="alert">{problem}</strong>{' '}
-      {snapshot !== null && `Showing the cluster as it was ${formatUptime(snapshotAgeSeconds)} ago. `}
-      Reconnecting automatically.
+      <span class="lost-details">
+        {snapshot !== null && `Showing the cluster as it was ${formatUptime(snapshotAgeSeconds)} ago. `}
+        Reconnecting automatically.
+      </span>
     </p>
   );
 }

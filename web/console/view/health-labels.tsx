@@ -5,9 +5,14 @@ import { listHealthNotices } from '../state/messages.js';
 export function HealthLabels({ topologies }: { topologies: readonly TopologyState[] }) {
   return (
     <>
-      {listHealthNotices(topologies).map(({ label, explanation, isSevere }) => (
-        <span key={label} class={isSevere ? 'health severe' : 'health'} title={explanation}>
-          {label}
+      {listHealthNotices(topologies).map(({ label, topic, explanation, isSevere }) => (
+        <span
+          key={label}
+          class={isSevere ? 'health severe' : 'health'}
+          title={explanation}
+          data-topic={topic}
+        >
+          <span>{label}</span>
         </span>
       ))}
     </>

@@ -39,13 +39,14 @@ export function Sidebar({ spaces, address }: Props) {
 
   if (isNarrowScreen) {
     return (
-      <nav aria-label="Spaces">
+      <nav class="space-bar" aria-label="Spaces">
         <Select
           aria-label="Space"
           value={currentId}
           options={[...names, relationsId].map((id) => [id, formatTitle(id)])}
           onInput={(id) => navigate(buildItemAddress(id))}
         />
+        <ManualLinks />
       </nav>
     );
   }
@@ -71,7 +72,24 @@ export function Sidebar({ spaces, address }: Props) {
       )}
       <hr />
       {renderLink(relationsId)}
+      <ManualLinks />
     </nav>
+  );
+}
+
+/** The build of the console puts the manual here. */
+const manualPath = './pages/console/assets/manual';
+
+function ManualLinks() {
+  return (
+    <>
+      <a class="manual-link" href={`${manualPath}/spaces.html`} target="_blank">
+        Add a space
+      </a>
+      <a class="manual-link" href={`${manualPath}/README.html`} target="_blank">
+        Manual
+      </a>
+    </>
   );
 }
 

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { savePicture, useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
-import { addFilter, untilFeed } from '../../../support/browser/console-page.js';
+import { addFilter, dropdownButton, untilFeed } from '../../../support/browser/console-page.js';
 import { type Caller, type GatewayWithTokens, startWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 
@@ -125,7 +125,7 @@ test('a repeated hour leads to its own rows', async () => {
 
 test('a derived column follows other rows, and takes no input', async () => {
   const page = await open('members&order=TEAM_ID&columns=name,pay');
-  await page.locator('.columns summary').click();
+  await dropdownButton(page, 'Columns').click();
   await page.getByRole('checkbox', { name: 'City' }).check();
   await page.keyboard.press('Escape');
   await untilTexts(page, '[data-field=city][aria-readonly=true]', 'Rome,Rome,Rome,Oslo,Oslo');

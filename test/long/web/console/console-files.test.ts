@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { csvOf, upload } from '../../../cluster/import-export/imports.js';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
-import { dialog } from '../../../support/browser/console-page.js';
+import { chooseFromMenu, dialog, openMenuAt } from '../../../support/browser/console-page.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
@@ -66,7 +66,6 @@ async function visit(fragment: string, options: Parameters<typeof open>[1] = {})
 
 const press = (page: Page, name: string) =>
   dialog(page).getByRole('button', { name, exact: true, disabled: false }).press('Enter');
-const begin = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).press('Enter');
 const untilText = (page: Page, text: string) => page.getByText(text).waitFor();
 const stored = async (file: string) =>
   (await fetch(caller.url.replace('graphql', `export/${file}`), { headers: caller.headers })).text();
@@ -74,7 +73,7 @@ const stored = async (file: string) =>
 /** Opens the dialog of the import, and chooses a file in it. */
 async function chooseFile(page: Page, name: string, content: string | Buffer): Promise<void> {
   const mimeType = name.endsWith('.csv') ? 'text/csv' : 'text/plain';
-  await begin(page, 'Import');
+  await chooseFromMenu(page, 'Import');
   await dialog(page)
     .getByLabel('A CSV, JSON or .xlsx file')
     .setInputFiles({ name, mimeType, buffer: Buffer.from(content) });
@@ -82,7 +81,7 @@ async function chooseFile(page: Page, name: string, content: string | Buffer): P
 
 test('an export has the filter, the order and the columns of the list, and no token in its URL', async () => {
   const page = await visit('#space=parts&price-lt=100&direction=DESC&columns=title,price');
-  await begin(page, 'Export');
+  await chooseFromMenu(page, 'Export');
   await dialog(page).getByLabel('CSV', { exact: true }).press('ArrowDown');
   await savePicture(page, 'export');
   const [download, request] = await Promise.all([
@@ -285,7 +284,7 @@ test.each([
     const box = await dialog(page).getByRole('button', { name }).boundingBox();
     return box === null ? NaN : box.y + box.height;
   }
-  await begin(page, 'Paste');
+  await chooseFromMenu(page, 'Paste');
   await dialog(page).getByLabel('Rows from a spreadsheet').fill('1\tLamp\t5\t\n'.repeat(30));
   expect(await bottomOf('Update by id')).toBeLessThan(780);
   expect.soft(await dialog(page).getByRole('combobox', { name: /^Rows/ }).inputValue()).toBe('Choose…');
@@ -308,7 +307,7 @@ test('a copied 1.250 pastes back without a question, unlike the same text of ano
 
   await price(1).press('Space');
   await price(1).press('ControlOrMeta+C');
-  await begin(page, 'Paste');
+  await chooseFromMenu(page, 'Paste');
   await dialog(page).getByLabel('Rows from a spreadsheet').press('ControlOrMeta+V');
   await untilText(page, 'Update the stored rows');
   await press(page, 'Cancel');
@@ -355,6 +354,7 @@ test('pasted rows get the columns of the table, and a retry doubles none', async
 
 test('a space without mutations can only be exported', async () => {
   const page = await visit('#space=archives');
+  await openMenuAt(page, 'Export');
   expect(await page.getByRole('button', { name: /^(Export|Import|Paste)$/ }).allTextContents()).toEqual([
     'Export',
   ]);

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
-import { addFilter, badRequest, untilFeed } from '../../../support/browser/console-page.js';
+import { addFilter, badRequest, chooseOrder, untilFeed } from '../../../support/browser/console-page.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 
@@ -74,7 +74,7 @@ test.each(looks)('search, conditions and a second order survive a reload ($width
   await listed(page).toEqual(['Order beans', 'Sweep']);
   await (await addFilter(page, 'Owner › Name', 'starts with')).fill('John');
   await press(page, 'Status');
-  await page.getByLabel('Second order').selectOption('Then by Title, descending');
+  await chooseOrder(page, 'Then by', 'Title, descending');
   await page.reload();
   await listed(page).toEqual(['Order beans', 'Sweep', 'Paint the café']);
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(look.width);
@@ -87,8 +87,10 @@ test('a column without an index sorts the list', async () => {
   await press(page, 'Hours');
   await listed(page).toEqual(['Paint the café', 'Sweep', 'Order beans']);
   await press(page, 'Note');
-  await page.getByLabel('Second order').selectOption('Then by Hours');
+  await chooseOrder(page, 'Then by', 'Hours');
   await listed(page).toEqual(['Sweep', 'Paint the café', 'Order beans']);
+  await chooseOrder(page, 'Sort by', 'Hours, descending');
+  await listed(page).toEqual(['Paint the café', 'Sweep', 'Order beans']);
 });
 
 test('a list with a condition on a related row follows the changes of both spaces', async () => {

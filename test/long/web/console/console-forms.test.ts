@@ -1,7 +1,13 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
-import { badRequest, showView, untilFeed, untilLeader } from '../../../support/browser/console-page.js';
+import {
+  badRequest,
+  dropdownButton,
+  showView,
+  untilFeed,
+  untilLeader,
+} from '../../../support/browser/console-page.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 
@@ -384,7 +390,7 @@ test('a visit of the Cluster view does not move the button Columns', async () =>
   const page = await open('teams');
   await untilLeader(page);
   await untilFeed(page, 'Live');
-  const button = page.locator('.columns summary');
+  const button = dropdownButton(page, 'Columns');
   const before = await button.boundingBox();
   await showView(page, 'Cluster');
   await page.locator('.drawing .node.leader').waitFor();

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, test } from 'vitest';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
 import {
   addFilter,
+  chooseFromMenu,
   dialog,
   fillIn,
   showView,
@@ -77,7 +78,7 @@ test('a picture shows a form with an error', async () => {
 
 test('a picture shows the preview of an import', async () => {
   const page = await open('products', 690);
-  await press(page, 'Import');
+  await chooseFromMenu(page, 'Import');
   const file = { name: 'products.csv', mimeType: 'text/csv', buffer: Buffer.from(productsCsv) };
   await dialog(page).locator('input[type=file]').setInputFiles(file);
   const rowsChoice = dialog(page).getByRole('combobox', { name: /^Rows/ });

@@ -78,13 +78,17 @@ test('Tab reaches all controls in page order, each with a visible focus outline'
   }
   expect(order.slice(0, 3)).toEqual(['Skip to employees', 'Data', 'Cluster']);
   // The table is one stop, with the controls of its current row.
-  expect(order.slice(order.indexOf('Add employee'))).toEqual([
-    'Add employee',
-    'Open in Playground',
+  expect(order.slice(order.indexOf('Add a space'))).toEqual([
+    'Add a space',
+    'Manual',
     'Search',
     'Add filter',
-    'Refresh',
+    'Sort',
     'Columns',
+    'Rows',
+    'Groups',
+    'More actions',
+    'Add employee',
     'Select all on this page',
     'Id↑',
     'Name',
@@ -111,6 +115,25 @@ const hasVisibleOutline = (): Promise<boolean> =>
     const { top, bottom } = visible.getBoundingClientRect();
     return outlineStyle === 'solid' && outlineWidth === '2px' && top >= 0 && bottom <= innerHeight;
   })()`);
+
+test('the menu has the rare actions, and its button gets the focus back from Escape and from a dialog', async () => {
+  const menu = page.getByRole('group', { name: 'More actions' });
+  await tabTo('More actions');
+  await press('Enter');
+  await menu.getByRole('link').waitFor();
+  for (const name of ['Refresh', 'Export', 'Import', 'Paste', 'Open in Playground']) {
+    await press('Tab');
+    expect(await focused()).toBe(name);
+    expect(await hasVisibleOutline()).toBe(true);
+  }
+  await press('Escape');
+  expect([await focused(), await menu.isVisible()]).toEqual(['More actions', false]);
+
+  await openDialog('Space', 'Tab', 'Tab', 'Enter');
+  await press('Escape');
+  await dialogIsGone();
+  expect([await focused(), await menu.isVisible()]).toEqual(['More actions', false]);
+});
 
 test('leadership is transferred, and the replication details are opened', async () => {
   const leader = await untilLeader(page);

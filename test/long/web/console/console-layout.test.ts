@@ -3,7 +3,12 @@ import type { Page } from 'playwright-core';
 import { describe, expect, test, vi } from 'vitest';
 import { type GatewayUnderTest, startGateway } from '../../../contract/http/gateway-under-test.js';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
-import { dialog, untilFeed, untilLedAndLoaded } from '../../../support/browser/console-page.js';
+import {
+  chooseFromMenu,
+  dialog,
+  untilFeed,
+  untilLedAndLoaded,
+} from '../../../support/browser/console-page.js';
 import { sick } from '../../../support/fakes/node-health.js';
 
 /* Messages and badges appear while the user aims at a button, so they must neither move nor cover anything. */
@@ -20,7 +25,8 @@ const open = useBrowser();
 const rows = Array.from({ length: 40 }, (_, index) => [index + 1, `Name ${index + 1}`, 'Clerk', 1000]);
 
 const headerControls = 'header :is(a, button)';
-const listControls = `${headerControls}, .title-row :is(.tabs, button), .tools > *, .scroll.rows, .list-end select`;
+const toolbarControls = '.toolbar :is(.search, .tool, .tabs, .primary)';
+const listControls = `${headerControls}, ${toolbarControls}, .scroll.rows, .list-end select`;
 const messages = `header :is(h1, .link, .cluster-status > *, .banner), .panel h2,
   :is(.count, .feed, .success, .pending, .list-message, .no-leader, .notice)`;
 
@@ -89,7 +95,7 @@ describe.each([390, 768, 1280])('at %i px, nothing moves or is covered', (width)
     await untilFeed(page, 'Live');
     const expectSteadyAfter = await watchLayout(page, listControls);
 
-    await page.getByRole('button', { name: 'Paste' }).click();
+    await chooseFromMenu(page, 'Paste');
     await dialog(page).locator('textarea').fill('name,position,salary\nAda,Cook,1000\nBob,Cook,1000');
     const importButton = dialog(page).getByRole('button', { name: 'Import 2 rows', disabled: false });
     await importButton.waitFor();
@@ -107,7 +113,7 @@ describe.each([390, 768, 1280])('at %i px, nothing moves or is covered', (width)
     expect(await status.evaluate((line) => line.scrollWidth <= line.clientWidth)).toBe(true);
 
     const releaseCalls = holdCalls(gateway);
-    await page.getByRole('button', { name: 'Refresh' }).click();
+    await chooseFromMenu(page, 'Refresh');
     await page.getByTestId('pending').waitFor();
     await expectSteadyAfter('a slow read');
     releaseCalls();
@@ -164,10 +170,10 @@ describe.each([390, 768, 1280])('at %i px, nothing moves or is covered', (width)
     const page = await visit(gateway, '#space=employees&groups=*');
     await page.getByText('Clerk').waitFor();
     await page.getByText('Leader: instance001').waitFor();
-    const expectSteadyAfter = await watchLayout(page, `${headerControls}, .tools > *, .panel table`);
+    const expectSteadyAfter = await watchLayout(page, `${headerControls}, ${toolbarControls}, .panel table`);
 
     const releaseCalls = holdCalls(gateway);
-    await page.getByRole('button', { name: 'Refresh' }).click();
+    await chooseFromMenu(page, 'Refresh');
     await page.getByTestId('pending').waitFor();
     await expectSteadyAfter('slow groups');
     releaseCalls();

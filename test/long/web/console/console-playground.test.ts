@@ -1,6 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
+import { openInPlayground, openMenuAt } from '../../../support/browser/console-page.js';
 import { seeText } from '../../../support/browser/editor-scenario.js';
 import { shop } from '../../../support/browser/shop.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
@@ -31,12 +32,10 @@ afterAll(async () => {
 });
 const visit = useBrowser();
 
-const getLink = (page: Page) => page.getByRole('link', { name: 'Open in Playground' });
 const waitForTable = (page: Page) => page.locator('.records[aria-busy=false]').waitFor();
 
-/** Follows the link, and runs the query. Resolves to the rows of the response. */
+/** Runs the query that the link has opened. Resolves to the rows of the response. */
 async function runInPlayground(page: Page): Promise<readonly { readonly id: string }[]> {
-  await getLink(page).click();
   await seeText(page, '.CodeMirror', /query Invoices/);
   const response = page.waitForResponse(
     (each) => each.request().postData()?.includes('query Invoices') === true,
@@ -56,29 +55,33 @@ test('behind a path prefix, Playground returns the rows and columns of the table
   expect(ids).toHaveLength(5);
   await savePicture(page, 'table-with-link');
 
-  const rows = await runInPlayground(page);
+  const playground = await openInPlayground(page);
+  const rows = await runInPlayground(playground);
   expect(rows).toEqual(
     ids.map((id) => ({ id, customer: { name: expect.any(String) }, total: expect.any(String) })),
   );
-  expect(page.url()).toBe(`${proxy.url}/playground`);
+  expect(playground.url()).toBe(`${proxy.url}/playground`);
+  expect(page.url()).toContain('#space=invoices');
 });
 
 test('the link follows a typed search with quotes, # and &, and sends it in no URL', async () => {
   const { page } = await visit(`${gateway.url}/#space=invoices`);
   const urls: string[] = [];
-  page.on('request', (request) => urls.push(request.url()));
+  page.context().on('request', (request) => urls.push(request.url()));
   await page.getByLabel('Search').pressSequentially(oddCity);
   await page.getByTestId('count').getByText('1 invoice', { exact: true }).waitFor();
   await waitForTable(page);
 
-  expect(await runInPlayground(page)).toMatchObject([{ id: '121', city: oddCity }]);
+  const playground = await openInPlayground(page);
+  expect(await runInPlayground(playground)).toMatchObject([{ id: '121', city: oddCity }]);
   expect(urls.filter((url) => url.includes('Old'))).toEqual([]);
 });
 
 test('the link never has the token, and its query says where to enter one', async () => {
   const script = `sessionStorage.setItem('employee-gateway.token', 'secret-token')`;
   const { page } = await visit(`${gateway.url}/#space=invoices`, { script });
-  const href = await getLink(page).getAttribute('href');
+  const link = await openMenuAt(page, 'Open in Playground');
+  const href = await link.getAttribute('href');
   expect(href).toContain('HTTP+HEADERS');
   expect(href).not.toContain('secret-token');
 });
@@ -86,5 +89,6 @@ test('the link never has the token, and its query says where to enter one', asyn
 test('a gateway without Playground has no link', async () => {
   const { page } = await visit(`${consoleOnly.url}/#space=invoices`);
   await waitForTable(page);
+  await openMenuAt(page, 'Export');
   await expect.poll(() => page.getByRole('link', { name: 'Playground' }).count()).toBe(0);
 });

@@ -4,6 +4,7 @@ import { systemClock } from '../../../../src/base/clock.js';
 import { BatchWriter } from '../../../../src/import-export/import/batch-writer.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { savePicture, useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
+import { chooseFromMenu } from '../../../support/browser/console-page.js';
 import { seeText } from '../../../support/browser/editor-scenario.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
@@ -197,7 +198,8 @@ test('without a refresh token, a half-typed cell is neither saved nor lost by th
   await page.locator('tbody .value').getByText('Second').click();
   await page.keyboard.type('Ha');
   await expireToken(page);
-  await button(page, 'Refresh').dispatchEvent('click');
+  // An event, unlike the mouse, leaves the focus in the cell.
+  await page.getByRole('search').dispatchEvent('submit');
   await signInAgain(page, 'ann');
   await page.locator('.editor :focus').waitFor();
   await page.keyboard.type('lf and whole\n');
@@ -247,7 +249,7 @@ test('after an outage of the provider, the console continues by itself; a sign-o
 test('an import whose token expires midway continues, and writes each row once', async () => {
   const page = await signIn('#space=lines');
   const buffer = Buffer.from(`text\n${'A line\n'.repeat(3_000)}`);
-  await button(page, 'Import').click();
+  await chooseFromMenu(page, 'Import');
   await page
     .getByLabel('A CSV, JSON or .xlsx file')
     .setInputFiles({ name: 'lines.csv', mimeType: 'text/csv', buffer });

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { savePicture, useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
-import { chooseSpace, untilFeed } from '../../../support/browser/console-page.js';
+import { chooseSpace, dropdownButton, untilFeed } from '../../../support/browser/console-page.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 
@@ -171,7 +171,7 @@ test('values that are typed beyond the end of a page do not overwrite its last r
 test('the chosen columns are in the address, and are remembered for their space', async () => {
   const page = await open();
   const titles = () => page.locator('thead [aria-sort]').allTextContents();
-  await page.locator('.columns summary').press('Enter');
+  await dropdownButton(page, 'Columns').press('Enter');
   await button(page, 'None').click();
   await page.getByRole('group', { name: 'Columns' }).getByText('Price').click();
   await poll(titles).toEqual(['Id↑', 'Price']);
@@ -181,7 +181,7 @@ test('the chosen columns are in the address, and are remembered for their space'
   await poll(titles).toEqual(['Id↑', 'Title']);
   await chooseSpace(page, 'Parts');
   await poll(titles).toEqual(['Id↑', 'Price']);
-  await page.locator('.columns summary').click();
+  await dropdownButton(page, 'Columns').click();
   await button(page, 'All').click();
   await poll(titles).toHaveLength(15);
 });

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startGateway, type GatewayUnderTest } from '../../../contract/http/gateway-under-test.js';
 import { useBrowser } from '../../../support/browser/browser.js';
-import { untilFeed } from '../../../support/browser/console-page.js';
+import { chooseFromMenu, untilFeed } from '../../../support/browser/console-page.js';
 import { FakeRecords } from '../../../support/fakes/fake-records.js';
 import { declare } from '../../../support/spaces.js';
 
@@ -81,7 +81,7 @@ test.each([
   expect(await search.inputValue()).toBe(value);
 
   await page.route('**/import/**', () => {});
-  await page.getByRole('button', { name: 'Paste', exact: true }).click();
+  await chooseFromMenu(page, 'Paste');
   const rows = page.getByLabel('Rows from a spreadsheet');
   await rows.press('Control+v');
   expect(await rows.inputValue()).toBe(inFile);

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../../support/browser/browser.js';
+import { openInPlayground } from '../../../support/browser/console-page.js';
 import { seeText } from '../../../support/browser/editor-scenario.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
@@ -60,8 +61,8 @@ test('Playground works at /staff/playground/', async () => {
 
 test('a table at /staff/ opens its query in Playground', async () => {
   const { page } = await visit(`${proxy.url}/#space=employees&name-eq=Jane Smith`);
-  await page.getByRole('link', { name: 'Open in Playground' }).click();
-  await seeText(page, '.CodeMirror', /query Employees/);
-  await page.locator('[title="Execute Query (Ctrl-Enter)"]').click();
-  await seeText(page, '#root', /"name": "Jane Smith"[^]*"totalCount": 1\b/);
+  const playground = await openInPlayground(page);
+  await seeText(playground, '.CodeMirror', /query Employees/);
+  await playground.locator('[title="Execute Query (Ctrl-Enter)"]').click();
+  await seeText(playground, '#root', /"name": "Jane Smith"[^]*"totalCount": 1\b/);
 });

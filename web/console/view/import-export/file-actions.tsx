@@ -9,11 +9,6 @@ import { recordDialogWrite } from '../table/undo-steps.js';
 const ExportDialog = lazy(async () => (await import('./export-dialog.js')).ExportDialog);
 const ImportDialog = lazy(async () => (await import('./import-dialog.js')).ImportDialog);
 
-interface Props extends ConsoleListRequest {
-  /** Shows a status, and reads the list again. */
-  readonly onFinish: (message: string) => void;
-}
-
 type OpenDialog =
   | { readonly kind: 'export' }
   | {
@@ -27,16 +22,11 @@ type OpenDialog =
 /** Matches the elements that handle a paste themselves: an open dialog, or a focused text input. */
 const pasteReceiverSelector = 'dialog[open], textarea:focus, input:not([type=checkbox], [type=radio]):focus';
 
-/** The buttons Export, Import and Paste above a list of rows, with their dialogs. */
-export function FileActions(props: Props) {
-  const isSingleRowPage = props.address.row !== '';
-  if (isSingleRowPage) return null;
-
-  // The key closes an open dialog when the user goes to another space.
-  return <ButtonsAndDialogs key={props.space.many} {...props} />;
-}
-
-function ButtonsAndDialogs({ onFinish, ...list }: Props) {
+/**
+ * Returns the menu items Export, Import and Paste, and their open dialog, which must be rendered outside of the menu. `onFinish` gets the
+ * outcome of a dialog.
+ */
+export function useFileActions(list: ConsoleListRequest, onFinish: (message: string) => void) {
   const [dialog, setDialog] = useState<OpenDialog | null>(null);
   // The last pasted text if it was copied from this console, and otherwise empty. The import knows the number format of such a text.
   const [textFromConsole, setTextFromConsole] = useState('');
@@ -72,11 +62,25 @@ function ButtonsAndDialogs({ onFinish, ...list }: Props) {
     if (message !== undefined) onFinish(message);
   }
 
-  return (
+  const menuItems = (
     <>
-      <Button onPress={() => setDialog({ kind: 'export' })}>Export</Button>
-      {canImport && <Button onPress={openFileImport}>Import</Button>}
-      {canImport && <Button onPress={openTextImport}>Paste</Button>}
+      <Button kind="menu-item" onPress={() => setDialog({ kind: 'export' })}>
+        Export
+      </Button>
+      {canImport && (
+        <Button kind="menu-item" onPress={openFileImport}>
+          Import
+        </Button>
+      )}
+      {canImport && (
+        <Button kind="menu-item" onPress={openTextImport}>
+          Paste
+        </Button>
+      )}
+    </>
+  );
+  const openDialog = (
+    <>
       {dialog?.kind === 'export' && <ExportDialog {...list} onClose={closeDialog} />}
       {dialog?.kind === 'import' && (
         <ImportDialog
@@ -89,4 +93,5 @@ function ButtonsAndDialogs({ onFinish, ...list }: Props) {
       )}
     </>
   );
+  return { menuItems, dialog: openDialog };
 }

@@ -17,7 +17,6 @@ import { listTableSearches } from '../../state/list-variants.js';
 import '../../style/groups.css';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
-import { RecordFilterForm } from '../records/record-filter.js';
 import { useActivityReport, type ViewActivity } from '../records/status-line.js';
 import type { RecordsState } from '../records/use-records.js';
 import { type DropDownOptions, Select } from '../select.js';
@@ -48,7 +47,7 @@ function buildGroupVariables({ spaces, space, address, records }: Props, page: n
 
 /** Aggregates the rows that match the current filter, like SQL's GROUP BY: the controls, and a table of the groups. */
 export function GroupsPanel(props: Props) {
-  const { spaces, space, address, records, revision, onReload } = props;
+  const { space, address, records, revision, onReload } = props;
   const [timeZone, setTimeZone] = useState(() => new Intl.DateTimeFormat().resolvedOptions().timeZone);
   // The sample is taken once, so that a filter or a live update does not change the default key.
   const [firstRows, setFirstRows] = useState<readonly ApiRow[] | null>(null);
@@ -84,7 +83,6 @@ export function GroupsPanel(props: Props) {
 
   return (
     <>
-      <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
       <GroupingForm {...grouping} />
       {hiddenValuesNote !== '' && <p class="notice">{hiddenValuesNote}</p>}
       {error !== null && !isBusy && (

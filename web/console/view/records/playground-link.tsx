@@ -6,7 +6,7 @@ const tokenAdvice = `# Playground does not send the token of the console.
 # { "Authorization": "Bearer <token>" }
 `;
 
-/** Opens the query of a table in Playground. Renders nothing if the gateway does not serve Playground. */
+/** Opens the query of a table in Playground, in a new tab. Renders nothing if the gateway does not serve Playground. */
 export function PlaygroundLink(table: ShownTable) {
   const isPageServed = useIsPageServed();
   const { token } = useToken();
@@ -15,5 +15,9 @@ export function PlaygroundLink(table: ShownTable) {
   const advice = token === null ? '' : tokenAdvice;
   const parameters = new URLSearchParams({ query: advice + formatTableQuery(table) });
   // A fragment is not sent to the server. So no proxy logs the search text, or refuses the URL of a long filter.
-  return <a href={`./playground#${parameters}`}>Open in Playground</a>;
+  return (
+    <a class="menu-item" href={`./playground#${parameters}`} target="_blank">
+      Open in Playground
+    </a>
+  );
 }

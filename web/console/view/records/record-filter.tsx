@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { camelCaseToWords, listColumns, type SpaceDescription } from '../../../spaces.js';
-import { type ConsoleAddress, type AddressCondition, firstPage, newList } from '../../state/address.js';
+import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import { type ConsoleAddress, type AddressCondition, newList } from '../../state/address.js';
 import { listFilterFields, newCondition } from '../../state/conditions.js';
 import { listSearchStrategies } from '../../state/search.js';
 import { formatFieldTitle } from '../../state/values.js';
@@ -22,7 +22,7 @@ interface Props extends ListProps {
   readonly onReload: () => void;
 }
 
-/** The form above a list: the search box, the conditions of the filter, and the second sort order. */
+/** The search box in the toolbar, and the conditions of the filter below it. */
 export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
   const { filter } = address;
   const fields = listFilterFields(space, spaces);
@@ -55,28 +55,34 @@ export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
       }}
       noValidate
     >
-      <div class="tools">
+      <div class="search icon-search">
         <SearchBox space={space} address={address} />
-        {defaultField !== undefined && (
-          <Button onPress={() => addCondition(newCondition(defaultField))}>Add filter</Button>
-        )}
-        <button type="submit">Refresh</button>
-        <SecondOrderSelect space={space} address={address} />
       </div>
-      {filter.length > 1 && (
-        <Select
-          aria-label="Match"
-          value={address.match}
-          options={[
-            ['all', 'Match all filters'],
-            ['any', 'Match any filter'],
-          ]}
-          onInput={(match) => navigate({ ...newList, match })}
-        />
+      {defaultField !== undefined && (
+        <Button kind="tool icon-filter" onPress={() => addCondition(newCondition(defaultField))}>
+          <span class="tool-label">Add filter</span>
+        </Button>
       )}
-      {filter.map((condition, index) => (
-        <ConditionRow key={index} fields={fields} condition={condition} index={index} />
-      ))}
+      {filter.length > 0 && (
+        <div class="conditions">
+          {filter.length > 1 && (
+            <Select
+              aria-label="Match"
+              value={address.match}
+              options={[
+                ['all', 'Match all filters'],
+                ['any', 'Match any filter'],
+              ]}
+              onInput={(match) => navigate({ ...newList, match })}
+            />
+          )}
+          {filter.map((condition, index) => (
+            <ConditionRow key={index} fields={fields} condition={condition} index={index} />
+          ))}
+        </div>
+      )}
+      {/* Enter submits a form with several inputs only if the form has such a button. */}
+      <button type="submit" hidden />
     </form>
   );
 }
@@ -109,29 +115,4 @@ function describeSearchTarget(space: SpaceDescription): string {
   const exactMatchFields = preferredSearch.exact ?? [];
   const searchedFields = [...preferredSearch.fields, ...exactMatchFields];
   return searchedFields.map(formatFieldTitle).join(', ').toLowerCase();
-}
-
-/** Chooses how rows are sorted that are equal in the first order. */
-function SecondOrderSelect({ space, address }: ListProps) {
-  // Ids are unique, so an order by id has no ties.
-  if (address.order === 'ID') return null;
-
-  const options: [value: string, label: string][] = [];
-  for (const field of listColumns(space)) {
-    // `order` is the API's name for sorting by this field, or null if the list cannot be sorted by it.
-    const { order } = field;
-    if (order === null || order === 'ID' || order === address.order) continue;
-    options.push([order, `Then by ${formatFieldTitle(field)}`]);
-    options.push([`${order}-DESC`, `Then by ${formatFieldTitle(field)}, descending`]);
-  }
-  if (options.length === 0) return null;
-
-  return (
-    <Select
-      aria-label="Second order"
-      value={address.thenBy}
-      options={[['', 'No second order'], ...options]}
-      onInput={(thenBy) => navigate({ ...firstPage, thenBy })}
-    />
-  );
 }

@@ -1,26 +1,25 @@
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
+import { lazy } from '../lazy.js';
 import { useCellEdits } from '../table/cell-edits.js';
-import { ColumnChooser, getVisibleColumns } from '../table/columns.js';
+import { getVisibleColumns } from '../table/columns.js';
 import { Pager, PageSizeSelect } from '../table/pager.js';
 import { SelectionActions } from '../table/selection-actions.js';
 import { UndoControl } from '../table/undo-control.js';
 import { UnsavedCount, UnsavedElsewhere } from '../table/unsaved-cells.js';
 import { type HeldRows, useHeldRows } from '../table/use-held-rows.js';
-import {
-  FallbackSearchNotice,
-  IndirectColumnsNotice,
-  ListErrorNotice,
-  SearchScopeNotice,
-  ShortListNotice,
-} from './list-notices.js';
+import { ListErrorNotice, ShortListNotice } from './list-notices.js';
 import { ReadSourceSelect } from './read-source-select.js';
-import { RecordFilterForm } from './record-filter.js';
 import { RecordTable } from './record-table.js';
 import type { RecordsState } from './use-records.js';
 import type { RowSelection } from './use-selection.js';
 import { useSteadyLayout } from './use-steady-layout.js';
+
+const loadSearchNotices = () => import('./search-notices.js');
+const FallbackSearchNotice = lazy(async () => (await loadSearchNotices()).FallbackSearchNotice);
+const IndirectColumnsNotice = lazy(async () => (await loadSearchNotices()).IndirectColumnsNotice);
+const SearchScopeNotice = lazy(async () => (await loadSearchNotices()).SearchScopeNotice);
 
 interface Props extends ConsoleListRequest {
   readonly records: RecordsState;
@@ -33,7 +32,7 @@ interface Props extends ConsoleListRequest {
 }
 
 /**
- * One page of the rows of a space, with the filter above and the pagination below. `address`, the parsed URL fragment, says which rows
+ * One page of the rows of a space, with the pagination below. `address`, the parsed URL fragment, says which rows
  * are listed.
  */
 export function RecordList(props: Props) {
@@ -50,16 +49,13 @@ export function RecordList(props: Props) {
   useCellEdits(records.key);
 
   const isLoaded = page !== null && !isLoading;
+  const isSearching = address.search.trim() !== '';
   const isEmptyOrSingleRow = held.rows.length === 0 || address.id !== '';
 
   return (
     <>
-      <div class="list-start">
-        <RecordFilterForm {...request} onReload={onReload} />
-        <ColumnChooser space={space} columns={columns} />
-      </div>
-      {page !== null && <FallbackSearchNotice {...request} page={page} />}
-      {isLoaded && <IndirectColumnsNotice {...request} page={page} />}
+      {page !== null && isSearching && <FallbackSearchNotice {...request} page={page} />}
+      {isLoaded && (isSearching || page.sortsByIds) && <IndirectColumnsNotice {...request} page={page} />}
       {error !== null && <ListErrorNotice {...request} error={error} onReload={onReload} />}
       {!isLoading && <UnsavedElsewhere space={space} address={address} columns={columns} rows={held.rows} />}
       <div ref={steadyContainer}>
@@ -76,7 +72,7 @@ export function RecordList(props: Props) {
           />
         )}
         {isLoaded && isEmptyOrSingleRow && <ShortListNotice {...request} page={page} />}
-        {isLoaded && page.nodes.length === 0 && <SearchScopeNotice {...request} page={page} />}
+        {isLoaded && isSearching && page.nodes.length === 0 && <SearchScopeNotice {...request} page={page} />}
         <ListFooter {...props} held={held} />
       </div>
     </>

@@ -2,28 +2,19 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { camelCaseToTitle, camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
 import type { WritePayload } from '../../graphql/records.js';
-import {
-  type ConsoleAddress,
-  formatConsoleAddress,
-  newList,
-  escapeRowId,
-  ungrouped,
-} from '../../state/address.js';
+import { type ConsoleAddress, formatConsoleAddress, escapeRowId, ungrouped } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { updateAddress } from '../../state/outdated-address.js';
-import { Button } from '../button.js';
-import { FileActions } from '../import-export/file-actions.js';
 import { lazy } from '../lazy.js';
-import { closeDialog, navigate } from '../navigation.js';
+import { closeDialog } from '../navigation.js';
 import { recordDialogWrite } from '../table/undo-steps.js';
-import { Tabs } from '../tabs.js';
 import { getVisibleColumns } from '../table/columns.js';
-import { PlaygroundLink } from './playground-link.js';
 import { RecordList } from './record-list.js';
 import { noActivity, StatusLine } from './status-line.js';
+import { AddButton, Toolbar } from './toolbar.js';
 import { useLinkNotice } from './use-link-notice.js';
-import { type RecordsState, useRecords } from './use-records.js';
+import { useRecords } from './use-records.js';
 import { useRestartCount } from './use-restart-count.js';
 import { useSelection } from './use-selection.js';
 
@@ -63,6 +54,7 @@ export function RecordsPanel(props: Props) {
   const matchingRows = records.hasFormerFilter ? [] : (records.page?.nodes ?? []);
   const selection = useSelection(address, matchingRows);
 
+  const totalCount = records.page?.totalCount;
   const view = chooseView(address);
   const [activity, setActivity] = useState(noActivity);
 
@@ -114,24 +106,42 @@ export function RecordsPanel(props: Props) {
 
   return (
     <>
-      <TitleRow {...props} address={address} records={records} onReload={reload} />
-      <StatusLine
-        address={address}
-        live={live}
-        list={view === 'list' ? records : null}
-        activity={activity}
-        status={status}
-      >
-        {view === 'list' && records.page !== null && (
-          <PlaygroundLink
-            spaces={spaces}
-            space={space}
-            address={address}
-            columns={columns}
-            page={records.page}
-          />
-        )}
-      </StatusLine>
+      <div class="title-row">
+        <h2 id="records-title" tabIndex={-1}>
+          {camelCaseToTitle(space.many)}
+        </h2>
+        <StatusLine
+          address={address}
+          live={live}
+          list={view === 'list' ? records : null}
+          activity={activity}
+          status={status}
+        >
+          <span
+            class="muted count"
+            role="status"
+            // Screen readers announce the count after an action of the user, but not after each live update.
+            aria-live={records.isUpdate ? 'off' : 'polite'}
+            data-testid="count"
+          >
+            {view !== 'row' && totalCount !== undefined && formatRowCount(space, totalCount)}
+          </span>
+          {space.isReadOnly && <span class="muted">Read-only</span>}
+        </StatusLine>
+        {view === 'row' && <AddButton space={space} />}
+      </div>
+      {view !== 'row' && (
+        // The key closes an open dialog when the user goes to another space.
+        <Toolbar
+          key={`toolbar ${space.many}`}
+          spaces={spaces}
+          space={space}
+          address={address}
+          page={records.page}
+          setStatus={setStatus}
+          onReload={reload}
+        />
+      )}
       {linkNotice !== null && (
         <p class="notice outdated-link" role="alert">
           {linkNotice}
@@ -158,64 +168,6 @@ export function RecordsPanel(props: Props) {
         />
       )}
     </>
-  );
-}
-
-interface TitleRowProps extends Props {
-  readonly records: RecordsState;
-  readonly onReload: () => void;
-}
-
-/** The heading of the panel, with the number of rows and the actions for the whole space. */
-function TitleRow({ spaces, space, address, records, setStatus, onReload }: TitleRowProps) {
-  const showsManyRows = chooseView(address) !== 'row';
-  const totalCount = records.page?.totalCount;
-
-  function finishFileAction(message: string): void {
-    setStatus(message);
-    onReload();
-  }
-
-  return (
-    <div class="title-row">
-      <h2 id="records-title" tabIndex={-1}>
-        {camelCaseToTitle(space.many)}
-      </h2>
-      <span
-        class="muted count"
-        role="status"
-        // Screen readers announce the count after an action of the user, but not after each live update.
-        aria-live={records.isUpdate ? 'off' : 'polite'}
-        data-testid="count"
-      >
-        {showsManyRows && totalCount !== undefined && formatRowCount(space, totalCount)}
-      </span>
-      {space.isReadOnly && <span class="muted">Read-only</span>}
-      {showsManyRows && <ViewTabs address={address} />}
-      {showsManyRows && (
-        <FileActions spaces={spaces} space={space} address={address} onFinish={finishFileAction} />
-      )}
-      {space.can.add && (
-        <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
-          Add {camelCaseToWords(space.one)}
-        </Button>
-      )}
-    </div>
-  );
-}
-
-function ViewTabs({ address }: Pick<Props, 'address'>) {
-  const view = chooseView(address);
-  // `newList` returns to the first page and lifts a restriction to one row. `*` groups by the default field.
-  const groupsAddress = { ...address, ...newList, groups: address.groups || '*' };
-  return (
-    <Tabs
-      label="Show"
-      tabs={[
-        { name: 'Rows', to: removeGrouping(address), isCurrent: view === 'list' },
-        { name: 'Groups', to: groupsAddress, isCurrent: view === 'groups' },
-      ]}
-    />
   );
 }
 

@@ -31,15 +31,16 @@ interface Props {
   readonly activity: ViewActivity;
   /** The message about the user's last action. */
   readonly status: ComponentChildren;
-  /** A link at the end of the line. */
+  /** The facts at the start of the line, such as the number of rows. */
   readonly children: ComponentChildren;
 }
 
-/** The line for the messages that come and go. It is always there and never wraps, so a message moves nothing. */
+/** The line for the messages that come and go. It is always there and has a fixed height, so a message moves nothing. */
 export function StatusLine({ address, live, list, activity, status, children }: Props) {
   const isLoading = list?.isLoading ?? activity.isLoading;
   return (
     <div class="status-line">
+      {children}
       {list !== null && <FeedStatus live={live} records={list} />}
       {activity.interruption !== null && (
         <span class="feed interrupted">Not live: {activity.interruption}</span>
@@ -49,7 +50,6 @@ export function StatusLine({ address, live, list, activity, status, children }: 
       </p>
       {/* The key restarts the notice with each character that is typed into the search or a filter. */}
       {isLoading && <PendingNotice key={serializeSearchAndFilter(address)} live={live} action="Loading" />}
-      {children}
     </div>
   );
 }

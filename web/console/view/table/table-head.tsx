@@ -1,4 +1,4 @@
-import type { FieldDescription } from '../../../spaces.js';
+import { camelCaseToTitle, type FieldDescription } from '../../../spaces.js';
 import { type ConsoleAddress, firstPage } from '../../state/address.js';
 import { FieldTitle } from '../field-title.js';
 import { navigate } from '../navigation.js';
@@ -36,7 +36,12 @@ function ColumnHeader({ field, grid }: { field: FieldDescription; grid: Grid }) 
   const { order } = field;
   const sortState = getSortState(field, address);
   return (
-    <th scope="col" class={getColumnClass(grid, field)} aria-sort={sortState}>
+    <th
+      scope="col"
+      class={getColumnClass(grid, field)}
+      aria-sort={sortState}
+      data-type={formatFieldType(field)}
+    >
       {order === null ? (
         <FieldTitle field={field} />
       ) : (
@@ -49,6 +54,12 @@ function ColumnHeader({ field, grid }: { field: FieldDescription; grid: Grid }) 
       )}
     </th>
   );
+}
+
+/** Returns the text below the title of a column: the GraphQL type, or the space to which a reference leads. */
+function formatFieldType({ type, values, relation }: FieldDescription): string {
+  if (relation !== null) return `→ ${camelCaseToTitle(relation.many)}`;
+  return values === null ? type : 'Enum';
 }
 
 function getSortState(field: FieldDescription, address: ConsoleAddress): SortState {

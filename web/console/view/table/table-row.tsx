@@ -21,7 +21,7 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
   const cells = useMemoizedCells(grid, row);
 
   const rowName = formatRowName(space, row);
-  const nameForScreenReaders = <span class="visually-hidden"> {rowName}</span>;
+  const renderLabel = (action: string) => <span class="visually-hidden">{`${action} ${rowName}`}</span>;
   // A row that no longer belongs to the page can stay visible, but cannot be selected.
   const hasLeftPage = !includesRow(grid.selectableRows, row);
   // Only the row of the current cell (the cursor) has tab stops.
@@ -50,17 +50,31 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
       {cells}
       <td class="actions" onFocusIn={moveCursorToRow}>
         {mark !== undefined && <span class="row-mark">{mark}</span>}
-        <a href={buildRowPageLink(grid, row)} tabIndex={tabIndex}>
-          Open{nameForScreenReaders}
+        <a class="icon-open" title="Open" href={buildRowPageLink(grid, row)} tabIndex={tabIndex}>
+          {renderLabel('Open')}
         </a>
         {allowsAction(space, row, 'update') && (
-          <button key="edit" type="button" tabIndex={tabIndex} onClick={openEditDialog}>
-            Edit{nameForScreenReaders}
+          <button
+            key="edit"
+            type="button"
+            class="icon-edit"
+            title="Edit"
+            tabIndex={tabIndex}
+            onClick={openEditDialog}
+          >
+            {renderLabel('Edit')}
           </button>
         )}
         {allowsAction(space, row, 'remove') && (
-          <button key="remove" type="button" tabIndex={tabIndex} onClick={openRemoveDialog}>
-            Remove{nameForScreenReaders}
+          <button
+            key="remove"
+            type="button"
+            class="icon-remove"
+            title="Remove"
+            tabIndex={tabIndex}
+            onClick={openRemoveDialog}
+          >
+            {renderLabel('Remove')}
           </button>
         )}
       </td>
