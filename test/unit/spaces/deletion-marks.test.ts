@@ -29,9 +29,10 @@ test.each([{}, { existing: true }])('a unique key with deleted_at gets the key t
   expect(warnOfKey([optional('deleted_at')], keys)).toEqual([`spaces.plans.unique: ${advice}`]);
 });
 
+const warnBeside = (fields: readonly string[], where: object) =>
+  warnOfKey([optional('deleted_at')], { unique: [['code', 'deleted_at'], { fields, where }] });
+
 test('a key has no warning beside its twin with a condition, as Django declares them', () => {
-  const warnBeside = (fields: readonly string[], where: object) =>
-    warnOfKey([optional('deleted_at')], { unique: [['code', 'deleted_at'], { fields, where }] });
   expect(warnBeside(['code'], { deleted_at: { is_null: true } })).toEqual([]);
   expect(warnBeside(['code'], { code: { ne: '' } })).toHaveLength(1);
 });
