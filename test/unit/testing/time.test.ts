@@ -17,6 +17,16 @@ function createShiftedRealm(): (code: string) => unknown {
 const evaluate = createShiftedRealm();
 const yearFormat = `new Intl.DateTimeFormat('en', { year: 'numeric', timeZone: 'UTC' })`;
 
+/** Some builds of Node.js 26 have no Temporal, even with the flag. */
+const hasTemporal = evaluate('typeof Temporal') !== 'undefined';
+const temporalCases: [string, unknown][] = [
+  ['Temporal.Now.instant().toString()', '2040-03-04T23:00:00Z'],
+  ['Temporal.Now.zonedDateTimeISO("UTC").hour', 23],
+  ['Temporal.Now.plainDateTimeISO("UTC").toString()', '2040-03-04T23:00:00'],
+  ['Temporal.Now.plainDateISO("UTC").toString()', '2040-03-04'],
+  ['Temporal.Now.plainTimeISO("UTC").toString()', '23:00:00'],
+];
+
 test.for<[string, unknown]>([
   ['Date.now()', Date.parse('2040-03-04T23:00:00Z')],
   ['new Date().toISOString()', '2040-03-04T23:00:00.000Z'],
@@ -24,11 +34,7 @@ test.for<[string, unknown]>([
   ['new (class extends Date { year = this.getUTCFullYear() })().year', 2040],
   [`${yearFormat}.format()`, '2040'],
   [`${yearFormat}.formatToParts()[0].value`, '2040'],
-  ['Temporal.Now.instant().toString()', '2040-03-04T23:00:00Z'],
-  ['Temporal.Now.zonedDateTimeISO("UTC").hour', 23],
-  ['Temporal.Now.plainDateTimeISO("UTC").toString()', '2040-03-04T23:00:00'],
-  ['Temporal.Now.plainDateISO("UTC").toString()', '2040-03-04'],
-  ['Temporal.Now.plainTimeISO("UTC").toString()', '23:00:00'],
+  ...(hasTemporal ? temporalCases : []),
 ])('%s has the shifted time', ([code, expected]) => {
   expect(evaluate(code)).toBe(expected);
 });
