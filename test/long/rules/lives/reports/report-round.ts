@@ -66,7 +66,8 @@ const changeReport: ReportStep = async (life) => {
 };
 
 async function setClocks({ cluster, reports }: Life): Promise<void> {
-  for (const node of cluster.names) await cluster.evaluate(node, setClockScript, reports.data.day * dayMs);
+  for (const node of cluster.names)
+    await cluster.evaluate(node, setClockScript, { tasks: reports.data.day * dayMs, stamps: 0 });
 }
 
 const passDay: ReportStep = async (life) => {
