@@ -48,7 +48,7 @@ export class ImportPlan {
   readonly idIndex: KeyIndex;
   /** An index for each unique key, beginning with `idIndex`. The check of the file fills them to find duplicates. */
   readonly uniqueIndexes: readonly KeyIndex[];
-  /** The same for each unique key with a condition, with only the rows that match. */
+  /** An index for each unique key with a condition. Each index has only the rows that match that condition. */
   readonly conditionalIndexes: ReadonlyMap<ConditionalKey, KeyIndex>;
   /** The fields that the file must give for a new row. */
   readonly requiredFields: readonly SpaceField[];

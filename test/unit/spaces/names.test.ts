@@ -22,7 +22,8 @@ test.each(likeVersion0_3)('the singular of %s is the one of version 0.3.0', (nam
 });
 
 test('the names of a space come from its name and its singular', () => {
-  expect(deriveSpaceNames({ plural: 'office_rooms', singular: 'office_room' })).toMatchObject({
+  expect(deriveSpaceNames({ plural: 'office_rooms', singular: 'office_room' })).toEqual({
+    supportTypes: expect.objectContaining({ order: 'OfficeRoomOrder', addManyInput: 'AddOfficeRoomsInput' }),
     changed: 'officeRoomChanged',
     changedRow: 'officeRoom',
     one: 'officeRoom',

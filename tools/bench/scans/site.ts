@@ -29,7 +29,7 @@ export interface ImportCost {
   readonly elapsedMs: number;
   readonly commandCpuMs: number;
   readonly leaderCpuMs: number;
-  /** Of the leader and its followers. */
+  /** The CPU time of the leader and its followers together. */
   readonly nodesCpuMs: number;
   /** The resident memory of the command and its children. */
   readonly peakBytes: number;
