@@ -91,7 +91,7 @@ export async function commitCall<Value, Outcome>(
     });
     const { result, write } = await runAttempt(call, work);
     const hasFailed = write.origin.kind === 'operation' && write.origin.hasFailed;
-    const predict = hasFailed ? undefined : (seen: SeenRead) => work.predictValues(seen);
+    const predict = hasFailed ? undefined : (seen: SeenRead) => work.predictRows(seen);
     return { toClaim, predict, commit: (turn) => apply({ result, write: { turn, ...write } }) };
   }
 

@@ -1,26 +1,29 @@
 import type { Clock } from '../../base/clock.js';
 import { predictedDigest, Row } from '../../records/model/row.js';
-import { haveCommonField } from '../../records/query/field-use.js';
+import type { Space } from '../../records/model/space.js';
+import { haveCommonField, type FieldSet } from '../../records/query/field-use.js';
 import {
   ReadsChangedError,
+  type PredictedRow,
   type PredictedValues,
   type Read,
   type SeenRead,
 } from '../../records/query/read.js';
 import type { Claim } from './claims.js';
-import { SentValues, type PredictedRow } from './sent-values.js';
+import { SentValues } from './sent-values.js';
 
 /*
  * A turn takes two round trips: a read and a commit. Pipelined calls do not wait for these. They share their turn, and read together.
  * Then their code runs, one call at a time, on rows that have the values of the commits which were sent meanwhile. Each call sends its commit
  * behind the previous commit.
  *
- * A call reads its rows itself, under its own rules, and only numbers are replaced in them. The leader verifies these numbers like any
- * other read, also if the code has failed or has written nothing. So a wrong prediction, as after a refused commit, another writer or a
- * failover, only makes calls run again.
+ * A call reads its rows itself, by id or by a filter, and under its own rules. Only numbers are replaced in them. The leader verifies these
+ * numbers like any other read, also if the code has failed or has written nothing. So a wrong prediction, as after a refused commit, another
+ * writer or a failover, only makes calls run again.
  *
  * That can be all calls in flight. So an operation must earn credit, with runs that take a turn, and that could have been pipelined:
- * the code waits for nothing once it has a row, the gateway can predict what the code writes, and no other writer is in the way.
+ * the code waits for nothing once it has a row, the gateway can predict what it writes to the rows of its turn, and no other writer is in
+ * the way. Further rows and a new id cause no wait if they are read ahead: store/transaction/read-ahead.ts.
  */
 
 /** What a run earns for its operation. Pipelining ends if fewer than a third of the runs gain from it, or if a sixth of them are wasted. */
@@ -59,8 +62,8 @@ export class Pipeline {
 /** What the code of a run has done. */
 export interface RunEffects {
   readonly toClaim: (seen: SeenRead) => Claim;
-  /** Returns the values that the commit gives to the row of a read, as far as they are known. Absent if the commit applies no step. */
-  readonly predict?: ((seen: SeenRead) => PredictedValues) | undefined;
+  /** Returns the values that the commit gives to the rows of a read, as far as they are known. Absent if the commit applies no step. */
+  readonly predict?: ((seen: SeenRead) => readonly PredictedRow[]) | undefined;
 }
 
 interface PipelineRunOptions {
@@ -72,6 +75,8 @@ interface PipelineRunOptions {
   /** No read of the run was sent before this time. */
   readonly readAt: number;
   readonly reads: readonly SeenRead[];
+  /** True if the turn of the call is for this read. */
+  readonly isClaimed: (read: Read) => boolean;
 }
 
 /** One run of a call that is pipelined or has a turn, from its first row to the reply to its commit. */
@@ -90,15 +95,17 @@ export class PipelineRun {
     return this.#hasWaited;
   }
 
-  /** Resolves to the row that the code gets in place of a stored row. */
-  async receive(read: Read<'row'>, stored: Row): Promise<Row> {
+  /** Resolves to the rows that the code gets in place of stored rows. */
+  async receive(space: Space, stored: readonly Row[]): Promise<readonly Row[]> {
     const { pipeline, isPipelined, readAt } = this.#options;
     this.#resumed ??= this.#resume();
     await this.#resumed;
     // Code that polls a row must see it change.
     if (!isPipelined || this.#hasWaited) return stored;
-    const missing = pipeline.sentValues.findMissing(read, stored, readAt);
-    return missing.size === 0 ? stored : Row.withPredictedValues(read.space, stored, missing);
+    return stored.map((row) => {
+      const missing = pipeline.sentValues.findMissing(space, row, readAt);
+      return missing.size === 0 ? row : Row.withPredictedValues(space, row, missing);
+    });
   }
 
   async #resume(): Promise<void> {
@@ -116,24 +123,32 @@ export class PipelineRun {
 
   /** Settles like `send`, which must send the commit. Later runs get its values meanwhile. */
   async commit<T>(effects: RunEffects, send: () => Promise<T>): Promise<T> {
-    const { operation, pipeline, clock, reads } = this.#options;
-    const rows = this.#hasWaited ? null : predictRows(reads, effects);
-    if (rows === null) {
-      pipeline.noteRun(operation, 'harmful');
-      return send();
-    }
+    const { operation, pipeline, reads, isClaimed } = this.#options;
+    const blocksNextRun = (seen: SeenRead) => isClaimed(seen.read) && !isPredictable(seen, effects);
+    const isSuitable = !this.#hasWaited && !reads.some(blocksNextRun);
+    if (!isSuitable) pipeline.noteRun(operation, 'harmful');
     // The leader will refuse this commit, so no other run must build on it.
     if (reads.some((seen) => this.#isOutdated(seen))) return send();
 
-    const commit = pipeline.sentValues.add(rows);
+    try {
+      const result = await this.#shareValues(effects, send);
+      if (isSuitable) pipeline.noteRun(operation, this.#rateSuccess());
+      return result;
+    } catch (error) {
+      if (isSuitable && error instanceof ReadsChangedError) pipeline.noteRun(operation, 'harmful');
+      throw error;
+    }
+  }
+
+  async #shareValues<T>({ predict }: RunEffects, send: () => Promise<T>): Promise<T> {
+    const { pipeline, clock, reads } = this.#options;
+    const commit = pipeline.sentValues.add(predict === undefined ? [] : reads.flatMap(predict));
     try {
       const result = await send();
       commit.neededUntil = clock.now();
-      pipeline.noteRun(operation, this.#rateSuccess());
       return result;
     } catch (error) {
       commit.neededUntil = -Infinity;
-      if (error instanceof ReadsChangedError) pipeline.noteRun(operation, 'harmful');
       throw error;
     }
   }
@@ -147,25 +162,25 @@ export class PipelineRun {
   /** True if another run has sent a value for a field that this run has used. */
   #isOutdated({ read, use }: SeenRead): boolean {
     const { pipeline, readAt } = this.#options;
-    const row = use?.rows[0];
-    if (read.kind !== 'row' || use === undefined || row === undefined) return false;
-    const missing = pipeline.sentValues.findMissing(read, row, readAt);
-    return haveCommonField(use.fields, new Set(Array.from(missing.keys(), ({ index }) => index)));
+    if (use === undefined) return false;
+    return use.rows.some((row) => {
+      const missing = pipeline.sentValues.findMissing(read.space, row, readAt);
+      return missing.size > 0 && haveCommonField(use.fields, toFieldSet(missing));
+    });
   }
 }
 
-/** Returns null if a run changes a field that it has used, to a value that only the leader knows. The next run would need that value. */
-function predictRows(reads: readonly SeenRead[], { toClaim, predict }: RunEffects): PredictedRow[] | null {
-  const rows: PredictedRow[] = [];
-  if (predict === undefined) return rows;
-  for (const seen of reads) {
-    const { uses, changes } = toClaim(seen);
-    if (changes === 'all') return null;
-    const values = predict(seen);
-    const unknownChanges = new Set(changes);
+const toFieldSet = (values: PredictedValues): FieldSet =>
+  new Set(Array.from(values.keys(), ({ index }) => index));
+
+/** False if a run changes a field of a read that it has used, to a value that only the leader knows. */
+function isPredictable(seen: SeenRead, { toClaim, predict }: RunEffects): boolean {
+  if (predict === undefined) return true;
+  const { uses, changes } = toClaim(seen);
+  if (changes === 'all') return false;
+  const unknownChanges = new Set(changes);
+  for (const { values } of predict(seen)) {
     for (const { index } of values.keys()) unknownChanges.delete(index);
-    if (haveCommonField(uses, unknownChanges)) return null;
-    if (values.size > 0) rows.push({ read: seen.read, values });
   }
-  return rows;
+  return !haveCommonField(uses, unknownChanges);
 }

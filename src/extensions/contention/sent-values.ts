@@ -1,6 +1,6 @@
-import { Row } from '../../records/model/row.js';
-import type { SpaceField } from '../../records/model/space.js';
-import { toReadRowsKey, type PredictedValues, type Read } from '../../records/query/read.js';
+import { readRowId, Row } from '../../records/model/row.js';
+import type { Space, SpaceField } from '../../records/model/space.js';
+import { toRowKey, type PredictedRow, type PredictedValues } from '../../records/query/read.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 
 /** A value matters only while its commit, or a read that was sent before its reply, is in flight. 256 writes can be in flight. */
@@ -12,11 +12,6 @@ export interface SentCommit {
   neededUntil: number;
 }
 
-export interface PredictedRow {
-  readonly read: Read;
-  readonly values: PredictedValues;
-}
-
 interface SentValue {
   readonly value: StoredValue;
   readonly commit: SentCommit;
@@ -24,14 +19,13 @@ interface SentValue {
 
 /** The values that the latest commits of this gateway give to rows, if the leader accepts these commits. */
 export class SentValues {
-  /** By the key of the read, oldest first, and then by the name of the field. */
+  /** By the key of the row, oldest first, and then by the name of the field. */
   readonly #rows = new Map<string, Map<string, SentValue>>();
 
   /** The caller must set `neededUntil` of the result when the commit has settled. */
   add(rows: readonly PredictedRow[]): SentCommit {
     const commit = { neededUntil: Infinity };
-    for (const { read, values } of rows) {
-      const key = toReadRowsKey(read);
+    for (const { key, values } of rows) {
       const byField = this.#rows.get(key) ?? new Map<string, SentValue>();
       for (const [{ name }, value] of values) byField.set(name, { value, commit });
       this.#rows.delete(key);
@@ -45,11 +39,11 @@ export class SentValues {
   }
 
   /** Returns the sent values that a row lacks. Its read was not sent before `readAt`. */
-  findMissing(read: Read, row: Row, readAt: number): PredictedValues {
+  findMissing(space: Space, row: Row, readAt: number): PredictedValues {
     const missing = new Map<SpaceField, StoredValue>();
-    const byField = this.#rows.get(toReadRowsKey(read));
+    const byField = this.#rows.get(toRowKey(space, readRowId(space, row)));
     if (byField === undefined) return missing;
-    for (const field of read.space.fields) {
+    for (const field of space.fields) {
       const sent = byField.get(field.name);
       if (sent === undefined || sent.commit.neededUntil < readAt) continue;
       if (sent.value !== Row.raw(row, field)) missing.set(field, sent.value);

@@ -3,6 +3,7 @@ import type { FastLane } from '../../base/fast-lane.js';
 import type { ObservedConflict } from '../../observability/operation-observer.js';
 import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../../records/model/errors.js';
 import { predictedDigest, type Row } from '../../records/model/row.js';
+import type { Space } from '../../records/model/space.js';
 import {
   toReadRowsKey,
   ReadsChangedError,
@@ -158,8 +159,9 @@ class SerializableCall<T> {
     const log: ReadLog = {
       reads: this.#reads,
       refusedReads: this.#previousReads,
+      isPipelined: this.#isPipelined,
       before: (read) => this.#queueByGuess(read),
-      afterRow: (read, stored) => this.#receiveRow(read, stored),
+      afterRows: (space, stored) => this.#receiveRows(space, stored),
     };
     const finishedRun = await this.#run(log, (runSoFar) => this.#verifyEarly(runSoFar));
     return this.#commit(finishedRun);
@@ -221,7 +223,7 @@ class SerializableCall<T> {
     return this.#turnBegun;
   }
 
-  #receiveRow(read: Read<'row'>, stored: Row): Promise<Row> | undefined {
+  #receiveRows(space: Space, stored: readonly Row[]): Promise<readonly Row[]> | undefined {
     if (!this.#isPipelined && this.#turn === undefined) return undefined;
     const { name, contention, clock } = this.#options;
     this.#pipelineRun ??= new PipelineRun({
@@ -231,8 +233,9 @@ class SerializableCall<T> {
       isPipelined: this.#isPipelined,
       readAt: this.#resumedAt,
       reads: this.#reads,
+      isClaimed: (read) => this.#turn?.claims.has(toReadRowsKey(read)) === true,
     });
-    return this.#pipelineRun.receive(read, stored);
+    return this.#pipelineRun.receive(space, stored);
   }
 
   async #waitToCommit(): Promise<void> {

@@ -9,7 +9,7 @@ import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.
 import { formatId } from '../../records/model/ids.js';
 import { findSpace, hasSerialIds, type Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
-import { createReadLog, type PredictedValues, type SeenRead } from '../../records/query/read.js';
+import { createReadLog, type PredictedRow, type SeenRead } from '../../records/query/read.js';
 import type { NewTask } from '../../records/query/tasks.js';
 import {
   linkToParent,
@@ -177,9 +177,9 @@ export class UnitOfWork {
     return { space: seen.read.space.name, uses: seen.use?.fields ?? 'all', changes };
   }
 
-  /** Returns the values that the queued steps give to the row of a read, as far as the gateway knows them. */
-  predictValues(seen: SeenRead): PredictedValues {
-    return this.#transaction.predictValues(seen);
+  /** Returns the values that the queued steps give to the rows of a read, as far as the gateway knows them. */
+  predictRows(seen: SeenRead): readonly PredictedRow[] {
+    return this.#transaction.predictRows(seen);
   }
 
   /** The methods of a space are created at its first use. Creating those of all spaces takes longer than a simple run. */

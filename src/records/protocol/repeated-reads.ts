@@ -54,7 +54,8 @@ export function digestReadResult(result: ReadResults['row' | 'page' | 'count']):
   if (typeof result === 'number') return result;
   if (result === null) return '';
   if (result instanceof Row) return Row.digestOf(result);
-  return result.rows.map((row) => Row.digestOf(row)).join('');
+  const digests = result.rows.map((row) => Row.digestOf(row));
+  return digests.includes(predictedDigest) ? predictedDigest : digests.join('');
 }
 
 type EncodedRead = ReturnType<typeof encodeKindAndRequest> & {

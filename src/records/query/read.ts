@@ -154,6 +154,12 @@ export interface SeenRead extends PlacedRead {
 /** The values that a commit gives to some fields of a row, if the leader accepts that commit. */
 export type PredictedValues = ReadonlyMap<SpaceField, StoredValue>;
 
+export interface PredictedRow {
+  /** The result of `toRowKey`. */
+  readonly key: string;
+  readonly values: PredictedValues;
+}
+
 /** A read that a write depends on now has another result. Nothing was applied, and the idempotency key is still unused. */
 export class ReadsChangedError extends Error {
   readonly read: Read;
@@ -169,22 +175,28 @@ export interface ReadLog {
   readonly reads: SeenRead[];
   /** The reads of the previous run, if the leader has refused its commit. */
   readonly refusedReads?: readonly SeenRead[];
+  /** True if the run gets the values of the commits in flight, so that no other run waits for it. */
+  readonly isPipelined?: boolean;
   /** Called before each read. If it returns a promise, the read waits for that promise. */
   readonly before: (read: Read) => Promise<unknown> | undefined;
-  /** Called with each stored row that a serializable run has read by its id. If it returns a promise, the run gets that row instead. */
-  readonly afterRow?: (read: Read<'row'>, stored: Row) => Promise<Row> | undefined;
+  /** Called with the stored rows of each read of a serializable run. If it returns a promise, the run gets those rows instead. */
+  readonly afterRows?: (space: Space, stored: readonly Row[]) => Promise<readonly Row[]> | undefined;
 }
 
 /** Creates a log whose reads wait for nothing. */
 export const createReadLog = (): ReadLog => ({ reads: [], before: () => undefined });
+
+/** Returns a string that identifies a row, under both names of a renamed space. */
+export const toRowKey = (space: Space, id: Id): string =>
+  `${space.renamedTo ?? space.name} ${toCanonicalIdKey(space, id)}`;
 
 /**
  * Returns a string that is identical for reads with the same space and id or filter, whatever their order and their
  * caller.
  */
 export function toReadRowsKey(read: Read): string {
+  if (read.kind === 'row') return toRowKey(read.space, read.id);
   const spaceName = read.space.renamedTo ?? read.space.name;
-  if (read.kind === 'row') return `${spaceName} ${toCanonicalIdKey(read.space, read.id)}`;
   // The JSON of any other filter has a colon, which the key of an id escapes. But `{}` can be an id.
   return hasConditions(read.filter) ? `${spaceName} ${JSON.stringify(read.filter)}` : spaceName;
 }

@@ -5,7 +5,7 @@ import { parseRows, Row } from '../../../src/records/model/row.js';
 import { findField, findSpace } from '../../../src/records/model/space.js';
 import { FieldUse } from '../../../src/records/query/field-use.js';
 import { leaderMode } from '../../../src/records/query/read-mode.js';
-import { createRowRead, ReadsChangedError, type ReadLog } from '../../../src/records/query/read.js';
+import { createRowRead, ReadsChangedError, toRowKey, type ReadLog } from '../../../src/records/query/read.js';
 import type { LeaderTurn } from '../../../src/records/query/write.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
@@ -53,9 +53,10 @@ async function askLeader<T>(answer: () => T): Promise<T> {
 
 async function readRow(log: ReadLog): Promise<Row> {
   await log.before(read);
-  const [stored] = await askLeader(() => parseRows(space, [[1, balance]]));
-  if (stored === undefined) throw new Error('No row');
-  return log.afterRow?.(read, stored) ?? stored;
+  const stored = await askLeader(() => parseRows(space, [[1, balance]]));
+  const [row] = (await log.afterRows?.(space, stored)) ?? stored;
+  if (row === undefined) throw new Error('No row');
+  return row;
 }
 
 /** Resolves to the number of its runs. `pauseMs` stands for a call to another service. */
@@ -77,7 +78,7 @@ async function deposit(name: string, pauseMs = 0): Promise<number> {
     }
     return {
       toClaim: () => ({ space: space.name, uses: use.fields, changes: new Set([field.index]) }),
-      predict: () => new Map([[field, seen + 1]]),
+      predict: () => [{ key: toRowKey(space, 1), values: new Map([[field, seen + 1]]) }],
       async commit(turn?: LeaderTurn) {
         lastLeaderTurn = turn;
         if (!(await askLeader(applyIfUnchanged))) throw new ReadsChangedError(read);

@@ -70,9 +70,11 @@ export class NewIds {
     this.#waiting.delete(index);
   }
 
-  /** Starts to draw the id for the next new row, which is expected in this space. A wrong guess leaves a gap in the ids. */
-  drawEarly(space: Space): void {
-    this.#earlyId = { space, drawing: this.#sources.drawOnLeader([space]).catch(() => null) };
+  /** Draws the id for the next new row, which is expected in this space. A wrong guess leaves a gap in the ids. Never rejects. */
+  async drawEarly(space: Space): Promise<void> {
+    const drawing = this.#sources.drawOnLeader([space]).catch(() => null);
+    this.#earlyId = { space, drawing };
+    await drawing;
   }
 
   /** Returns the space in which a loop has waited for an id since the last call, and will probably do so again. Null if there is none. */

@@ -17,8 +17,8 @@ interface ReadAheadOptions {
   readonly args: object;
   readonly patterns: ReadPatterns | null;
   readonly readStored: (read: Read) => Promise<Result>;
-  /** Starts to draw the id of a row that the code will probably add. */
-  readonly drawId: (space: Space) => void;
+  /** Draws the id of a row that the code will probably add. Never rejects. */
+  readonly drawId: (space: Space) => Promise<unknown>;
 }
 
 /** Lists the rows that the code gets. The last row of a full page only shows that another page follows. */
@@ -35,7 +35,8 @@ function listRows(read: Read, result: Result): readonly Row[] {
  * When the code makes an expected read, all reads that are expected by then are fetched with it. Their rows can predict further reads.
  * A repeated run is expected to read what the refused run did, and a first run what the patterns of its operation predict.
  *
- * Other calls wait for a run that has a turn, so such a run also draws its first id with its first reads.
+ * Other calls wait for a run that has a turn, so such a run also draws its first id with its first reads. A pipelined run draws it after
+ * them: its code then need not wait for the id, and the runs resume in the order of their ids.
  */
 export class ReadAhead {
   readonly #options: ReadAheadOptions;
@@ -139,7 +140,7 @@ export class ReadAhead {
 
   /** Rejects only if the wait for a turn does. */
   async #fetch(reads: ReadonlyMap<string, Read>, earlierFetch: Promise<void> | undefined): Promise<void> {
-    const { log, patterns, readStored, drawId } = this.#options;
+    const { log } = this.#options;
     await earlierFetch;
     let hasTurn = false;
     for (const read of reads.values()) {
@@ -149,10 +150,27 @@ export class ReadAhead {
       await turn;
       hasTurn = true;
     }
-    const spaceOfNewId = patterns?.predictNewId() ?? null;
-    if (hasTurn && earlierFetch === undefined && spaceOfNewId !== null) drawId(spaceOfNewId);
 
-    const outcomes = await Promise.allSettled(Array.from(reads.values(), readStored));
+    const isFirst = earlierFetch === undefined;
+    if (isFirst && log.isPipelined === true) {
+      await this.#readAll(reads);
+      await this.#drawExpectedId();
+    } else if (isFirst && hasTurn) {
+      await Promise.all([this.#drawExpectedId(), this.#readAll(reads)]);
+    } else {
+      await this.#readAll(reads);
+    }
+  }
+
+  async #drawExpectedId(): Promise<void> {
+    const { patterns, drawId } = this.#options;
+    const space = patterns?.predictNewId() ?? null;
+    if (space !== null) await drawId(space);
+  }
+
+  /** Never rejects. The code repeats a read that has failed. */
+  async #readAll(reads: ReadonlyMap<string, Read>): Promise<void> {
+    const outcomes = await Promise.allSettled(Array.from(reads.values(), this.#options.readStored));
     for (const [index, [key, read]] of [...reads].entries()) {
       const outcome = outcomes[index];
       if (outcome?.status !== 'fulfilled') continue;

@@ -13,13 +13,14 @@ import {
   maxRepeatedRows,
   selectsNoRows,
   type PlacedRead,
-  type PredictedValues,
+  type PredictedRow,
   type Read,
   type ReadKind,
   type ReadLog,
   type ReadResults,
   type SeenRead,
   toPageRead,
+  toRowKey,
 } from '../../query/read.js';
 import type { CodeWrite, DryRun, DryRunWrite, StepLocator, WriteStep } from '../../query/write.js';
 import type { Access } from '../access.js';
@@ -201,14 +202,20 @@ export class StoreTransaction {
     return this.#pending.findChangedFields(read, ids);
   }
 
-  /** Returns what the steps so far make of a row that was read by its id, before its first step. */
-  predictValues({ read, stepCount, use }: SeenRead): PredictedValues {
-    const row = use?.rows[0];
-    if (read.kind !== 'row' || row === undefined) return new Map();
-    const indexes = this.#pending.listStepsOfRow(read.space, read.id, this.steps.length);
-    if (indexes.some((index) => index < stepCount)) return new Map();
-    const steps = indexes.map((index) => this.#pending.at(index));
-    return predictValues(row, steps);
+  /** Returns what the steps so far make of the rows of a read. Leaves out a row that was read after its first step. */
+  predictRows({ read, stepCount, use }: SeenRead): readonly PredictedRow[] {
+    const { space } = read;
+    const predicted: PredictedRow[] = [];
+    if (use === undefined || !this.#pending.canChangeSpace(space, this.steps.length)) return predicted;
+    for (const row of use.rows) {
+      const id = readRowId(space, row);
+      const indexes = this.#pending.listStepsOfRow(space, id, this.steps.length);
+      if (indexes.some((index) => index < stepCount)) continue;
+      const steps = indexes.map((index) => this.#pending.at(index));
+      const values = predictValues(row, steps);
+      if (values.size > 0) predicted.push({ key: toRowKey(space, id), values });
+    }
+    return predicted;
   }
 
   /** Returns the parts of the write that commits this transaction. */
@@ -296,10 +303,17 @@ export class StoreTransaction {
   }
 
   async #readUnwrittenRow(read: Read<'row'>): Promise<Row | null> {
-    const { log, isSerializable } = this.#options;
     const stored = await this.#readStored(read);
-    if (stored === null || !isSerializable) return stored;
-    return log.afterRow?.(read, stored) ?? stored;
+    if (stored === null) return null;
+    const [row = stored] = await this.#receiveRows(read, [stored]);
+    return row;
+  }
+
+  /** Returns the rows that the code gets in place of stored rows. Derived values cannot be predicted. */
+  #receiveRows({ space, viewpoint }: Read, stored: readonly Row[]): Promise<readonly Row[]> | readonly Row[] {
+    const { log, isSerializable } = this.#options;
+    if (!isSerializable || viewpoint !== undefined || stored.length === 0) return stored;
+    return log.afterRows?.(space, stored) ?? stored;
   }
 
   async #readPage(read: Read<'page'>, stepCount: number): Promise<ReadResults['page']> {
@@ -320,8 +334,9 @@ export class StoreTransaction {
       return this.#readInDryRun({ read, stepCount }, () => this.#pending.chooseForList(read, stepCount));
 
     const page = await this.#readStored(read);
+    const received = await this.#receiveRows(read, page.rows);
     const hasWrites = this.#pending.canChangeSpace(space, stepCount);
-    const rows = hasWrites ? await this.#replaceWrittenRows(space, page.rows, stepCount) : page.rows;
+    const rows = hasWrites ? await this.#replaceWrittenRows(space, received, stepCount) : received;
     return this.#logIfSerializable({ read, stepCount }, { ...page, rows });
   }
 

@@ -17,25 +17,26 @@ const spaces = {
     read: { or: [isOwner, { email: { eq: 'public' } }] },
     write: isOwner,
   },
+  counters: { fields: fieldsOf('id:unsigned value:unsigned') },
 };
 const newAccount = { owner: 'ann', balance: 100, debt: '0', bonus: 0, email: 'public' };
 
-/** While `held_writes` is a list, each write waits in it. */
+/** While `held_writes` is a list, each commit waits in it. */
 const installHold = `
   local fiber = require('fiber')
   local write = records.write
-  records.write = function(...)
-    if rawget(_G, 'held_writes') then
+  records.write = function(request, ...)
+    if rawget(_G, 'held_writes') and not request.dry_run then
       table.insert(held_writes, fiber.cond())
       held_writes[#held_writes]:wait(30)
     end
-    return write(...)
+    return write(request, ...)
   end`;
 const releaseWrites = `
   for _, write in ipairs(held_writes) do write:signal() end
   rawset(_G, 'held_writes', nil)`;
 
-type Call = readonly [Caller, Script<'accounts'>];
+type Call = readonly [Caller, Script<'accounts' | 'counters'>];
 
 describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
   const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces }) });
@@ -113,6 +114,49 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
   ])('a call gets %s from a commit in flight, and runs once', async (_name, field, changes, value) => {
     expect(await runInFlight([[ann, change(...changes)]], [[ann, look(field)]])).toEqual([100, value]);
     expect(seen).toEqual([value]);
+  });
+
+  test('calls that find their row by a filter give and get predictions', async () => {
+    const depositByFilter: Script<'accounts'> = async ({ accounts }) => {
+      const [account] = await accounts.find({ filter: { id: { gte: id } } });
+      const balance = Number(account?.['balance']);
+      seen.push(balance);
+      await accounts.update(id, { balance: balance + 1 });
+    };
+    await runInFlight([[ann, deposit]], [[ann, depositByFilter]], [[ann, look('balance')]]);
+    expect(seen).toEqual([101, 102]);
+  });
+
+  test('a page that a commit in flight changes is read again', async () => {
+    const findRich: Script<'accounts'> = async ({ accounts }) => {
+      const rich = await accounts.find({ filter: { id: { gte: id }, balance: { gte: 100 } } });
+      return rich.map((account) => account['balance']);
+    };
+    expect(await runInFlight([[ann, change({ balance: 7 })]], [[ann, findRich]])).toEqual([100, []]);
+  });
+
+  test('code that awaits a new id is pipelined, and its ids follow the commits', async () => {
+    const addCounter: Script<'counters'> = ({ counters }) => counters.add({ value: 0 });
+    const [hotId, coldId] = [
+      Number(await runScript(ann, addCounter)),
+      Number(await runScript(ann, addCounter)),
+    ];
+    const countAndCopy: Script<'counters'> = async ({ counters }) => {
+      const [hot] = [await counters.get(hotId), await counters.get(coldId)];
+      const value = Number(hot?.['value']) + 1;
+      await counters.update(hotId, { value });
+      await counters.add({ value });
+    };
+    // The gateway learns what the code reads, and that it needs an id.
+    for (let count = 0; count < 10; count++) await runScript(ann, countAndCopy);
+    await Promise.all(Array.from({ length: 120 }, () => runScript(ann, countAndCopy)));
+
+    await runInFlight(Array.from({ length: 20 }, () => [ann, countAndCopy]));
+    const copies = await runScript<'counters'>(ann, async ({ counters }) => {
+      const rows = await counters.find({ filter: { id: { gt: coldId } }, orderBy: 'id' });
+      return rows.map((row) => row['value']);
+    });
+    expect(copies).toEqual(Array.from({ length: 150 }, (_, index) => index + 1));
   });
 
   test('a call that uses its whole row runs once', async () => {
