@@ -134,7 +134,7 @@ function registerLiveMetrics(registry: Registry) {
   });
   const wideWatches = new Counter({
     name: `${metricPrefix}live_query_wide_watches_total`,
-    help: `Changes that were taken to concern a live query or a subscription, because the gateway could not tell, by reason: ${wideWatchReasons.join(', ')}`,
+    help: `Changes that were taken to concern a live query or a subscription, because the gateway could not read them or follow their relations, by reason: ${wideWatchReasons.join(', ')}`,
     labelNames: ['space', 'reason'],
     registers: [registry],
   });

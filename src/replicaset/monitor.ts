@@ -5,7 +5,7 @@
 import type { Clock } from '../base/clock.js';
 import { getErrorMessage } from '../base/errors.js';
 import { explainOpenFileLimit } from '../base/open-files.js';
-import type { NodeError } from '../tarantool/errors.js';
+import { NodeError } from '../tarantool/errors.js';
 import { parseNodeStatus, type NodeStatus } from '../tarantool/node-status.js';
 import type { NodePhase, TarantoolNode } from '../tarantool/node.js';
 import type { Observation } from './reducer.js';
@@ -241,7 +241,7 @@ class PollLoop {
         problem: `${node}: the node at this address is named ${status.name}`,
       };
     } catch (error) {
-      return { kind: 'unreachable', node, asOf, problem: getErrorMessage(error) };
+      return { kind: 'unreachable', node, asOf, problem: explainFailedPoll(error) };
     }
   }
 
@@ -252,4 +252,11 @@ class PollLoop {
     const reply = await this.#connection.call('replicaset.status', args, clock.now() + timeoutMs);
     return parseNodeStatus(reply);
   }
+}
+
+/** Until a new node has its functions and grants, its errors read like a mistake in the configuration. */
+function explainFailedPoll(error: unknown): string {
+  const message = getErrorMessage(error);
+  const isNotReady = error instanceof NodeError && error.code === 'NOT_READY';
+  return isNotReady ? `${message}. That is usual while a node starts. If it lasts, run check` : message;
 }

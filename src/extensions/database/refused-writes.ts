@@ -46,6 +46,6 @@ export function warnOfRefusedWrite(
   const code = error instanceof StoreError ? error.code : 'BAD_USER_INPUT';
   if (!claimFirstOccurrence(operation.run, `refused write ${place} ${code}`)) return;
   process.emitWarning(
-    `${place}: write ${position} of ${operation.name}, to ${row.space.name}, was refused with ${code}`,
+    `${place}: write ${position} of ${operation.name}, to ${row.space.name}, was refused with ${code}. That can be an ordinary refusal, and is logged only once`,
   );
 }

@@ -238,7 +238,10 @@ describe('the monitor', () => {
     node('a').onCall = (call) => call.fail('NOT_READY');
     node('a').connect();
     await vi.advanceTimersByTimeAsync(35);
-    expect(tracker.view.nodes[0]).toMatchObject({ reach: 'unreachable', problem: 'a: NOT_READY' });
+    expect(tracker.view.nodes[0]).toMatchObject({
+      reach: 'unreachable',
+      problem: 'a: NOT_READY. That is usual while a node starts. If it lasts, run check',
+    });
     answering(node('a'), leaderOf('a', 5));
     await vi.advanceTimersByTimeAsync(10);
     expect(describeView(tracker.view)).toBe('led a t5');
