@@ -79,6 +79,9 @@ interface TransactionScope {
   readonly operation: StoreOperation;
 }
 
+/** The logged result of a read whose dry run has refused a step. No answer of a node equals it. */
+const refusedResult = 'refused';
+
 export class StoreTransaction {
   /** Picks a random id that keeps the transaction on one shard. */
   readonly drawRandomId: IdDrawer;
@@ -426,9 +429,23 @@ export class StoreTransaction {
     return { spaces, start, steps: this.steps, reads: log.reads };
   }
 
+  /**
+   * A dry run does not verify the earlier reads, so it can refuse a step for values that the code has not seen. With these entries,
+   * the commit either refuses the step too, or finds a changed read, and the code runs again.
+   */
+  #logRefusedReads(reads: readonly PlacedRead[]): void {
+    const { log, isSerializable } = this.#options;
+    if (!isSerializable) return;
+    for (const placed of reads) log.reads.push({ ...placed, result: refusedResult });
+  }
+
   #sendDryRun({ hasAllSteps, ...parts }: DryRun) {
     const { services, access, permissions, operation } = this.#scope;
-    const { spaces, codeKind, inputAt, onRefusal, keepsTimes = false } = this.#options;
+    const { spaces, codeKind, inputAt, keepsTimes = false } = this.#options;
+    const onRefusal = (stepIndex: number, error: Error): void => {
+      this.#logRefusedReads(parts.reads);
+      this.#options.onRefusal(stepIndex, error);
+    };
     const write: DryRunWrite = {
       mode: 'dryRun',
       ...parts,

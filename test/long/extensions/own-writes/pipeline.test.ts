@@ -11,6 +11,7 @@ const isOwner = { owner: { claim: 'sub' } };
 const spaces = {
   accounts: {
     fields: fieldsOf('id:unsigned owner:string balance:integer debt:decimal bonus:integer? email:string', {
+      balance: { min: 0 },
       debt: { scale: 2 },
       bonus: { read: isOwner },
     }),
@@ -81,6 +82,11 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
     const balance = Number((await accounts.get(id))?.['balance']);
     await accounts.update(id, { balance: balance + 1 });
     return balance;
+  };
+  const spend: Script<'accounts'> = async (db) => {
+    if (Number(await look('balance')(db)) < 150) return 'too poor';
+    await db.accounts.update(id, {}, { increment: { balance: -150 } });
+    return look('balance')(db);
   };
   const lock: Script<'accounts'> = async ({ accounts }) => (await accounts.get(id)) !== null;
   const fail: Script<'accounts'> = async (db) => {
@@ -180,6 +186,11 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
     expect(seen[0]).toBe(5_000);
     expect(results).toEqual(['poor', true, 100]);
     expect(await runScript(ann, look('balance'))).toBe(101);
+  });
+
+  test('a call that has got a deposit in flight is not refused for a balance without that deposit', async () => {
+    expect(await runInFlight([[ann, change({ balance: 200 })]], [[ann, spend]])).toEqual([100, 50]);
+    expect(seen[0]).toBe(200);
   });
 
   test('the writes of failed code are not predicted', async () => {
