@@ -39,6 +39,8 @@ const releaseWrites = `
 
 type Call = readonly [Caller, Script<'accounts' | 'counters'>];
 
+const addCounter: Script<'counters'> = ({ counters }) => counters.add({ value: 0 });
+
 describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
   const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces }) });
   const evaluate = (code: string) => cluster().evaluate('only', code);
@@ -88,6 +90,10 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
     await db.accounts.update(id, {}, { increment: { balance: -150 } });
     return look('balance')(db);
   };
+  const findRich: Script<'accounts'> = async ({ accounts }) => {
+    const rich = await accounts.find({ filter: { id: { gte: id }, balance: { gte: 100 } } });
+    return rich.map((account) => account['balance']);
+  };
   const lock: Script<'accounts'> = async ({ accounts }) => (await accounts.get(id)) !== null;
   const fail: Script<'accounts'> = async (db) => {
     await deposit(db);
@@ -134,15 +140,10 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
   });
 
   test('a page that a commit in flight changes is read again', async () => {
-    const findRich: Script<'accounts'> = async ({ accounts }) => {
-      const rich = await accounts.find({ filter: { id: { gte: id }, balance: { gte: 100 } } });
-      return rich.map((account) => account['balance']);
-    };
     expect(await runInFlight([[ann, change({ balance: 7 })]], [[ann, findRich]])).toEqual([100, []]);
   });
 
   test('code that awaits a new id is pipelined, and its ids follow the commits', async () => {
-    const addCounter: Script<'counters'> = ({ counters }) => counters.add({ value: 0 });
     const [hotId, coldId] = [
       Number(await runScript(ann, addCounter)),
       Number(await runScript(ann, addCounter)),
