@@ -15,10 +15,12 @@
 -- of _schema are visible before they are confirmed.
 local ffi = require('ffi')
 local fiber = require('fiber')
+local indexes = require('records.catalog.indexes')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local trusted_clock = require('replicaset.trusted_clock')
+local tuple_fields = require('records.values.tuple_fields')
 
 local log = {
     -- No declared space can have this name.
@@ -45,7 +47,7 @@ local ERASURES = 'records_erasures'
 
 -- The number of the last reset of a space; nil while its entries are incomplete.
 function log.reset_number(name)
-    local row = box.space._schema:get(RESET_PREFIX .. name)
+    local row = indexes.lookup(box.space._schema.index[0], RESET_PREFIX .. name)
     return row and row[2]
 end
 
@@ -122,7 +124,8 @@ local function append(name, kind, first, second, transaction, author)
     local at = (kind == 'change' or kind == 'part') and stamped.at or now()
     author = author or NO_AUTHOR
     local entry = {name, numbers[name], at, kind, first, second, transaction, author[1], author[2], author[3]}
-    grown_bytes = grown_bytes + box.tuple.bsize(box.space[log.NAME]:insert(entry))
+    local inserted = assert(box.space[log.NAME]:insert(entry), 'A trigger has skipped an entry of the change log')
+    grown_bytes = grown_bytes + tuple_fields.measure(inserted)
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0
         log.has_grown:signal()
@@ -145,7 +148,7 @@ function log.append_change(name, previous, row, transaction, author)
         stamped.at = now()
     end
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
-    if (previous and box.tuple.bsize(previous) or 0) + (row and box.tuple.bsize(row) or 0) <= size then
+    if (previous and tuple_fields.measure(previous) or 0) + (row and tuple_fields.measure(row) or 0) <= size then
         return append(name, 'change', previous or box.NULL, row or box.NULL, transaction, author)
     end
     local rows = msgpack.encode({previous or box.NULL, row or box.NULL})

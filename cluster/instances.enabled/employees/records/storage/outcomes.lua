@@ -202,6 +202,12 @@ function outcomes.is_taken(write)
     return indexes.lookup(space_for(write.bucket).index[0], key_of(write.id, write.bucket)) and true or false
 end
 
+--- True if the outcome of a write makes its transaction wait for a quorum.
+---@param write {bucket: integer?}
+function outcomes.is_synchronous(write)
+    return space_for(write.bucket).is_sync == true
+end
+
 --- Which space each row of a reply is from, by stored names. One name: `rows` has rows of that space. With `rows`: a name for each
 --- row. With `lists`: the reply has a list for each step, and this has the same for each list.
 ---@alias RowSpaces string|{rows: string[]}|{lists: RowSpaces[]}

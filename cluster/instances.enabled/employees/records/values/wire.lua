@@ -25,7 +25,7 @@ wire.MISFIT, wire.value = MISFIT, convert
 
 -- The values of these fields in a row.
 function wire.key(fields, row)
-    local converted = {}
+    local converted = table.new(#fields, 0)
     for i, field in ipairs(fields) do
         converted[i] = convert(field.type, row[field.number])
     end
@@ -38,7 +38,10 @@ function wire.row(space, values)
         return wire.key(space.fields, values)
     end
     for number, field_type in pairs(space.text_types) do
-        values[number] = values[number] ~= nil and convert(field_type, values[number]) or values[number]
+        -- `== nil` would call the slow metamethod of a decimal, a time or a UUID.
+        if not rawequal(values[number], nil) then
+            values[number] = convert(field_type, values[number])
+        end
     end
     if space.bucket_number ~= nil and #values >= space.bucket_number then
         table.remove(values, space.bucket_number)
@@ -104,14 +107,19 @@ end
 
 -- Returns the key for the primary index, or nil if no row can have this id; then also the field and the value that do not fit.
 function wire.parse_id(space, id)
-    local given, key = #space.key > 1 and id or {id}, {}
-    if type(given) ~= 'table' or #given ~= #space.key then
+    local is_composite = #space.key > 1
+    if rawequal(id, nil) or is_composite and (type(id) ~= 'table' or #id ~= #space.key) then
         return nil
     end
+    local key = table.new(#space.key, 0)
     for i, field in ipairs(space.key) do
-        key[i] = field.type.parse(given[i])
+        local part = id
+        if is_composite then
+            part = id[i]
+        end
+        key[i] = field.type.parse(part)
         if key[i] == nil then
-            return nil, field, given[i]
+            return nil, field, part
         end
     end
     return binary.pack(key)

@@ -1,4 +1,5 @@
 -- Opens and ends the transaction around the work of a write (write/modes.lua), and repeats it while an unconfirmed write is in the way.
+local asynchronous_writes = require('replicaset.health.asynchronous_writes')
 local clock = require('clock')
 local dry_runs = require('records.write.dry_runs')
 local fiber = require('fiber')
@@ -94,6 +95,9 @@ local function apply_and_commit(write, transaction, applied_at)
     end
     local reply = long_writes.apply(write, apply, applied_at)
     write.stage = 'commit'
+    if outcomes.is_synchronous(write) then
+        asynchronous_writes.mark_synchronous(transaction.id)
+    end
     if reply.status == 'ok' then
         recorder.commit(transaction, write.time_left)
     else

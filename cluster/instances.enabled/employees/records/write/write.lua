@@ -40,6 +40,7 @@ local REQUEST = validation.set({
 })
 -- The keys of `extras` that the steps read from the state of a row.
 local ROW_EXTRAS = {'keeps_times', 'keeps_unchanged_authors', 'skips_transitions', 'completes_references', 'traversal_id'}
+local NO_EXTRAS = {}
 -- Seconds for which a dry run can wait for other writes. A late one does no harm, so it needs no deadline from the gateway.
 local DRY_RUN_TIMEOUT = 5
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
@@ -149,7 +150,7 @@ end
 -- `extras`: {presets, used_fields, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references, open_run,
 -- closes_run, turn, task_starts, traversal_id, batch_rows}, which src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
-    extras = extras or {}
+    extras = extras or NO_EXTRAS
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
     if request.dry_run ~= nil then

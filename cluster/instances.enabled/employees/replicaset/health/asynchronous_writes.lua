@@ -13,6 +13,8 @@ local in_flight = 0
 local last_lsn = 0
 -- The last term in which this node has resigned as the leader; nil if it never has.
 local resigned_term
+-- The id of the last transaction of mark_synchronous().
+local synchronous_id
 
 -- True if a transaction is replicated without waiting for a quorum. One synchronous statement makes the whole transaction wait.
 ---@param statements fun(): function the argument of a trigger of `box.before_commit`
@@ -46,7 +48,7 @@ end
 
 -- Counts an asynchronous transaction of this node, or refuses it after a resignation. An applier only replays the rows of others.
 local function before_commit(statements)
-    if box.session.type() == 'applier' or not is_asynchronous(statements) then
+    if box.txn_id() == synchronous_id or box.session.type() == 'applier' or not is_asynchronous(statements) then
         return
     end
     -- Although this node is read-only after its resignation, Tarantool would still commit a transaction that began before.
@@ -70,6 +72,13 @@ local function update_commit_trigger()
     else
         trigger.set('box.before_commit', TRIGGER_NAME, before_commit)
     end
+end
+
+-- Declares that a transaction will commit with a statement on a synchronous space. That spares its commit the search for one, which
+-- makes Lua objects of the rows.
+---@param transaction_id integer
+function asynchronous_writes.mark_synchronous(transaction_id)
+    synchronous_id = transaction_id
 end
 
 -- True if a peer has all asynchronous transactions of this node, given that it has replicated this node's log up to `lsn`.
