@@ -91,6 +91,28 @@ test('large entries that were removed do not stay in memory', async () => {
   expect(growth).toBeLessThan(60e6);
 });
 
+test('the removal of a few entries begins no cycle of the collector, but many removals do', async () => {
+  const cycles = await run(`
+    local garbage, cycles = require('records.storage.garbage'), {}
+    for i, removal_count in ipairs({35, 400}) do
+      collectgarbage()
+      local markers = setmetatable({{}}, {__mode = 'v'})
+      for _ = 1, removal_count do garbage.collect_removed(1e5) end
+      cycles[i] = markers[1] == nil
+    end
+    return cycles`);
+  expect(cycles).toEqual([false, true]);
+});
+
+test('a small heap gets a longer pause of the collector, unless another program has set one', async () => {
+  const pauses = await run(`
+    collectgarbage()
+    local own = collectgarbage('setpause', 150)
+    collectgarbage()
+    return {own > 200, collectgarbage('setpause', own)}`);
+  expect(pauses).toEqual([true, 150]);
+});
+
 test.each([
   { setting: 'max_rows', limit: 2_000, size: 'log:len()' },
   { setting: 'max_bytes', limit: 80_000, size: 'tonumber(log:bsize())' },

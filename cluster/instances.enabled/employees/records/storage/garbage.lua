@@ -1,6 +1,9 @@
 -- Collects the garbage of a call at its end. Each row that Lua reads leaves an object with a finalizer. If tens of
 -- thousands accumulate, the collector blocks Tarantool's thread for up to 100 ms within one call (measured).
+--
+-- Each cycle of the collector marks the whole heap, however little it frees. So this module also keeps cycles from being too frequent.
 local clock = require('clock')
+local ffi = require('ffi')
 local fiber = require('fiber')
 local slices = require('records.storage.slices')
 
@@ -14,10 +17,44 @@ local SECONDS_PER_ROW = 0.7e-6
 local ROWS_PER_YIELD = 300
 -- This many bytes of removed rows get the time of one row: 3.5 ms per megabyte.
 local BYTES_PER_ROW = 200
+-- One step begins a cycle, which LuaJIT then completes. That is put off until calls have left this many rows, or 4 MB of removed rows.
+local MIN_ROWS_PER_CYCLE = 20000
+-- LuaJIT begins a cycle when its heap has grown to this percentage of the live objects.
+local DEFAULT_PAUSE = 200
+-- A small heap may grow by up to this much instead. That is an eighth of the lowest `lua.memory`.
+local MIN_GROWTH_KB = 32 * 1024
+
+local rows_in_cycle = 0
+local own_pause = DEFAULT_PAUSE
+
+-- Sets the pause after the current cycle, unless another program has chosen one.
+local function adjust_pause()
+    local live_kb = collectgarbage('count')
+    local pause = math.max(DEFAULT_PAUSE, math.floor(100 * (live_kb + MIN_GROWTH_KB) / live_kb))
+    local previous_pause = collectgarbage('setpause', pause)
+    if previous_pause == own_pause then
+        own_pause = pause
+    else
+        collectgarbage('setpause', previous_pause)
+    end
+end
+
+-- The finalizer of an object that nothing refers to, so it runs near the end of each cycle.
+local function end_cycle(marker)
+    rows_in_cycle = 0
+    adjust_pause()
+    ffi.gc(marker, end_cycle)
+end
+
+ffi.gc(ffi.new('char[1]'), end_cycle)
 
 -- Runs the collector for a time proportional to `examined` rows, in steps of a few microseconds.
 function garbage.collect_after(examined)
     if examined < MIN_ROWS then
+        return
+    end
+    rows_in_cycle = rows_in_cycle + examined
+    if rows_in_cycle < MIN_ROWS_PER_CYCLE then
         return
     end
     local deadline = clock.thread() + examined * SECONDS_PER_ROW
