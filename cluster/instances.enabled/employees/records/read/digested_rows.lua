@@ -1,4 +1,5 @@
--- Reads rows by id with their digests, without a meter. Serializable code reads each row twice: for the code, and in its commit.
+-- Converts rows together with their digests, and reads such rows by id without a meter. Serializable code reads each row twice: for the
+-- code, and in its commit.
 --
 -- Each read looks up the present tuple. A tuple never changes, so its conversion and its digest are computed only once.
 local digests = require('records.values.digests')
@@ -19,6 +20,8 @@ local digested_rows = {}
 
 -- More rows need the garbage collection of a meter.
 local MAX_IDS = 50
+-- Of one page. A long list would enlarge the cache for good.
+local MAX_PAGE_ROWS = 50
 local POINTER = ffi.typeof('const void *')
 local ADDRESS = ffi.typeof('uintptr_t')
 
@@ -77,6 +80,35 @@ function digested_rows.read(query, max_bytes)
         end
     end
     return reply
+end
+
+--- True if convert() takes a further row of a query.
+---@param query Query
+function digested_rows.has_room(query)
+    return query.digested ~= nil and #query.digested < MAX_PAGE_ROWS
+end
+
+--- Returns a row of a page as the gateway gets it, and keeps its digest for list_digests().
+---@param query Query
+---@param tuple any Must not be borrowed.
+function digested_rows.convert(query, tuple)
+    local digested = digest_tuple(query.space, tuple)
+    table.insert(query.digested, digested)
+    return digested.row
+end
+
+--- Returns the digest of each row of the page of a query.
+---@param query Query
+---@param rows table[]
+---@return string[]
+function digested_rows.list_digests(query, rows)
+    local list = table.new(#rows, 0)
+    for i, row in ipairs(rows) do
+        local digested = query.digested[i]
+        local is_known = digested ~= nil and rawequal(digested.row, row)
+        list[i] = is_known and digested.digest or digests.of_row(row)
+    end
+    return list
 end
 
 return digested_rows

@@ -29,6 +29,7 @@ local queries = {}
 ---@field selection table[]? The fields to send (read/selections.lua).
 ---@field max_bytes integer A page ends with the row that reaches this size. Set by the call.
 ---@field is_packed boolean See read/packing.lua. Set by the call.
+---@field digested DigestedRow[]? The first rows of a page (read/digested_rows.lua). The call sets an empty list if it needs digests.
 ---@field order Order A count and groups have an order too, so that another call can continue them from a key.
 ---@field descending boolean
 ---@field then_by {descending: boolean}[] The directions of the fields that follow the first.

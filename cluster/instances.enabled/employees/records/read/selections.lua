@@ -1,6 +1,7 @@
 -- Converts rows for a reply. With a selection, only the fields that the gateway has named are decoded and sent.
 local arithmetic = require('records.values.arithmetic')
 local cursors = require('records.read.cursors')
+local digested_rows = require('records.read.digested_rows')
 local gateways = require('records.releases.gateways')
 local row_values = require('records.values.row_values')
 local tuple_fields = require('records.values.tuple_fields')
@@ -95,6 +96,16 @@ function selections.compute(query, row, key)
     return values
 end
 
+-- Returns a tuple that stays valid after the read.
+---@param meter Meter
+local function retain(row, meter)
+    if not meter.can_borrow then
+        return row
+    end
+    meter.garbage = meter.garbage + 1
+    return (cursors.retain(row))
+end
+
 --- Returns a row as the gateway gets it, and its size in bytes. `row` can be borrowed: it then has no reference, and is valid only
 --- during the read. The result stays valid after the read, unless the query `is_packed`: the result can then be the borrowed row
 --- itself, whose bytes read/packing.lua copies before the read ends.
@@ -108,13 +119,12 @@ function selections.encode(query, row, meter, computed)
         return row, bytes
     elseif query.selection ~= nil then
         return encode_selected(space, query.selection, computed or row)
+    elseif digested_rows.has_room(query) then
+        return digested_rows.convert(query, retain(row, meter)), bytes
     elseif not space.is_sent_as_stored then
         return wire.tuple(space, row), bytes
-    elseif meter.can_borrow then
-        meter.garbage = meter.garbage + 1
-        return cursors.retain(row), bytes
     end
-    return row, bytes
+    return retain(row, meter), bytes
 end
 
 return selections

@@ -204,8 +204,11 @@ local function read_pages(requests, options, catalog, limits)
         end
         local query = parse('page', request, catalog)
         calls.add_positions(reply.positions, query)
+        if options.digests then
+            query.digested = {}
+        end
         local page, bytes = read_list(query, bytes_left, limits)
-        page.digests = options.digests and page.rows and digests.of(page.rows) or nil
+        page.digests = options.digests and page.rows and digested_rows.list_digests(query, page.rows) or nil
         reply.pages[i] = page
         bytes_left = bytes_left - bytes
     end
@@ -295,6 +298,7 @@ local function read_within(query, max_rows)
         }
     end
     query.expected_rows = query.limit and math.min(query.limit, MAX_EXPECTED_ROWS)
+    query.digested = {}
     local answer = answer_at_once(query, {rows = max_rows, seconds = LONG.seconds, bytes = LONG.bytes})
     if answer.exceeded ~= nil and answer.is_slowed then
         error(SLOWED, 0)
@@ -323,7 +327,7 @@ function single_reads.read_in_transaction(read, scope)
     if answer == nil then
         return nil, 'scan'
     elseif answer.rows ~= nil then
-        answer.digests = answer.digests or digests.of(answer.rows)
+        answer.digests = answer.digests or digested_rows.list_digests(query, answer.rows)
         answer.result = table.concat(answer.digests)
     elseif answer.groups ~= nil then
         -- Many groups are packed already (read/packing.lua).
