@@ -29,11 +29,19 @@ local OPERATION = 9
 -- Lua prints an integer below this limit with all its digits.
 local MAX_PRINTED_INTEGER = 1e14
 
--- True if all parts of a key are small integers, as most keys are.
-local function has_only_small_integers(space, key)
+local function is_small_integer(field, part)
+    return field.type.number_kind == 'integer' and type(part) == 'number' and part >= 1 and part < MAX_PRINTED_INTEGER and part % 1 == 0
+end
+
+-- True if all parts of an id are small integers, as those of most ids are.
+local function has_only_small_integers(space, id)
+    if #space.key == 1 then
+        return is_small_integer(space.key[1], id)
+    elseif type(id) ~= 'table' or #id ~= #space.key then
+        return false
+    end
     for i, field in ipairs(space.key) do
-        local part = key[i]
-        if field.type.number_kind ~= 'integer' or type(part) ~= 'number' or part < 1 or part >= MAX_PRINTED_INTEGER then
+        if not is_small_integer(field, id[i]) then
             return false
         end
     end
@@ -42,10 +50,10 @@ end
 
 -- Takes an id from a request, and returns its primary key as a comparable string. Returns nil if no row can have the id.
 function history.encode_id(space, id)
-    local key = wire.parse_id(space, id)
-    if key and has_only_small_integers(space, key) then
-        return table.concat(key, ':')
+    if has_only_small_integers(space, id) then
+        return type(id) == 'table' and table.concat(id, ':') or tostring(id)
     end
+    local key = wire.parse_id(space, id)
     -- values.key_of() takes a row, so this builds a row of only the key fields. An invalid id leaves the row empty, which gives nil.
     local row = {}
     if key then

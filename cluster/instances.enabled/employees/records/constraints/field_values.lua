@@ -18,11 +18,13 @@ function field_values.are_equal(field, a, b)
         return true
     elseif a == nil or b == nil then
         return false
-    elseif field.type.has(a) and field.type.has(b) then
-        return field.type.key(a) == field.type.key(b)
+    elseif not (field.type.has(a) and field.type.has(b)) then
+        -- Another program has stored a value of another type.
+        return msgpack.encode(a) == msgpack.encode(b)
+    elseif field.type.equals then
+        return field.type.equals(a, b)
     end
-    -- Another program has stored a value of another type.
-    return msgpack.encode(a) == msgpack.encode(b)
+    return field.type.key(a) == field.type.key(b)
 end
 
 --- True if a write changes the value of a field. `previous` is nil for a new row.

@@ -132,7 +132,7 @@ end
 
 --- Returns the values of these fields in a row.
 function orders.read_key(fields, row)
-    local key = {}
+    local key = table.new(#fields, 0)
     for i = 1, #fields do
         local value = row_values.read(row, fields[i])
         key[i] = rawequal(value, nil) and box.NULL or value

@@ -157,6 +157,7 @@ function conversions.variant(type_name, field_type, stored_as)
         has = is_convertible,
         less = IS_TEXT[type_name] and is_less_text or is_less_number,
         key = function(value) return field_type.key(convert(value)) end,
+        equals = false,
         text = to_wire,
     }
     if field_type.sum then

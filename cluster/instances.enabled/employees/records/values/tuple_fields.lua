@@ -8,7 +8,6 @@
 local bit = require('bit')
 local ffi = require('ffi')
 local hot_loops = require('records.values.hot_loops')
-local msgpack = require('msgpack')
 
 hot_loops.add_module()
 
@@ -329,7 +328,7 @@ end
 --- read() takes as long as this function.
 ---@return any[]
 function tuple_fields.decode(tuple)
-    return (msgpack.decode(msgpack.encode(tuple)))
+    return {box.tuple.slice(tuple, 0)}
 end
 
 --- Returns the size of a tuple in bytes.

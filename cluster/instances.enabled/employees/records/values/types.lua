@@ -10,6 +10,7 @@
 -- Optional:
 --
 --   compare(a, b)       a faster form of less(): negative, 0 or positive; either value can be null
+--   equals(a, b)        a faster form of comparing the results of key()
 --   text(value)         converts a value for the gateway
 --   shown_as_text(value)  names a part of a stored value that clients cannot tell from a string, or nil
 --   check(field, value) returns why a parsed value cannot be stored, or nil and the stored form; replaces the check of min and max
@@ -358,6 +359,7 @@ types.decimal = {
         return is_exact_sum and decimal.precision(sum) <= MAX_DIGITS and tostring(sum) or nil
     end,
     less = less,
+    equals = function(a, b) return a == b end,
     -- Adding zero turns -0 into 0, and 1E+2 into 100.
     key = function(value) return decimal_texts.format(decimal.trim(value + 0)) end,
     text = decimal_texts.format,

@@ -10,6 +10,7 @@ local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local fun = require('fun')
+local indexes = require('records.catalog.indexes')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
@@ -37,7 +38,7 @@ local LOWEST_SHARDED_ID = 365 * 86400 * IDS_PER_SECOND
 ids.LIMITS = {MAX_ID = MAX_ID, UNREACHABLE = UNREACHABLE, EPOCH = EPOCH, IDS_PER_SECOND = IDS_PER_SECOND}
 
 local function entry_of(space)
-    return box.space._schema:get(space.name .. '_sequence')
+    return indexes.lookup(box.space._schema.index[0], space.name .. '_sequence')
 end
 
 -- Converts to Lua numbers: Tarantool decodes integers above 10^14 as cdata.
@@ -56,7 +57,7 @@ end
 -- Nil if the space has no sequence yet.
 local function sequence_name(space)
     local found = entry_of(space)
-    return found ~= nil and found[2] or ownership.sequence_of(space)
+    return found and found[2] or ownership.sequence_of(space)
 end
 
 -- Raises a retryable error if there is no sequence yet: a new leader creates it within milliseconds.
@@ -67,7 +68,7 @@ end
 
 -- Compares with the stored value. The value in memory also counts rolled back transactions, and is lost with this node.
 local function has_reached(sequence, id)
-    local stored = box.space._sequence_data:get(sequence.id)
+    local stored = indexes.lookup(box.space._sequence_data.index[0], sequence.id)
     return stored ~= nil and stored.value >= id
 end
 
@@ -202,7 +203,7 @@ function ids.next(space, bucket, given)
                 return false
             end
         end
-        return not given[tonumber(id)] and rows:get(id) == nil
+        return not given[tonumber(id)] and not indexes.lookup(rows.index[0], id)
     end
     for _ = 1, MAX_TRIES do
         id = sequence:next()

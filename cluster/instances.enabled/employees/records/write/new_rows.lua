@@ -178,7 +178,7 @@ local function add_row(space, write)
     if rejection then
         return nil, rejection
     end
-    if added ~= nil and write.traversal_id ~= nil then
+    if write.traversal_id ~= nil and added ~= nil then
         later_rows.note_added(write.traversal_id, space, added)
     end
     return added

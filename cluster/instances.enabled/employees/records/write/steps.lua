@@ -46,8 +46,8 @@ local KINDS = {
     sequence = sequence,
 }
 
--- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch. A write or a sequence adds
--- its `targets`.
+-- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch. A write, a batch or a
+-- sequence adds its `targets`.
 function steps.parse(given, hash, is_trial)
     local catalog = spaces.catalog(hash)
     if given.space ~= nil and write_pause.wait(catalog.stored_names[given.space] or given.space) then
@@ -107,7 +107,7 @@ function steps.apply_next(step, progress, sees_earlier)
     if step.kind == batch then
         return steps.apply(step, progress)
     end
-    local targets, parent, reply = step.targets or steps.targets(step, {}), step.parent, nil
+    local targets, parent, reply = step.targets, step.parent, nil
     if parent ~= nil and progress[parent.place + 1] == REJECTED then
         reply = children.check_orphans(targets, parent.field)
     else
@@ -142,9 +142,11 @@ function batch.parse(space, given, _, _, hash)
     local parsed = {steps = {}}
     for i, write in ipairs(given.writes) do
         validation.check_keys(write, STEP, 'a write')
-        parsed.steps[i] = steps.parse(write, hash)
-        add_space(parsed, parsed.steps[i].first_space)
-        if parsed.steps[i].problem ~= nil then
+        local step = steps.parse(write, hash)
+        step.targets = steps.targets(step, {})
+        parsed.steps[i] = step
+        add_space(parsed, step.first_space)
+        if step.problem ~= nil then
             parsed.rejection = {status = 'rejected', code = 'INVALID_WRITE', id = write.arguments.id}
             break
         end
@@ -154,7 +156,7 @@ end
 
 function batch.targets(_, parsed, list)
     for _, step in ipairs(parsed.steps) do
-        steps.targets(step, list)
+        table.move(step.targets, 1, #step.targets, #list + 1, list)
     end
 end
 
@@ -194,11 +196,7 @@ function sequence.parse(_, given, _, _, hash, is_trial)
     return parsed
 end
 
-function sequence.targets(_, parsed, list)
-    for _, step in ipairs(parsed.steps) do
-        table.move(step.targets, 1, #step.targets, #list + 1, list)
-    end
-end
+sequence.targets = batch.targets
 
 -- Replies with the rows that are no children, or with all rejections.
 function sequence.apply(_, parsed, progress)

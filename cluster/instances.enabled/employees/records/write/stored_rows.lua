@@ -75,7 +75,7 @@ end
 -- Returns the values to store by field number, or nil and a problem.
 local function parse_changes(space, given, place)
     validation.check_keys(given, space.by_name, 'a write')
-    local changes = {}
+    local changes = table.new(#space.fields, 0)
     for name, value in pairs(given) do
         local field = space.by_name[name]
         local invalid, stored = values.check(field, value)
@@ -252,9 +252,12 @@ local function apply_to_one(change, space, write, progress)
     if rejection ~= nil then
         return rejection
     end
+    if progress.omits_rows then
+        return {status = 'ok', rows = {row}, row_spaces = space.name}
+    end
     local reply = table.new(0, REPLY_KEY_COUNT)
     reply.status = 'ok'
-    reply.rows = progress.omits_rows and {row} or wire.rows(space, {row})
+    reply.rows = wire.rows(space, {row})
     return reply
 end
 
