@@ -144,6 +144,8 @@ end
 ---@class Claims
 ---@field of_space string[]
 ---@field own string[] The part of `of_space` that never gives way.
+---@field stem string The singular in snake case, from which remedies are made.
+---@field has_other_plural boolean True if the plural is not the name of the space.
 ---@field of_fields {name: string, path: string, remedy: string}[]
 ---@field of_references ReferenceClaim[]
 
@@ -181,7 +183,10 @@ end
 
 ---@return Claims
 local function compute_claims(space)
-    local claims = {of_space = names_of(space), own = own_names_of(space), of_fields = {}, of_references = {}}
+    local claims = {
+        of_space = names_of(space), own = own_names_of(space), of_fields = {}, of_references = {},
+        stem = names.snake(camel(space.singular)), has_other_plural = camel(space.plural) ~= camel(space.name),
+    }
     local is_target_seen = {}
     for _, field in ipairs(space.fields) do
         local name = space.name .. '.' .. camel(field.name):gsub('^id$', 'id_')
@@ -269,18 +274,18 @@ end
 
 -- Returns the lines that give a space other names in place of those that `owners` has.
 local function suggest_names(space, owners)
-    local row_type, one, many = unpack(names.list_claims(space).own)
+    local claims = names.list_claims(space)
+    local row_type, one, many = unpack(claims.own)
     local needs_singular = owners[row_type] ~= nil or owners[one] ~= nil
     -- With another singular, the default plural is the name of the space.
-    local needs_plural = owners[many] ~= nil or many ~= 'Query.' .. camel(space.name)
+    local needs_plural = owners[many] ~= nil or claims.has_other_plural
 
-    local stem = names.snake(camel(space.singular))
     local lines = {}
     if needs_singular then
-        table.insert(lines, ('`singular: %s_row`'):format(stem))
+        table.insert(lines, ('`singular: %s_row`'):format(claims.stem))
     end
     if needs_plural then
-        table.insert(lines, ('`plural: %s_rows`'):format(stem))
+        table.insert(lines, ('`plural: %s_rows`'):format(claims.stem))
     end
     return table.concat(lines, ' and ')
 end
