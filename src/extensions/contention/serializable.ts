@@ -233,7 +233,7 @@ class SerializableCall<T> {
       isPipelined: this.#isPipelined,
       readAt: this.#resumedAt,
       reads: this.#reads,
-      isClaimed: (read) => this.#turn?.claims.has(toReadRowsKey(read)) === true,
+      isClaimed: (read) => this.#isHeld(toReadRowsKey(read)),
     });
     return this.#pipelineRun.receive(space, stored);
   }
@@ -244,7 +244,7 @@ class SerializableCall<T> {
     const { turns } = this.#options.contention;
     const turn = this.#turn;
     const claims = [...this.#collectClaims((key) => turns.has(key))];
-    const held = claims.filter(([key]) => turn?.claims.has(key));
+    const held = claims.filter(([key]) => this.#isHeld(key));
     const isWrongGuess = turn?.isGuess === true && !held.some(([, claim]) => isExclusive(claim));
     if (isWrongGuess) turns.dismissGuess(turn);
 
@@ -272,14 +272,13 @@ class SerializableCall<T> {
     this.#reportConflict('repeated');
 
     const changedKey = toReadRowsKey(changedRead);
-    const isHeld = (key: string) => this.#turn?.claims.has(key) === true;
-    if (isHeld(changedKey)) {
+    if (this.#isHeld(changedKey)) {
       if (!this.#isPipelined) this.#hasLostInTurn = true;
       // The other writer has not waited for this turn. A pause gives its write time to be confirmed.
       await sleep(Math.random() * Math.min(attemptIndex, maxPauseMs));
     }
     this.#isPipelined = this.#canRepeatInPipeline(changedRead, attemptIndex);
-    const claims = this.#collectClaims((key) => key === changedKey || isHeld(key));
+    const claims = this.#collectClaims((key) => key === changedKey || this.#isHeld(key));
     this.#replaceTurn({ claims, isGuess: false });
     await this.#turnBegun;
   }
@@ -290,6 +289,11 @@ class SerializableCall<T> {
     const wasQuick = this.#pipelineRun?.hasWaited === false;
     if (!wasQuick || changedRead.kind !== 'row') return false;
     return attemptIndex + 1 < maxPipelinedAttempts && contention.pipeline.admits(name);
+  }
+
+  /** True if the turn of this call is for the read with this key. */
+  #isHeld(key: string): boolean {
+    return this.#turn?.claims.has(key) === true;
   }
 
   /** Returns the claims of the finished run on the reads with the wanted keys. */

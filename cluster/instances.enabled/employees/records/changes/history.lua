@@ -30,7 +30,11 @@ local OPERATION = 9
 local MAX_PRINTED_INTEGER = 1e14
 
 local function is_small_integer(field, part)
-    return field.type.number_kind == 'integer' and type(part) == 'number' and part >= 1 and part < MAX_PRINTED_INTEGER and part % 1 == 0
+    if field.type.number_kind ~= 'integer' or type(part) ~= 'number' then
+        return false
+    end
+    local is_whole = part % 1 == 0
+    return is_whole and part >= 1 and part < MAX_PRINTED_INTEGER
 end
 
 -- True if all parts of an id are small integers, as those of most ids are.

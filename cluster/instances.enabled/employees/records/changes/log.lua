@@ -148,7 +148,9 @@ function log.append_change(name, previous, row, transaction, author)
         stamped.at = now()
     end
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
-    if (previous and tuple_fields.measure(previous) or 0) + (row and tuple_fields.measure(row) or 0) <= size then
+    local previous_bytes = previous and tuple_fields.measure(previous) or 0
+    local row_bytes = row and tuple_fields.measure(row) or 0
+    if previous_bytes + row_bytes <= size then
         return append(name, 'change', previous or box.NULL, row or box.NULL, transaction, author)
     end
     local rows = msgpack.encode({previous or box.NULL, row or box.NULL})

@@ -20,7 +20,7 @@ local digested_rows = {}
 
 -- More rows need the garbage collection of a meter.
 local MAX_IDS = 50
--- Of one page. A long list would enlarge the cache for good.
+-- Only the first rows of a page are cached, because a long list would enlarge the cache for good.
 local MAX_PAGE_ROWS = 50
 local POINTER = ffi.typeof('const void *')
 local ADDRESS = ffi.typeof('uintptr_t')
