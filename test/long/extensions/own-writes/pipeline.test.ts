@@ -172,6 +172,16 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
     expect(seen).toMatchObject([{ balance: 101 }]);
   });
 
+  test('a call that uses the whole rows of a page runs once', async () => {
+    await addAccount();
+    const copyPage: Script<'accounts'> = async ({ accounts }) => {
+      const page = await accounts.find({ filter: { id: { gte: id } }, orderBy: 'id' });
+      seen.push(page.map((account) => ({ ...account })));
+    };
+    await runInFlight([[ann, deposit]], [[ann, copyPage]]);
+    expect(seen).toMatchObject([[{ balance: 101 }, { balance: 100 }]]);
+  });
+
   test('after a forbidden write, calls that have written, failed or only read run again', async () => {
     const refuseIfRich: Script<'accounts'> = async (db) => {
       if (Number(await look('balance')(db)) > 1_000) throw new Error('Too rich');
