@@ -7,4 +7,5 @@ export const releasedCommits = {
   '0.7.0': 'a67f6db',
   '0.8.0': '6db896c',
   '0.9.0': '53f79d4',
+  '0.10.0': 'f9dfb77',
 };
