@@ -7,7 +7,6 @@ import {
   type FormattedExecutionResult,
 } from 'graphql';
 import { createGenerator, iteratorDone, type ClosableGenerator } from '../base/closable-generator.js';
-import { withExplicitStamp } from '../records/query/position.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import { GroupBudget } from '../records/store/group-budget.js';
 import type { ContextOptions } from './context.js';
@@ -82,7 +81,7 @@ export function createSubscriptionOpener(
       // A subscriber that is behind must not get its remaining changes under the access rules of the old schema.
       if (replaced.aborted && lastCursor !== null) {
         await events.return?.();
-        throw new ApiReplacedError({ after: withExplicitStamp(lastCursor) });
+        throw new ApiReplacedError({ after: lastCursor });
       }
 
       const { done, value: event } = await events.next();

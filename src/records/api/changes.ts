@@ -14,6 +14,7 @@ import {
   SubscriptionMovedError,
 } from '../query/position.js';
 import { haveRulesChanged } from '../query/rule-stamps.js';
+import { followOnceAdmitted } from '../store/changes/admission.js';
 import type { RowChange } from '../store/changes/row-change.js';
 import {
   buildSpaceDeprecation,
@@ -68,16 +69,18 @@ const buildResolvers = (space: Space): SchemaMember => ({
     const cursor = resumeAfter ?? after ?? null;
     const position = cursor === null ? null : decodeChangesCursor(space, cursor);
 
-    const stamp = store.getRuleStamp(space);
     const earlierStamp = cursor === null ? null : decodeRuleStamp(cursor);
     const sentFields = listFieldsSelectedOfRows(info, [space.names.changedRow, 'previous']);
-    if (earlierStamp !== null && haveRulesChanged(earlierStamp, stamp, sentFields))
+    if (earlierStamp !== null && haveRulesChanged(earlierStamp, store.getCursorSeal(space).stamp, sentFields))
       return createExpiredStream();
 
-    const changes = store.follow(space, rowFilter, { after: position, progress });
+    const changes = followOnceAdmitted(
+      (listener) => store.follow(space, rowFilter, { after: position, progress: listener }),
+      { admit: (signal) => store.admitCursor(space, cursor, signal), progress },
+    );
     const rethrow = (error: unknown): never => {
       throw error instanceof DeclarationReplacedError
-        ? new SubscriptionMovedError(error, space, stamp)
+        ? new SubscriptionMovedError(error, space, store.getCursorSeal(space))
         : error;
     };
     return createGenerator(

@@ -3,7 +3,6 @@ import { FilterTooExpensiveError } from '../model/errors.js';
 import { encodeCursor } from '../query/cursor.js';
 import type { RowGrouping } from '../query/grouping.js';
 import { formatSortKey, readSortKey } from '../query/order.js';
-import { encodeChangesCursor } from '../query/position.js';
 import { withOrderFields } from '../query/projection.js';
 import type { ReadMode } from '../query/read-mode.js';
 import type { Read, RowReadable, ReadResults } from '../query/read.js';
@@ -18,7 +17,7 @@ import { nameRowInError } from './sent-values.js';
 /** Stands in for the result if the operation selects nothing that needs rows, for example only `totalCount`. */
 const skippedPage: ReadResults<MaskedRow>['page'] = { rows: [], answeredBy: null, position: null };
 
-type ConnectionStore = RowReadable<MaskedRow> & Pick<Store, 'getRuleStamp'>;
+type ConnectionStore = RowReadable<MaskedRow> & Pick<Store, 'issueCursor'>;
 
 interface ConnectionOptions {
   readonly store: ConnectionStore;
@@ -122,13 +121,11 @@ export class RowConnection {
    * Returns the cursor from which a subscription gets all changes since this page was read. The cursor encodes where the
    * change log ended at that time. Null if that position is unknown.
    */
-  changesCursor(): string | null | Promise<string | null> {
-    const { space } = this.#parts.request;
-    const { position } = this.#parts.result;
-    const stamp = this.#parts.store.getRuleStamp(space);
-    if (typeof position !== 'function') return position && encodeChangesCursor(space, position, stamp);
+  async changesCursor(): Promise<string | null> {
+    const { request, result, store } = this.#parts;
     // If several logs are involved, as with shards, `position` is a function, because finding their ends can cost another read.
-    return position().then((positions) => positions && encodeChangesCursor(space, positions, stamp));
+    const position = typeof result.position === 'function' ? await result.position() : result.position;
+    return position && store.issueCursor(request.space, position);
   }
 
   totalCount(): Promise<number> {

@@ -123,6 +123,9 @@ const segmentFields = z.object({
   erasures: z.number().optional(),
 });
 const searchFields = z.object({ entries: z.array(listSchema), before: z.number().default(0) });
+const keyFields = z.object({
+  cursor_key: z.object({ secret: z.string(), accepts_unsigned: z.boolean() }).optional(),
+});
 const linkFields = z.tuple([z.string(), z.number()]);
 const matchFields = z.object({ matches: z.array(z.boolean()).optional() });
 
@@ -145,6 +148,30 @@ export async function readChangeLogEnd(
   const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
   const segment = parseSegment(space, reply);
   return { buckets: segment.buckets, position: segment.start };
+}
+
+/** What gateways sign the cursors of changes with: changes/cursor_key.lua. */
+export interface CursorKey {
+  readonly secret: string;
+  /** True in the first days after an upgrade from a version without signatures. */
+  readonly acceptsUnsigned: boolean;
+}
+
+/** Reads the key of a replica set, which comes with the end of any log. Null if the leader has none. Rejects like `readChangeLogEnd`. */
+export async function readCursorKey(
+  replicaSet: Pick<ReplicaSet, 'read'>,
+  space: Space,
+  options: ReplicaSetRequestOptions,
+): Promise<CursorKey | null> {
+  const request: ChangesRequest = {
+    ...buildRequestTarget(space),
+    changes: {},
+    ...(space.shardingKey !== null && { buckets: true }),
+  };
+  const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
+  assertAccepted(space, reply);
+  const key = parseReplyFields(keyFields, reply, 'records.get').cursor_key;
+  return key === undefined ? null : { secret: key.secret, acceptsUnsigned: key.accepts_unsigned };
 }
 
 interface LogSearch {
@@ -280,16 +307,18 @@ async function readLogWithRetries(
   }
 }
 
+function assertAccepted(space: Space, reply: Reply): void {
+  if (reply.status !== 'rejected') return;
+  if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
+  if (reply.code === 'NOT_RECORDED') throw createNotRecordedError(space);
+  throw new Error(`A read of changes was rejected: ${reply.code}`);
+}
+
 function parseSegment(
   space: Space,
   reply: Reply,
 ): ChangeLogSegment & { readonly buckets: string | undefined } {
-  if (reply.status === 'rejected') {
-    if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
-    if (reply.code === 'NOT_RECORDED') throw createNotRecordedError(space);
-    throw new Error(`A read of changes was rejected: ${reply.code}`);
-  }
-
+  assertAccepted(space, reply);
   const { start, entries, buckets, erasures, bytes, columns } = parseReplyFields(
     segmentFields,
     reply,

@@ -1,3 +1,4 @@
+import { createHmac, timingSafeEqual } from 'node:crypto';
 import { GraphQLError } from 'graphql';
 import { z } from 'zod';
 import { BadInputError } from '../../base/errors.js';
@@ -66,46 +67,70 @@ export const ownLogName = '';
 /** The position before all entries, for a shard whose changes are all new to a subscriber. Compared with `===`, so never copy it. */
 export const logBeginning: ChangeLogPosition = { number: 0, at: 0 };
 
+/** A position that no log has. A cursor with it expires. */
+export const lostPosition: ChangeLogPosition = { number: 0, at: 1 };
+
 const isSinglePosition = (position: ChangeLogPosition | ChangeLogPositions): position is ChangeLogPosition =>
   'number' in position;
 
-/**
- * Encodes the name of the space, a position for each log, and the stamp of the read rules. The cursor is valid with any filter. The stamp
- * is a fourth item of the first position, which gateways up to version 0.9.0 ignore.
- */
+/** What a cursor has besides its positions. */
+export interface CursorSeal {
+  readonly stamp: RuleStamp;
+  /** See store/changes/cursor-keys.ts. Null leaves the cursor unsigned. */
+  readonly secret: string | null;
+}
+
+/** The index of the stamp and of the signature in the first position, after its number, time and log. Older gateways ignore further items. */
+const stampIndex = 3;
+const signatureIndex = 4;
+
+/** 96 bits. */
+const signatureLength = 16;
+
+/** Encodes the name of the space, a position for each log, the stamp of the read rules, and a signature. The cursor is valid with any filter. */
 export function encodeChangesCursor(
   { name }: Space,
   position: ChangeLogPosition | ChangeLogPositions,
-  stamp: RuleStamp = new Map(),
+  { stamp, secret }: CursorSeal,
 ): string {
-  const hasRules = stamp.size > 0;
-  if (isSinglePosition(position)) {
-    const { number, at } = position;
-    return encodeList([name, hasRules ? [number, at, ownLogName, [...stamp]] : [number, at]]);
-  }
-
-  const sortedByName = [...position].toSorted(([nameA], [nameB]) => (nameA < nameB ? -1 : 1));
+  const positions = isSinglePosition(position) ? [[ownLogName, position] as const] : [...position];
+  const sortedByName = positions.toSorted(([nameA], [nameB]) => (nameA < nameB ? -1 : 1));
   const entries = sortedByName.map(([logName, { number, at }]): unknown[] => [number, at, logName]);
-  if (hasRules) entries[0]?.push([...stamp]);
-  return encodeList([name, ...entries]);
+  const list = [name, ...entries];
+  entries[0]?.push([...stamp]);
+  if (secret !== null) entries[0]?.push(sign(list, secret));
+  return encodeList(list);
 }
 
-/**
- * Takes a cursor that this gateway has made, and adds the empty stamp if it has none. Clients get no empty stamp, because the cursors of a
- * space without rules are the same in all versions. But an open subscription must notice the first rule of its space.
- */
-export function withExplicitStamp(cursor: string): string {
+const sign = (list: readonly unknown[], secret: string): string =>
+  createHmac('sha256', secret).update(JSON.stringify(list)).digest('base64url').slice(0, signatureLength);
+
+/** Tells whether `encodeChangesCursor` has made a cursor with this secret. */
+export function inspectSignature(cursor: string, secret: string): 'valid' | 'invalid' | 'missing' {
   const [name, firstPosition, ...otherPositions] = decodeList(cursor);
-  const [number, at, logName = ownLogName, stamp = []] = Array.isArray(firstPosition) ? firstPosition : [];
-  return encodeList([name, [number, at, logName, stamp], ...otherPositions]);
+  const items: readonly unknown[] = Array.isArray(firstPosition) ? firstPosition : [];
+  const signature = items[signatureIndex];
+  if (typeof signature !== 'string') return 'missing';
+
+  const given = Buffer.from(signature);
+  const expected = Buffer.from(sign([name, items.slice(0, signatureIndex), ...otherPositions], secret));
+  return given.length === expected.length && timingSafeEqual(given, expected) ? 'valid' : 'invalid';
+}
+
+/** True if a subscription after this cursor begins with the first entry of some log. Throws like `decodeChangesCursor`. */
+export function readsWholeLog(space: Space, cursor: string): boolean {
+  const position = decodeChangesCursor(space, cursor);
+  return isSinglePosition(position)
+    ? space.shardingKey !== null
+    : [...position.values()].includes(logBeginning);
 }
 
 const stampEntries = z.array(z.tuple([z.string(), z.array(z.string())]));
 
-/** Returns the stamp of the read rules in a cursor. Null if its space had no read rules, or a version up to 0.9.0 has made it. */
+/** Returns the stamp of the read rules in a cursor. Null if an older version has made it without a stamp. */
 export function decodeRuleStamp(cursor: string): RuleStamp | null {
   const [, firstPosition] = decodeList(cursor);
-  const entries = stampEntries.safeParse(Array.isArray(firstPosition) ? firstPosition[3] : null);
+  const entries = stampEntries.safeParse(Array.isArray(firstPosition) ? firstPosition[stampIndex] : null);
   return entries.success ? new Map(entries.data) : null;
 }
 
@@ -177,10 +202,10 @@ export class SubscriptionMovedError extends Error {
   /** The cursor to resume after. Null if the subscription has no position yet. */
   readonly cursor: string | null;
 
-  constructor({ after }: DeclarationReplacedError, space: Space, stamp: RuleStamp) {
+  constructor({ after }: DeclarationReplacedError, space: Space, seal: CursorSeal) {
     super('The subscription must continue with another declaration');
     const hasPosition = after !== null && (isSinglePosition(after) || after.size > 0);
-    this.cursor = hasPosition ? withExplicitStamp(encodeChangesCursor(space, after, stamp)) : null;
+    this.cursor = hasPosition ? encodeChangesCursor(space, after, seal) : null;
   }
 }
 

@@ -21,7 +21,7 @@ export type RuleStamp = ReadonlyMap<string, readonly string[]>;
 
 const rowRuleName = '';
 
-/** Eight characters are enough: a forged cursor reveals nothing. */
+/** Eight characters are enough: a forged stamp reveals nothing. */
 const hashLength = 8;
 
 interface StampScope {

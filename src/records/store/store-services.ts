@@ -4,6 +4,7 @@ import { attachToShards } from '../../shards/shards.js';
 import { listPermissionsToReveal } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
 import type { RowReadable } from '../query/read.js';
+import { CursorKeys } from './changes/cursor-keys.js';
 import { ChangeFeed, type LogSource } from './changes/feed.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
 import type { ExternalReader } from './live/live-query.js';
@@ -32,6 +33,7 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly feed: ChangeFeed;
   /** The changes of sharded spaces. Null without sharding. */
   readonly shardedFeed: ShardedFeed | null;
+  readonly cursorKeys: CursorKeys;
   /** Tells live queries and subscriptions which changes concern them. */
   readonly watcher: Watcher;
   /** The state that all live queries share. */
@@ -94,6 +96,7 @@ export function createStoreServices(
     shardedWrites,
     feed,
     shardedFeed,
+    cursorKeys: new CursorKeys(cluster),
     watcher,
     live: createLiveScope({ reader, spaces, clock, watcher }, countOpenedStores),
     spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),

@@ -1,5 +1,5 @@
 import type { ClosableGenerator } from '../../base/closable-generator.js';
-import { toReadPermission } from '../model/permissions.js';
+import { historyPermission, toReadPermission } from '../model/permissions.js';
 import { getRowClass, type Row } from '../model/row.js';
 import type { Rule } from '../model/rule.js';
 import type { Space, SpaceField } from '../model/space.js';
@@ -10,16 +10,17 @@ import { everyRow, hasConditions, intersectFilters, type RowFilter } from '../qu
 import type { HistoryRead } from '../query/history.js';
 import type { Order } from '../query/order.js';
 import {
+  CursorExpiredError,
   encodeChangesCursor,
   requireSinglePosition,
   type ChangeLogPosition,
   type ChangeLogPositions,
+  type CursorSeal,
   type ProgressListener,
 } from '../query/position.js';
 import { withOrderFields } from '../query/projection.js';
 import { leaderMode, type ReadMode } from '../query/read-mode.js';
 import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
-import type { RuleStamp } from '../query/rule-stamps.js';
 import {
   getReplay,
   lastProbeMs,
@@ -220,9 +221,30 @@ export class Store {
     return this.#access?.getReadFilter(space) ?? everyRow;
   }
 
-  /** Returns the stamp of the caller's read rules, which belongs into each cursor of changes. */
-  getRuleStamp(space: Space): RuleStamp {
-    return this.#access?.getRuleStamp(space) ?? new Map();
+  /** Returns the stamp of the caller's read rules, and the secret, which belong into each cursor of changes. */
+  getCursorSeal(space: Space): CursorSeal {
+    return {
+      stamp: this.#access?.getRuleStamp(space) ?? new Map(),
+      secret: this.#services.cursorKeys.secret,
+    };
+  }
+
+  /** Makes the cursor of changes for the positions of a page. Rejects like `CursorKeys.load`. */
+  async issueCursor(space: Space, position: ChangeLogPosition | ChangeLogPositions): Promise<string> {
+    await this.#services.cursorKeys.load(space);
+    return encodeChangesCursor(space, position, this.getCursorSeal(space));
+  }
+
+  /**
+   * Resolves when a subscription after a cursor may begin, and its cursors can be signed. Rejects like `CursorKeys.waitForKey`, and with
+   * CursorExpiredError for a constructed cursor, unless the caller may read the history anyway.
+   */
+  async admitCursor(space: Space, cursor: string | null, signal: AbortSignal): Promise<void> {
+    const { cursorKeys } = this.#services;
+    const needsSignature = cursor !== null && !this.#caller.permissions.has(historyPermission);
+    if (!needsSignature) return cursorKeys.waitForKey(space, signal);
+    if (!(await cursorKeys.isIssued(space, cursor, signal))) throw new CursorExpiredError();
+    return undefined;
   }
 
   /**
@@ -445,7 +467,7 @@ export class Store {
       progress,
     }: { after: ChangeLogPosition | ChangeLogPositions | null; progress?: ProgressListener | undefined },
   ): ClosableGenerator<RowChange> {
-    const { feed, shardedFeed, clock, watcher, spaces } = this.#services;
+    const { feed, shardedFeed, clock, watcher, spaces, cursorKeys } = this.#services;
     const { subject } = this.#caller;
     const scope = this.#createRuleScope(
       () => ({ subject, deadlineAt: clock.now() + feedTimeoutMs }),
@@ -458,10 +480,12 @@ export class Store {
     // Evaluates the filter and the rules on a changed row before it becomes an event.
     const prepare = view.createPreparer(scope);
     const onProgress = (getPosition: () => ChangeLogPosition | ChangeLogPositions) =>
-      progress?.notePosition(() => encodeChangesCursor(space, getPosition(), view.ruleStamp));
+      progress?.notePosition(() =>
+        encodeChangesCursor(space, getPosition(), { stamp: view.ruleStamp, secret: cursorKeys.secret }),
+      );
     const onPosition = (position: ChangeLogPosition | ChangeLogPositions) => onProgress(() => position);
     const toEvent = (entry: ChangeLogEntry, positions?: ChangeLogPositions) => {
-      const event = toRowChange(entry, view, positions);
+      const event = toRowChange(entry, view, { positions, secret: cursorKeys.secret });
       if (event === null) onPosition(positions ?? entry);
       else progress?.noteEvent(event.cursor);
       return event;

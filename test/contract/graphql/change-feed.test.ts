@@ -100,9 +100,13 @@ test('the log is followed until the last subscriber leaves, also one that waits'
 });
 
 test('a cursor keeps every position, and no other text is a cursor', () => {
-  const positions = fc.record({ number: fc.maxSafeNat(), at: fc.maxSafeNat() });
+  const positions = fc.record({
+    number: fc.maxSafeNat().filter((number) => number > 0),
+    at: fc.maxSafeNat(),
+  });
   const property = fc.property(positions, fc.json(), (position, json) => {
-    expect(decodeChangesCursor(space, encodeChangesCursor(space, position))).toEqual(position);
+    const cursor = encodeChangesCursor(space, position, { stamp: new Map(), secret: null });
+    expect(decodeChangesCursor(space, cursor)).toEqual(position);
     expect(() => decodeChangesCursor(space, Buffer.from(json).toString('base64url'))).toThrow(
       'must be the changesCursor',
     );

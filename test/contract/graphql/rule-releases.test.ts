@@ -1,7 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { findSpace } from '../../../src/records/model/space.js';
-import { encodeChangesCursor } from '../../../src/records/query/position.js';
+import { encodeList } from '../../../src/records/query/cursor.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { identityWith } from '../../support/fakes/identities.js';
@@ -74,12 +73,13 @@ test.for([
   expect(await addNote(subscribe(data.noteChanged.cursor))).toContain('CURSOR_EXPIRED');
 });
 
-test('the first rule of a space ends its open subscriptions', async () => {
+test('the first rule of a space ends its open subscriptions, and expires cursors', async () => {
   const { cursor, subscribe, release, addNote } = await start(declareNotes({}));
   const open = subscribe(cursor);
   await addNote(open);
   await release(declareNotes({ read: own }));
   expect(await addNote(open)).toContain('CURSOR_EXPIRED');
+  expect(await addNote(subscribe(cursor))).toContain('CURSOR_EXPIRED');
 });
 
 test('a subscription continues if a release changes only the parts of a rule for other callers', async () => {
@@ -107,7 +107,7 @@ test('a cursor of version 0.9.0 stays valid, and its subscription notices the ne
   const spaces = declareNotes({ read: ownOrShared });
   const { log, subscribe, release, addNote } = await start(spaces);
   const [number, at] = log.position;
-  const open = subscribe(encodeChangesCursor(findSpace('notes', spaces), { number, at }));
+  const open = subscribe(encodeList(['notes', [number, at]]));
   expect(await addNote(open)).toContain('"id":"2"');
 
   await release(declareNotes({ read: onlyOwn }));

@@ -45,9 +45,9 @@ test('subscribers at different positions on another shard each get their own cur
   const visible = new CallerView(space, everyRow, { permissions: new Set(), access: null });
   for (const number of [1, 2, 1]) {
     const positions = new Map([['a', { number: 5, at: 6 }]]).set('b', { number, at: 3 });
-    expect(decodeChangesCursor(space, toRowChange(entry, visible, positions)?.cursor ?? '')).toEqual(
-      positions,
-    );
+    expect(
+      decodeChangesCursor(space, toRowChange(entry, visible, { positions, secret: null })?.cursor ?? ''),
+    ).toEqual(positions);
   }
 });
 

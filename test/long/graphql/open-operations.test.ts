@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadProject } from '../../../src/extensions/load.js';
-import { encodeChangesCursor } from '../../../src/records/query/position.js';
-import { findSpace } from '../../../src/records/model/space.js';
+import { encodeList } from '../../../src/records/query/cursor.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
@@ -72,7 +71,7 @@ describe.each(transports.slice(1))('over $name, after a release', ({ open }) => 
   test('a subscription ends if its permission was that of a former name', async () => {
     const { transport, release, log } = await start(open);
     const [number, at] = log.position;
-    const after = encodeChangesCursor(findSpace('memos', renamed), { number, at });
+    const after = encodeList(['memos', [number, at]]);
     log.append(null, [3, 'public']);
     const { results } = transport.listen({
       query: `subscription { memoChanged(after: "${after}") { memo { text } } }`,
@@ -123,7 +122,7 @@ describe.each(transports.slice(1))('over $name, after a release', ({ open }) => 
 test('a subscriber that is behind gets the rest of its changes by the new declaration', async () => {
   const { gateway, release, log } = await start(overSocket);
   const [number, at] = log.position;
-  const after = encodeChangesCursor(findSpace('memos', renamed), { number, at });
+  const after = encodeList(['memos', [number, at]]);
   for (const id of [3, 4, 5]) log.append(null, [id, `text ${id}`]);
   const { pipeline } = gateway.server.api.current;
   const context = pipeline.createContext({

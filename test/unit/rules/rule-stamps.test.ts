@@ -6,7 +6,7 @@ import {
   decodeChangesCursor,
   decodeRuleStamp,
   encodeChangesCursor,
-  withExplicitStamp,
+  inspectSignature,
 } from '../../../src/records/query/position.js';
 import { createRuleStamp, haveRulesChanged } from '../../../src/records/query/rule-stamps.js';
 import { declare } from '../../support/spaces.js';
@@ -79,7 +79,7 @@ test.for<[string, Version, Version]>([
   expect(haveRulesChanged(createStamp(before), createStamp(after), [])).toBe(false);
 });
 
-test('a cursor keeps its positions and its stamp, and is base64url', () => {
+test('a cursor keeps its positions, its stamp and its signature, and is base64url', () => {
   const space = findSpace('notes', declare({ notes: { fields: [id] } }));
   const position = fc.record(
     { number: fc.integer({ min: 1 }), at: fc.maxSafeNat() },
@@ -92,13 +92,14 @@ test('a cursor keeps its positions and its stamp, and is base64url', () => {
   );
   const stamps = fc.array(fc.tuple(fc.string(), fc.array(fc.string()))).map((entries) => new Map(entries));
   const property = fc.property(positions, stamps, (given, stamp) => {
-    const cursor = encodeChangesCursor(space, given, stamp);
+    const cursor = encodeChangesCursor(space, given, { stamp, secret: 'secret' });
     expect(cursor).toMatch(/^[\w-]+$/);
     expect(decodeChangesCursor(space, cursor)).toEqual(given);
-    expect(decodeRuleStamp(cursor)).toEqual(stamp.size > 0 ? stamp : null);
-    expect(decodeRuleStamp(withExplicitStamp(cursor))).toEqual(stamp);
-    expect(decodeChangesCursor(space, withExplicitStamp(cursor))).toEqual(given);
-    expect(decodeRuleStamp(encodeChangesCursor(space, given))).toBeNull();
+    expect(decodeRuleStamp(cursor)).toEqual(stamp);
+    expect([inspectSignature(cursor, 'secret'), inspectSignature(cursor, 'other')]).toEqual([
+      'valid',
+      'invalid',
+    ]);
   });
   fc.assert(property);
 });

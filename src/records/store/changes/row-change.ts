@@ -47,7 +47,7 @@ const eventCache = new WeakMap<ChangeLogEntry, Map<string, RowChange>>();
 export function toRowChange(
   entry: ChangeLogEntry,
   view: CallerView,
-  positions?: ChangeLogPositions,
+  { positions, secret }: { positions: ChangeLogPositions | undefined; secret: string | null },
 ): RowChange | null {
   const variant = view.classify(entry);
   if (variant === null) return null;
@@ -59,7 +59,7 @@ export function toRowChange(
   if (cachedEvent !== undefined && positions === undefined) return cachedEvent;
 
   // Subscribers can differ in their positions in the other logs, and share an event only if their cursors are equal.
-  const cursor = encodeChangesCursor(view.space, positions ?? entry, view.ruleStamp);
+  const cursor = encodeChangesCursor(view.space, positions ?? entry, { stamp: view.ruleStamp, secret });
   if (cachedEvent?.cursor === cursor) return cachedEvent;
 
   const event = new RowChange(cursor, entry, { variant, view });

@@ -2,7 +2,12 @@ import type { ScatterReply } from '../../../shards/scatter.js';
 import type { Shard } from '../../../shards/shards.js';
 import { Row } from '../../model/row.js';
 import type { PageReply } from '../../protocol/read-replies.js';
-import { logBeginning, type ChangeLogPosition, type ChangeLogPositions } from '../../query/position.js';
+import {
+  logBeginning,
+  lostPosition,
+  type ChangeLogPosition,
+  type ChangeLogPositions,
+} from '../../query/position.js';
 import type { Read, ReadResults } from '../../query/read.js';
 import { concatLists, mergePages, type ListPart, type SortedRun } from '../lists.js';
 import type { ReadStep } from '../read-step.js';
@@ -111,7 +116,7 @@ export function collectShardPositions(replies: readonly ReplyWithPosition[]): Ch
 /**
  * Returns the positions of all shards for a page that was read from a single bucket. The other shards were asked after the
  * page was read (`laterReplies`). Such a later position skips no change of the page's rows, unless the bucket has meanwhile
- * moved to that shard. `collectShardPositions` uses only replies with `isWholeShard`, so that flag is set to mark the safe positions.
+ * moved to that shard. The cursor must then expire: the whole log of that shard would reveal changes from before the page.
  */
 function completePositions(
   page: ReplyWithPosition,
@@ -119,8 +124,9 @@ function completePositions(
 ): ChangeLogPositions | null {
   const replies = laterReplies.map((reply) => {
     const hasBucket = !reply.buckets.intersection(page.buckets).isEmpty;
-    return hasBucket ? { ...reply, isWholeShard: false } : reply;
+    return hasBucket ? { ...reply, isWholeShard: true, result: { position: lostPosition } } : reply;
   });
+  // The position of the page replaces the later one of its own shard.
   replies.push({ ...page, isWholeShard: true });
   return collectShardPositions(replies);
 }

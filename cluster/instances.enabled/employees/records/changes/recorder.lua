@@ -1,6 +1,7 @@
 -- Records the changes of the declared spaces in the log, from any client. Where a change cannot be recorded, the log
 -- gets a reset, so that no reader passes the gap.
 local buckets = require('records.catalog.buckets')
+local cursor_key = require('records.changes.cursor_key')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local formats = require('records.catalog.formats')
@@ -241,6 +242,7 @@ end
 -- complete for a space whose writes are no longer recorded.
 function recorder.ensure()
     triggers.resume()
+    cursor_key.ensure()
     if log.index() == nil then
         older_leaders.remember()
         log.create()

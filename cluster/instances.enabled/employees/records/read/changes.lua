@@ -1,6 +1,7 @@
 -- Reads the change log of a space, on the leader: {space, changes = {from, wait}}. The reply has `start`, the first position
 -- from the number `from` on, or else the newest; and the `entries` after it. The gateway compares `start` with its cursor.
 -- If `from` is the newest number, the call first waits for a commit, for up to `wait` seconds.
+-- Without `from`, the reply also has the `cursor_key` of changes/cursor_key.lua.
 -- A gateway that follows links adds `buckets = true`; without `from`, it gets the readable buckets.
 -- With `changes = {tests}`, a list of {field, conditions, text}, the reply has only `matches`: true for each text that does.
 -- With `changes = {history}`, a query of changes/history.lua, `start` is the oldest position, and `before` continues the search.
@@ -8,6 +9,7 @@ local buckets = require('records.catalog.buckets')
 local conditions = require('records.read.conditions')
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
+local cursor_key = require('records.changes.cursor_key')
 local fiber = require('fiber')
 local filter = require('records.read.filter')
 local garbage = require('records.storage.garbage')
@@ -82,7 +84,7 @@ local function read_entries(request, hash)
     local readable = request.buckets and from == nil and buckets.readable().text or nil
     return {
         status = 'ok', start = {start.number, start.at}, entries = entries, columns = space.columns, bytes = bytes,
-        buckets = readable, before = before, erasures = log.erasures(),
+        buckets = readable, before = before, erasures = log.erasures(), cursor_key = from == nil and cursor_key.get() or nil,
     }, space
 end
 
