@@ -2,8 +2,8 @@
 -- groups), or, with `each`, for one list for each of many parent rows.
 --
 -- A meter (read/meters.lua) counts the steps of the read, which are rows and index lookups, and interrupts the read by raising a table.
--- A 'short' read never yields, and so can borrow rows: use them without a reference. A 'long' read yields, and alternates with other
--- long reads. A 'bounded' read fails at its limits. With sharding, `query.coverage` has the buckets that the read covers.
+-- A 'short' read of memtx never yields, and so can borrow rows: use them without a reference. A 'long' read yields, and alternates with
+-- other long reads. A 'bounded' read fails at its limits. With sharding, `query.coverage` has the buckets that the read covers.
 local advice = require('records.read.advice')
 local executor = require('records.read.executor')
 local explain = require('records.read.explain')
@@ -12,7 +12,6 @@ local indexes = require('records.catalog.indexes')
 local merging = require('records.read.merging')
 local meters = require('records.read.meters')
 local queries = require('records.read.queries')
-local recorder = require('records.changes.recorder')
 local related_totals = require('records.read.related_totals')
 local residuals = require('records.read.residuals')
 local rules = require('records.read.rules')
@@ -177,21 +176,15 @@ end
 
 -- Like fill(), and then confirms the rules whose cached results a write can have outdated.
 local function fill_and_confirm(answer, query, meter, options)
-    local last_changes = {}
-    for _, compiled in ipairs(rules.list_filters_to_confirm(query)) do
-        last_changes[compiled] = recorder.last_number(compiled.space.name)
-    end
-    if next(last_changes) == nil then
+    local confirm = rules.prepare_confirmation(query, meter)
+    if confirm == nil then
         fill(answer, query, meter, options)
         return
     end
-    meter:keep_caches()
     -- If the meter interrupts the read, the answer must not have unconfirmed results.
     local unconfirmed = {results = {}, bytes = 0, buckets = answer.buckets}
     fill(unconfirmed, query, meter, options)
-    for compiled, last_change in pairs(last_changes) do
-        rules.confirm_written(compiled, last_change, meter)
-    end
+    confirm()
     for key, value in pairs(unconfirmed) do
         answer[key] = value
     end
@@ -211,12 +204,19 @@ end
 -- Like pcall(fill, ...), with a handler for the yield points in slow operations on long strings. At such a point, a short read is
 -- deferred (ended, to be repeated as a long read), and a long read yields. The handler for a bounded read is up to its caller.
 local function try_to_fill(answer, query, meter, options)
-    if meter.kind == 'short' then
-        return yield_points.pcall(meters.defer, fill, answer, query, meter, options)
-    elseif meter.kind == 'long' then
+    if meter.kind == 'long' then
         return try_to_fill_with_yields(answer, query, meter, options)
     end
-    return pcall(fill, answer, query, meter, options)
+    local fill_answer = fill
+    -- A transaction sees one state, although it waits for the disk.
+    if not meter.can_borrow and not queries.reads_only(query, 'memtx') and not box.is_in_txn() then
+        meter:expect_disk_reads()
+        fill_answer = fill_and_confirm
+    end
+    if meter.kind == 'short' then
+        return yield_points.pcall(meters.defer, fill_answer, answer, query, meter, options)
+    end
+    return pcall(fill_answer, answer, query, meter, options)
 end
 
 local function is_expensive(answer, query)

@@ -61,7 +61,7 @@ end
 -- Answers a read that may take long. A continued page tries a short read first, which sends its rows several times as fast. If that
 -- runs out of time, few rows match, and a long read gets much further.
 local function answer_until(deadline_at, query, answer_options)
-    local avoids_yields = rules.cannot_confirm(query)
+    local avoids_yields = rules.lacks_log(query)
     local is_continued_page = query.kind == 'page' and query.after ~= nil and (query.path == nil or query.path.depth > 0)
     if avoids_yields or is_continued_page then
         local meter = answers.new_short_meter(query)

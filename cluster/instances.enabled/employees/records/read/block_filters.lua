@@ -102,7 +102,7 @@ local function can_trust_absence(relation, list, scope)
         return list.is_complete == true
     end
     -- A row that was written after the listing can have had a related row from its start. Inside a $not, it would match although it
-    -- never did. And rules.confirm_written() knows only the results of lookups.
+    -- never did. And confirm_written() of read/rules.lua knows only the results of lookups.
     return not relation.is_rule and list.near_change ~= nil and list.near_change == recorder.last_number(relation.near_space.name)
 end
 

@@ -40,6 +40,26 @@ local function has_words(clause, row, meter)
     return words.match(clause.terms, text)
 end
 
+--- True if a relation has a matching row for a value of its field `near`.
+function filter.has_related_row(relation, value, meter)
+    local has_match = relation.limit and rule_walks.has_match or relations.has_match
+    return has_match(relation, value, meter, filter.examine)
+end
+
+local function matches_relation(relation, row, meter)
+    local value = relations.value_of(relation.near, row)
+    if value == nil then
+        return false
+    end
+    local is_match = filter.has_related_row(relation, value, meter)
+    -- See read/grants.lua.
+    local grants = relation.grants
+    if grants ~= nil and is_match == grants.result then
+        grants.values[relations.key_of(relation, value)] = value
+    end
+    return is_match
+end
+
 local MATCHES = {
     words = has_words,
     derived = function(clause, row) return conditions.matches(clause.field_filter, clause.field_filter.field.derivation.compute(row)) end,
@@ -52,10 +72,7 @@ local MATCHES = {
         return false
     end,
     ['not'] = function(clause, row, meter) return not filter.matches(clause.filters[1], row, meter) end,
-    related = function(clause, row, meter)
-        local has_match = clause.limit and rule_walks.has_match or relations.has_match
-        return has_match(clause, row, meter, filter.examine)
-    end,
+    related = matches_relation,
 }
 
 function filter.matches_clause(clause, row, meter)

@@ -52,7 +52,7 @@ function group_scans.prefers_order_by_id(query, meter)
     end
 
     local row_count = count_rows(space.name)
-    local fits_call = row_count <= groups.MAX_ROWS and has_small_relations(query.filter) and not rules.cannot_confirm(query)
+    local fits_call = row_count <= groups.MAX_ROWS and has_small_relations(query.filter) and not rules.lacks_log(query)
     local fits_reply = count_rows(target) * aggregation.width <= groups.MAX_VALUES
     return row_count >= SCATTERED_ROWS and fits_call and fits_reply
 end

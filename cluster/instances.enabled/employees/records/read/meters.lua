@@ -9,6 +9,7 @@
 local blocks = require('records.blocks.blocks')
 local clock = require('clock')
 local cursors = require('records.read.cursors')
+local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local hot_loops = require('records.values.hot_loops')
 local long_read_queue = require('records.read.long_read_queue')
@@ -42,6 +43,7 @@ local STEPS_PER_CHECK = 16
 ---@field max_steps number
 ---@field garbage integer The rows that were left to the garbage collector since it last ran.
 ---@field yield_count integer
+---@field disk_reads_from number? Set if the read can wait for the disk: the fiber.clock() at its start.
 ---@field should_stop boolean True if the read should end at the next key from which it can be continued.
 ---@field can_borrow boolean See read/cursors.lua.
 ---@field is_slowed boolean? True if row versions have kept the read from counting by ranks (read/ranks.lua).
@@ -140,6 +142,16 @@ function Meter:state_of(relation)
         self.relation_states[relation] = state
     end
     return state
+end
+
+--- Notes that the read can wait for the disk, as in vinyl. The meter does not count those yields.
+function Meter:expect_disk_reads()
+    self.disk_reads_from = fiber.clock()
+end
+
+--- True if other requests can have run since the read began. fiber.clock() stands still until the fiber yields.
+function Meter:has_yielded()
+    return self.yield_count > 0 or (self.disk_reads_from ~= nil and self.disk_reads_from ~= fiber.clock())
 end
 
 --- Keeps the caches until the read ends.

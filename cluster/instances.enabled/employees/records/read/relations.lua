@@ -200,7 +200,8 @@ local function new_tree_test(relation, examine)
     return function(compiled, row, meter)
         depth = depth + 1
         tree_depth.check(relation.space, depth)
-        local is_match = examine(compiled, row, meter) or relations.has_match(relation, row, meter, examine)
+        local is_match = examine(compiled, row, meter)
+            or relations.has_match(relation, relations.value_of(relation.near, row), meter, examine)
         depth = depth - 1
         return is_match
     end
@@ -221,9 +222,8 @@ local function walk(relation, value, meter, examine)
     return known[key] == true
 end
 
--- True if examine() accepts a related row. Keeps the result for each value, so a relation reads each row at most once.
-function relations.has_match(relation, row, meter, examine)
-    local value = relations.value_of(relation.near, row)
+-- True if examine() accepts a row that is related to a value. Keeps the result for each value, so a relation reads each row at most once.
+function relations.has_match(relation, value, meter, examine)
     if value == nil then
         return false
     elseif relation.is_recursive then

@@ -131,11 +131,7 @@ end
 --- Like relations.has_match(), for a relation with a `limit`.
 ---@param meter Meter
 ---@return boolean
-function rule_walks.has_match(relation, row, meter, examine)
-    local value = relations.value_of(relation.near, row)
-    if value == nil then
-        return false
-    end
+function rule_walks.has_match(relation, value, meter, examine)
     local known = meter:cache(relation)
     local key = relations.key_of(relation, value)
     if known[key] == nil then
