@@ -12,6 +12,7 @@ import {
   type ChangeLogPositions,
 } from '../query/position.js';
 import { withOrderFields } from '../query/projection.js';
+import type { ReadMode } from '../query/read-mode.js';
 import { toPageRead, selectsNoRows, type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import { canReadBatches } from './batches/support.js';
 import { completeGroups, groupsPerSlice, mergePartialGroups } from './groups.js';
@@ -31,7 +32,7 @@ import { skipRows } from './offsets.js';
 import { beginAggregation, type StoreOperation } from './operation.js';
 import type { ReadStep } from './read-step.js';
 import { ReadTally } from './read-tally.js';
-import { compileFilter, testRow } from './row-tests.js';
+import { compileFilter, testRow, type RowTestScope } from './row-tests.js';
 import { ShardReader } from './shard-reader.js';
 import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js';
 import { withTestedFields } from './tested-fields.js';
@@ -138,12 +139,7 @@ export class Reader {
     const row = await this.#findRow(withTestedFields(read, rule), plainRowStep, operation);
     if (row === null) return null;
 
-    const isVisible = await testRow(read.space, rule, row, {
-      spaces: this.#cluster.spaces,
-      judge: this.judge,
-      mode: read.mode,
-      source: { read: (related) => this.read(related, operation) },
-    });
+    const isVisible = await testRow(read.space, rule, row, this.#createRuleScope(read.mode, operation));
     return isVisible ? row : null;
   }
 
@@ -206,9 +202,30 @@ export class Reader {
     });
     if (read.kind === 'count') return join.count(read);
     if (read.kind === 'groups') return join.readGroups(read);
-    return read.offset === undefined
-      ? join.readPage(withOrderFields(read))
-      : this.#readAndSkipOffset(read, { tally }, operation);
+    if (read.offset !== undefined) return this.#readAndSkipOffset(read, { tally }, operation);
+
+    const page = await join.readPage(withOrderFields(read));
+    const canBeOutdated =
+      join.hasUsedEarlierMatches && !reach.coversFilter(read.space, read.rule ?? everyRow);
+    if (!canBeOutdated || (await this.#areStillVisible(read, page.rows, operation))) return page;
+    return this.#join(read, reach, operation);
+  }
+
+  /** Evaluates the rule of a read again. Otherwise the read could return a row that was written after the caller has lost access. */
+  async #areStillVisible(
+    read: Read<'page'>,
+    rows: readonly Row[],
+    operation: StoreOperation,
+  ): Promise<boolean> {
+    const scope = this.#createRuleScope(read.mode, operation);
+    const tests = rows.map(async (row) => testRow(read.space, read.rule ?? everyRow, row, scope));
+    const results = await Promise.all(tests);
+    return results.every(Boolean);
+  }
+
+  #createRuleScope(mode: ReadMode, operation: StoreOperation): RowTestScope {
+    const source: RowTestScope['source'] = { read: (related) => this.read(related, operation) };
+    return { spaces: this.#cluster.spaces, judge: this.judge, mode, source };
   }
 
   async #readShardedList(

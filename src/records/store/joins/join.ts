@@ -86,6 +86,8 @@ export class Join {
   readonly #bytesPerRow = new Map<Space, number>();
   readonly #rowsReadBySpace = new Map<Space, number>();
 
+  #hasUsedEarlierMatches = false;
+
   constructor(scope: JoinScope) {
     this.#scope = scope;
     this.#scanScope = {
@@ -94,6 +96,11 @@ export class Join {
       readPage: (read) => this.#readFromNodes(read),
       getMatches: (space, related, origin) => this.getMatches(space, related, origin),
     };
+  }
+
+  /** True if rows were chosen by related rows that had been read before them. The relation can have ended in between. */
+  get hasUsedEarlierMatches(): boolean {
+    return this.#hasUsedEarlierMatches;
   }
 
   async readPage(read: Read<'page'>): Promise<ReadResults['page']> {
@@ -243,6 +250,7 @@ export class Join {
     const rows: Row[] = [];
     while (rows.length < read.limit) {
       const result = await scan.next();
+      this.#hasUsedEarlierMatches ||= isPlan(result) || !scan.isInFirstBatch;
       const missingCount = read.limit - rows.length;
       if (isPlan(result)) {
         const remainingRows = await this.#findRowsByPlan(result, missingCount);

@@ -83,6 +83,7 @@ export class TwoSidedScan {
   /** True once a read of candidates has exceeded a limit of the nodes. */
   #wasRefused = false;
   #maxInlinedValues = maxInlinedValues;
+  #candidateReads = 0;
 
   /** `list.limit` is the size of the first batch. */
   constructor(list: Read<'page'>, scope: TwoSidedScanScope, wantedRows: WantedRows) {
@@ -101,6 +102,11 @@ export class TwoSidedScan {
     );
   }
 
+  /** True until candidates are read for the second time. Only the first read precedes all reads of related rows. */
+  get isInFirstBatch(): boolean {
+    return this.#candidateReads <= 1;
+  }
+
   /**
    * Returns the next batch of matching rows, which can be empty, or a plan for all remaining rows. Rejects like a
    * read.
@@ -109,6 +115,7 @@ export class TwoSidedScan {
     const readyPlan = this.#planPushdown();
     if (readyPlan !== null) return readyPlan;
 
+    this.#candidateReads += 1;
     let batch: RowBatch;
     try {
       // A tentative read fails instead of starting a long scan. The first try is tentative: the other side can be cheaper.
