@@ -103,7 +103,10 @@ function defineListQuery(space: Space, spaces: readonly Space[]): GeneratedField
       cost: buildListCost(space, spaces),
       resolve(_source, args: PageArgs & ReadArgs, context: RecordContext, info) {
         const { list, selection } = parseListField(args, info);
-        const request = createPageRequest(list, { store: context.store });
+        const request = createPageRequest(list, {
+          store: context.store,
+          permissions: context.identity.permissions,
+        });
         const mode = recordRootReadMode(args, context, info);
         return resolveConnection(request, { store: context.store, mode, selection });
       },

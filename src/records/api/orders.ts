@@ -64,8 +64,12 @@ export const ordersFeature: SpaceFeature = (space) => {
 
 /** Returns the permissions and the deprecation of an enum value. */
 function buildOrderMetadata(name: string, variants: readonly Order[]): SchemaMember {
-  // Cursors contain the values of all fields of an order, so the client must be allowed to see all these fields.
-  const requires = variants.flatMap(({ parts }) => parts).flatMap(listPermissionsToSelect);
+  // Cursors contain the values of all fields of an order, so the client must be allowed to see all these fields. The further fields of an
+  // index need no permission: they break ties only for a client that may see them (page.ts).
+  const sortedFields = variants.flatMap(({ parts, following }) =>
+    parts.filter((field) => field.isKey || following?.includes(field) !== true),
+  );
+  const requires = sortedFields.flatMap(listPermissionsToSelect);
   const [firstVariant] = variants;
   // `ID` is not named after a field, so it inherits no former name or deprecation. All variants have the same `field`.
   if (name === 'ID' || firstVariant === undefined) return { requires };

@@ -1,11 +1,13 @@
 import { BadInputError } from '../../base/errors.js';
 import type { Space } from '../model/space.js';
 import { findLabeledReference } from '../model/label.js';
+import { listPermissionsToSelect, type Permissions } from '../model/permissions.js';
 import { decodeCursor, fingerprintFilter, type CursorScope } from '../query/cursor.js';
 import { withEqualCondition, type RowFilter } from '../query/filter.js';
 import {
   chooseOrder,
   describeIndexFilter,
+  dropTieBreakers,
   parseOrderVariants,
   type RowSortKey,
   type Order,
@@ -69,6 +71,8 @@ interface PageOptions {
    * and that condition can come from the rule as well as from the filter.
    */
   readonly store?: Pick<Store, 'ruleOf' | 'maskOrder' | 'isSelectOnly'>;
+  /** Those of a client, which gets cursors. Custom code has none. */
+  readonly permissions?: Permissions;
   /** Restricts the list to the rows that refer to one row. */
   readonly refersTo?: ParentReference | null;
 }
@@ -99,12 +103,15 @@ export function parseListArguments(space: Space, args: PageArgs, spaces?: readon
 }
 
 /** Applies the arguments of a list to a caller and a parent row. @throws BadInputError for a cursor of another list */
-export function createPageRequest(list: ListArguments, { store, refersTo }: PageOptions): ConnectionRequest {
+export function createPageRequest(list: ListArguments, options: PageOptions): ConnectionRequest {
+  const { store, permissions, refersTo } = options;
   const { space, descending, from, size, offset } = list;
   const parent = refersTo == null ? undefined : createListParent(list.filter, refersTo);
   const filter = parent?.filter ?? list.filter;
 
-  const chosenOrder = chooseOrder(list.orderVariants, filter, store?.ruleOf(space));
+  const bestOrder = chooseOrder(list.orderVariants, filter, store?.ruleOf(space));
+  const isPrivate = permissions !== undefined && hasPrivateTieBreaker(bestOrder, permissions);
+  const chosenOrder = isPrivate ? dropTieBreakers(space, bestOrder) : bestOrder;
   const order = store?.maskOrder(space, chosenOrder) ?? chosenOrder;
   if (store?.isSelectOnly) assertIndexed(order, list.orderVariants);
 
@@ -113,6 +120,10 @@ export function createPageRequest(list: ListArguments, { store, refersTo }: Page
   const before = list.before === null ? null : decodeCursor(list.before, scope, 'before');
   return { space, scope, filter, parent, descending, from, size, offset, after, before };
 }
+
+/** True if the index of an order breaks ties by a field that the client may not select. Its cursors would reveal that field. */
+const hasPrivateTieBreaker = ({ following }: Order, permissions: Permissions): boolean =>
+  following !== null && !following.flatMap(listPermissionsToSelect).every((name) => permissions.has(name));
 
 /**
  * Refuses an order without an index. For select-only mode, in which the nodes cannot sort rows.

@@ -122,13 +122,14 @@ function buildListMember(space: Space, relation: RelationKey, spaces: readonly S
       const refersTo = { field: relation.field, id: Row.idPart(row, idField) };
       const { list, selection } = parseListField(args, info);
       const { store } = context;
+      const { permissions } = context.identity;
       const mode = getRootReadMode(context, info);
       const options = { store, mode, selection };
       if (!relation.isRecursive)
-        return resolveConnection(createPageRequest(list, { store, refersTo }), options);
+        return resolveConnection(createPageRequest(list, { store, permissions, refersTo }), options);
 
       const readList = (narrowed: ListArguments) =>
-        resolveConnection(createPageRequest(narrowed, { store }), options);
+        resolveConnection(createPageRequest(narrowed, { store, permissions }), options);
       const relatives = narrowToTree(list, relation, refersTo.id);
       const canWithholdParent = !relation.isList && isCustomRow(row);
       if (!canWithholdParent) return readList(relatives);

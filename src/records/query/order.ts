@@ -267,6 +267,12 @@ export function chooseOrder(orders: readonly Order[], filter: RowFilter, rule = 
   return found;
 }
 
+/** Returns the order with ties broken by id, in place of the further fields of its index. No index has that order. */
+export function dropTieBreakers(space: Space, { name, field }: Order): Order {
+  const variants = requireVariantsByName(space, name);
+  return variants.find(({ following }) => following === null) ?? createUnindexedOrder(space, field, name);
+}
+
 /** Returns the order with other fields in place of some fields. No index has the new fields. */
 export function replaceOrderFields(order: Order, replace: (field: SpaceField) => SpaceField): Order {
   const parts = order.parts.map(replace);
