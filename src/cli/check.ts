@@ -29,6 +29,7 @@ import { shardingChecks } from '../admin/checks/sharding-checks.js';
 import { storageChecks } from '../admin/checks/storage-checks.js';
 import { gatherTaskFacts, taskChecks } from '../admin/checks/task-checks.js';
 import { timingChecks } from '../admin/checks/timing-checks.js';
+import { upgradeChecks } from '../admin/checks/upgrade-check.js';
 import { systemClock } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
 import { formatQuantity } from '../base/quantities.js';
@@ -87,8 +88,10 @@ async function readSettingsFacts(args: CommandArguments) {
   checkAccessMode(configuration);
 
   const warnings = [...configuration.warnings];
+  const unsafeTasks: string[] = [];
   const { operations, routes, tasks, plugins } = await loadProject(cluster, {
     warn: (text) => warnings.push(text),
+    reportUnsafeTask: (problem) => unsafeTasks.push(problem),
   });
   checkPlugins(plugins, settings);
 
@@ -98,7 +101,7 @@ async function readSettingsFacts(args: CommandArguments) {
   warnings.push(...warnOfMissingIsolation([...mutations, ...writingRoutes]));
   warnings.push(...(await findStaleTypesWarnings(cluster)));
   const settingsFacts = await gatherSettingsFacts({ ...configuration, warnings });
-  return { ...settingsFacts, tasks, hasPublicRoutes: routes.some(({ isPublic }) => isPublic) };
+  return { ...settingsFacts, tasks, unsafeTasks, hasPublicRoutes: routes.some(({ isPublic }) => isPublic) };
 }
 
 /** Returns a warning if the project has custom mutations or writing routes without an isolation level. */
@@ -128,6 +131,7 @@ async function checkRunningNodes(
     ...checkEachReplicaSet(facts),
     ...(await checkRows(facts, depth)),
     ...checkWholeCluster(facts),
+    ...runChecks(upgradeChecks, { ...configuration, ...facts }),
     ...runChecks(taskChecks, taskFacts),
   ];
   const statuses = listReachableNodes(facts).map(({ status }) => status);

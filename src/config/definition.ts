@@ -12,6 +12,7 @@ import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclarationInSlices } from '../records/declaration/declaration.js';
 import { parseRemovedSpaces } from '../records/declaration/former-names.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
+import { addMissingRuleMistakes } from '../records/declaration/missing-rules.js';
 import { computeVariant, type DeclarationId } from '../records/declaration/variant.js';
 import { summarizeRuleMistakes } from '../records/model/rule-mistakes.js';
 import { listDeclaredSpaces, type Space } from '../records/model/space.js';
@@ -222,7 +223,7 @@ function* interpretRoleSettings(
   yield;
   const variant = computeVariant(declaration, hash);
   // The spread comes last. After a leading spread, V8 would create a hidden class for each space.
-  const spaces = parsed.spaces.map((space) => ({
+  const spaces = addMissingRuleMistakes({ spaces: parsed.spaces, isSelectOnly }).map((space) => ({
     declarationHash: hash,
     declarationVariant: variant,
     ...space,

@@ -18,6 +18,7 @@ import { findPluginFiles, findPluginProblem, parsePlugins } from './plugins.js';
 import { findRouteConflicts, parseRoute, type Route } from './routes/route.js';
 import { shareGraphQL } from './shared-graphql.js';
 import { findSources } from './sources.js';
+import { findTasksWithoutAs } from './tasks/missing-as.js';
 import { findScheduleWarnings, findTaskConflicts, parseTaskKind, type TaskKind } from './tasks/task-kind.js';
 import { findNameConflicts } from './type-defs.js';
 
@@ -47,11 +48,14 @@ interface LoadOptions {
   readonly imported?: ImportedFiles;
   /** Called for each file, operation or plugin that has no effect, but does not fail the load. */
   readonly warn?: Warn;
+  /** Gets the problem of each task that must not run, which then does not fail the load. Only for a command that runs no task. */
+  readonly reportUnsafeTask?: Warn;
 }
 
 interface LoadContext {
   readonly importer: ProjectImporter;
   readonly warn: Warn;
+  readonly reportUnsafeTask: Warn | undefined;
 }
 
 /** An operation in the exports of a file, before its validation. */
@@ -84,7 +88,7 @@ const createLoadTimeoutError = () => new Error(`an await has not ended within ${
  */
 export async function loadProject(
   project: ProjectConfig,
-  { imported, warn = () => {} }: LoadOptions = {},
+  { imported, warn = () => {}, reportUnsafeTask }: LoadOptions = {},
 ): Promise<ProjectCode> {
   const sources = await findSources(getOperationsFolder(project));
   const folder = await realpath(dirname(project.path));
@@ -98,7 +102,7 @@ export async function loadProject(
 
   // Plugins can import their own copy of the package graphql. `shareGraphQL` makes that copy accept the gateway's schema.
   if (hasPlugins) shareGraphQL();
-  const context = { importer: new ProjectImporter(folder, sources, imported), warn };
+  const context = { importer: new ProjectImporter(folder, sources, imported), warn, reportUnsafeTask };
   const { operations, tasks, routes } = await loadOperations([...sources.keys()], project, context);
   checkCustomPermissions([...operations, ...routes], project);
   const plugins = hasPlugins ? await loadPlugins(pluginFile, context) : [];
@@ -154,6 +158,8 @@ async function loadOperations(
   const operations = copyFieldsToRenamedTypes(validOperations, project.spaces);
   problems.push(...findNameConflicts(operations, project.spaces), ...findTaskConflicts(tasks));
   problems.push(...findRouteConflicts(routes));
+  const { reportUnsafeTask = (problem) => problems.push(problem) } = context;
+  for (const problem of findTasksWithoutAs(tasks, project.spaces)) reportUnsafeTask(problem);
   if (problems.length > 0) throw new OperatorError('Invalid operations', [...new Set(problems)]);
   for (const warning of findScheduleWarnings(tasks)) context.warn(warning);
   return { operations, tasks, routes };

@@ -1,38 +1,47 @@
 import { joinItemNames } from '../../config/instances.js';
 import { allowsLocalVisitors, decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
-import { listClaimComparisons } from '../../records/model/claim-comparisons.js';
 import { findOwnConstraint } from '../../records/model/constraints.js';
-import { flattenRule } from '../../records/model/rule.js';
+import { startsAtNow } from '../../records/model/initial-values.js';
+import { toReadPermission, toWritePermission } from '../../records/model/permissions.js';
+import { decideRule, flattenRule } from '../../records/model/rule.js';
 import { summarizeRuleMistakes } from '../../records/model/rule-mistakes.js';
-import { listDeclaredSpaces, findField, findRulePath, type Space } from '../../records/model/space.js';
+import {
+  combineSpaceRules,
+  findField,
+  findRulePath,
+  listDeclaredSpaces,
+  listInputFields,
+  ruleKinds,
+  type Space,
+} from '../../records/model/space.js';
+import { toInlineYaml } from '../adopt/inline-yaml.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
-import { warnOfOpenRows } from './open-rows.js';
-import { warnOfReadersThatWrite } from './reading-roles.js';
-import { warnOfUnguardedFields } from './settable-fields.js';
 
-/**
- * Checks the row-level access rules of the spaces. A rule can compare a field with a claim of the client's token.
- * A preset fills a field of a new row from a claim, unless the client gives a value.
- */
-export const rulesCheck: DeploymentCheck<Configuration> = {
-  rule: 'Row-level rules have no mistakes, apply to every client, and guard hidden fields, presets and times.',
-  run: (configuration) => {
-    const { cluster } = configuration;
+interface RuleFacts extends Configuration {
+  /** A problem for each task that does not say whose rules apply to it. */
+  readonly unsafeTasks?: readonly string[];
+}
+
+/** Checks the row-level access rules of the spaces. */
+export const rulesCheck: DeploymentCheck<RuleFacts> = {
+  rule: 'No row-level rule is invalid or missing, each task says whose rules apply, and rules apply to every client.',
+  run: (facts) => {
+    const { cluster, unsafeTasks = [] } = facts;
     const { spaces } = cluster;
-    const mistakes = summarizeRuleMistakes(spaces);
-    if (mistakes.length > 0)
-      return mistakes.map(({ text }) =>
+    const errors = [
+      ...summarizeRuleMistakes(spaces).map(({ text }) =>
         error(text, 'correct the rule: until then, clients cannot access its space'),
-      );
+      ),
+      ...unsafeTasks.map((text) => error(text, 'correct the task: until then, no gateway loads this code')),
+    ];
+    if (errors.length > 0) return errors;
 
     const warnings = [
-      ...warnOfUnguardedFields(cluster),
-      ...warnOfOpenRows(spaces),
-      ...warnOfCollatedClaims(spaces),
+      ...warnOfSettableTimes(spaces),
+      ...warnOfUnruledOwners(spaces),
       ...warnOfUnguardedTrees(spaces),
-      ...warnOfReadersThatWrite(configuration),
-      ...warnOfBypassedRules(configuration),
+      ...warnOfBypassedRules(facts),
     ];
     if (warnings.length > 0) return warnings;
 
@@ -78,19 +87,39 @@ function warnOfUnguardedTrees(spaces: readonly Space[]): readonly CheckVerdict[]
   });
 }
 
-/**
- * Warns if a rule compares a claim with a field that has a collation. The collation treats different strings as equal, so the claims
- * of different users can match the same row.
- */
-function warnOfCollatedClaims(spaces: readonly Space[]): readonly CheckVerdict[] {
-  const fields = listDeclaredSpaces(spaces)
-    .flatMap((space) => listClaimComparisons(space, spaces))
-    .filter(({ space, fieldName }) => findField(fieldName, space).collation !== null)
-    .map(({ space, fieldName }) => `${space.name}.${fieldName}`);
-  return [...new Set(fields)].map((field) =>
-    warning(
-      `a rule compares ${field} with a claim, and unicode_ci also ignores accents: a token for jose@exämple.com gets the rows of jose@example.com`,
-      'remove the collation, unless the issuer of the tokens treats such names as one user',
-    ),
+/** Warns of each space that stores the owners of its rows, but has no rule at all. Its permissions then cover the rows of all owners. */
+function warnOfUnruledOwners(spaces: readonly Space[]): readonly CheckVerdict[] {
+  return listDeclaredSpaces(spaces).flatMap((space) => {
+    const owner = space.fields.find(({ preset, isSetOnUpdate }) => preset !== null && !isSetOnUpdate);
+    if (owner === undefined || ruleKinds.some((kind) => findRulePath(space, kind) !== null)) return [];
+
+    const rule = toInlineYaml({ [owner.name]: { claim: owner.preset } });
+    return warning(
+      `${space.name} has no rule, so its permissions cover the rows of every ${owner.name}`,
+      `give ${space.name} \`read: ${rule}\` and \`write: ${rule}\`, or \`write: true\` if that is intended`,
+    );
+  });
+}
+
+/** Warns of each field that starts with the current time, but to which a client can give another time. */
+function warnOfSettableTimes(spaces: readonly Space[]): readonly CheckVerdict[] {
+  const servedSpaces = listDeclaredSpaces(spaces).filter(({ hasMutations }) => hasMutations);
+  return servedSpaces.flatMap((space) =>
+    listInputFields(space)
+      .filter((field) => startsAtNow(field) && field.writeRule === null && admitsOrdinaryWriters(space))
+      .map(({ name }) =>
+        warning(
+          `a client can give ${space.name}.${name} another time than now`,
+          'give the field `write: false`, or `write: true` if that is intended',
+        ),
+      ),
+  );
+}
+
+/** True if a client with only the permissions of the space can add or update some row. */
+function admitsOrdinaryWriters(space: Space): boolean {
+  const permissions = new Set([toReadPermission(space.name), toWritePermission(space.name)]);
+  return (['add', 'update'] as const).some(
+    (kind) => decideRule(combineSpaceRules(space, ['read', 'write', kind]), permissions) !== false,
   );
 }

@@ -18,13 +18,11 @@ import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { silentLog } from '../../observability/log.js';
-import { expiresFieldCheck } from './expiry-checks.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 import { type IssuerFacts, issuersCheck } from './issuers-check.js';
 import { rolesCheck, visitorsCheck } from './permission-checks.js';
 import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
 import { rulesCheck } from './rules-check.js';
-import { writeOnlyCheck } from './write-only-check.js';
 
 /** The configuration, and facts about the files that it names. */
 interface SettingsFacts extends Configuration, IssuerFacts {
@@ -135,8 +133,6 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     },
   },
   rules: rulesCheck,
-  'write-only': writeOnlyCheck,
-  'expires-field': expiresFieldCheck,
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
     run: ({ cluster, login }) => {

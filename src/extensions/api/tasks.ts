@@ -52,7 +52,10 @@ export interface TaskOptions<
 
 /** The options of the tasks that code enqueues. */
 export interface CallerOption<Tracked extends boolean> {
-  /** With `caller`, the task runs under the rules of whoever has enqueued it, for a day at most. With `task`, the default, no rules apply. */
+  /**
+   * Required in a project with row-level rules. With `caller`, the task runs under the rules of the user who has enqueued it, for a day at
+   * most. With `task`, no rules apply.
+   */
   readonly as?: 'caller' | 'task';
   /** With `as: 'caller'`: `enqueue` returns an id, by which the caller can follow and cancel the task, but not the tasks that it enqueues. */
   readonly tracked?: Tracked;

@@ -85,7 +85,6 @@ export class EnqueuedTasks {
     const caller = kind.as === 'caller' ? this.#admitCaller(kind, dueAtMs) : null;
     const storedJson = caller === null ? argsJson : joinWithCaller(caller, argsJson);
     const tracking = caller !== null && kind.tracked === true ? this.#createTracking(caller) : undefined;
-    warnOfLostRules(this.#user, kind);
     warnOfUntrackedWork(this.#user, kind);
     // A user means the rows that exist now. With `at`, the user means those of that time.
     const isSelection = kind.as === 'caller' && dueAtMs === undefined;
@@ -144,16 +143,6 @@ function createLateTaskError({ name }: TaskKind, { expiresAt }: KeptCaller): Err
   const message = `${name} runs with its caller's rights, which last ${hours} hours: choose a time before ${new Date(expiresAt).toISOString()}`;
   const extensions = { code: 'LIMIT_EXCEEDED', limit: 'callerLifetimeMs', max: callerLifetimeMs };
   return new GraphQLError(message, { extensions });
-}
-
-/** Warns once if code under a caller's rules hands rows to a task that does not say whether it keeps these rules. */
-function warnOfLostRules(user: DatabaseUser, kind: TaskKind): void {
-  if (kind.each === undefined || kind.as !== undefined || user.rows === 'all') return;
-  const hasRules = [kind.each.space, ...kind.writes].some((space) => space.hasRules);
-  if (!hasRules || !claimFirstOccurrence(user.run, `lost rules ${kind.name}`)) return;
-  process.emitWarning(
-    `${user.place}: ${user.name} enqueues ${kind.name}, which bypasses the caller's row-level rules. Give the task as: 'caller' to keep them, or as: 'task' to keep that`,
-  );
 }
 
 /** Warns once if a tracked task leaves work to another task. Its caller is told that the work has ended while that task can still run. */

@@ -46,7 +46,7 @@ export interface TaskKind extends DatabaseUser, QueueLimits {
   readonly timeoutMs: number;
   readonly concurrency: number;
   readonly retryForMs: number;
-  /** Whose rules apply. Undefined acts like `task`, but with a warning where a caller's rules are lost. */
+  /** Whose rules apply. Undefined acts like `task`, and is refused where that would bypass a caller's rules: missing-as.ts. */
   readonly as?: 'caller' | 'task' | undefined;
   /** False if updates leave the fields with `on_update` unchanged. */
   readonly touch: boolean;

@@ -1,3 +1,4 @@
+import { createPresetRule, takesOnlyItsClaim } from '../../records/model/implied-rules.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { normalizeFieldValue, toEqualityKey } from '../../records/model/values.js';
 import { everyRow } from '../../records/query/filter.js';
@@ -62,7 +63,12 @@ function listFieldsWithRules({ plan: { space, upsertKey }, job }: ImportContext)
   if (upsertKey === null) return [];
   const canRefuse = (path: string) =>
     job.context.store.toRuleFilter(space, space.rules.get(path) ?? true) !== everyRow;
-  return space.fields.filter((field) => listFieldRulePaths(field, 'update').some(canRefuse));
+  const isOwnOnly = (field: SpaceField) =>
+    takesOnlyItsClaim(space, field) &&
+    job.context.store.toRuleFilter(space, createPresetRule(field)) !== everyRow;
+  return space.fields.filter(
+    (field) => isOwnOnly(field) || listFieldRulePaths(field, 'update').some(canRefuse),
+  );
 }
 
 /** A hidden value always counts as changed, so the outcome never tells whether a guess is right. */

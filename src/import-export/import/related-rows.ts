@@ -1,4 +1,5 @@
 import { explainViolation } from '../../records/model/constraint-texts.js';
+import { listFieldUpdateRulePaths } from '../../records/model/implied-rules.js';
 import { toAllRowsPermissions } from '../../records/model/permissions.js';
 import { isCombination, listSubrules, type Rule } from '../../records/model/rule.js';
 import {
@@ -90,9 +91,12 @@ function canPlaceholderGrant(reference: SpaceField, { space, context }: FileJob)
   );
 }
 
-/** True if the `update` rule of a reference can refuse the last pass of this caller, which replaces the placeholder by an update. */
-const canPlaceholderRemain = ({ updateRule }: SpaceField, { context }: FileJob): boolean =>
-  toAllRowsPermissions(updateRule).some((name) => !context.identity.permissions.has(name));
+/** True if a rule for the updates of a reference can refuse the last pass of this caller, which replaces the placeholder by an update. */
+const canPlaceholderRemain = (reference: SpaceField, { context }: FileJob): boolean =>
+  listFieldUpdateRulePaths(reference)
+    .filter((path) => path !== reference.writeRule)
+    .flatMap(toAllRowsPermissions)
+    .some((name) => !context.identity.permissions.has(name));
 
 /**
  * @throws UnreadableFileError if a new row needs a placeholder, and a row-level rule could show the row to other users meanwhile, or

@@ -1,3 +1,4 @@
+import { createPresetRule, takesOnlyItsClaim } from '../model/implied-rules.js';
 import {
   listPermissionsToSelect,
   type Permissions,
@@ -10,6 +11,7 @@ import {
   combineSpaceRules,
   findRulePath,
   findSpace,
+  listChangeableFields,
   listUpdateCases,
   type Space,
   type SpaceField,
@@ -50,8 +52,10 @@ export function collectActionRules(
     if (hasAll(listPermissionsToSelect(field)) && dependsOnRow(readRule))
       rules.set(`read ${graphqlName}`, getRule(readRule));
     const updatePaths = listFieldRulePaths(field, 'update');
-    if (canWrite(space) && dependsOnRow(...updatePaths))
-      rules.set(`write ${graphqlName}`, { kind: 'and', rules: updatePaths.map(getRule) });
+    const isOwnOnly = takesOnlyItsClaim(space, field) && listChangeableFields(space).includes(field);
+    const updateRules = [...updatePaths.map(getRule), ...(isOwnOnly ? [createPresetRule(field)] : [])];
+    if (canWrite(space) && (isOwnOnly || dependsOnRow(...updatePaths)))
+      rules.set(`write ${graphqlName}`, { kind: 'and', rules: updateRules });
   }
 
   for (const referrer of space.referrers) {

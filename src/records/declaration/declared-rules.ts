@@ -405,6 +405,11 @@ function parseConditions(conditions: unknown, field: SpaceField, context: RuleCo
 
 function parseClaim(claim: unknown, field: SpaceField, context: RuleContext): Rule {
   if (typeof claim !== 'string' || claim === '') return recordMistake(context, 'must be the name of a claim');
+  if (field.collation !== null)
+    return recordMistake(
+      context,
+      `cannot test ${context.space.name}.${field.name}, whose collation would give jose@exämple.com the rows of jose@example.com; delete \`collation: ${field.collation}\` from that field`,
+    );
   return { kind: 'claim', field: field.name, claim };
 }
 

@@ -148,6 +148,9 @@ export class InheritableRules {
   inherit(space: Space, keys: readonly RuleKey[], heir: Heir): ParsedRule {
     for (const key of keys) this.#usedPaths.add(toRulePath(space.renamedTo ?? space.name, key));
 
+    const undeclaredProblem = this.#findUndeclaredProblem(space, heir);
+    if (undeclaredProblem !== null) return { rule: false, mistakes: [undeclaredProblem] };
+
     const rules: Rule[] = [];
     for (const key of keys) {
       const isIncluded = key === 'read' && keys.length > 1;
@@ -165,6 +168,16 @@ export class InheritableRules {
       rules.push(rule);
     }
     return { rule: intersectRules(rules), mistakes: [] };
+  }
+
+  /** A built-in name would match every row if the rule that it is named after were missing. */
+  #findUndeclaredProblem(space: Space, { name, path }: Heir): string | null {
+    if (!isBuiltInName(name)) return null;
+    const key = name === 'readable' ? 'read' : 'write';
+    if (key in this.#getEntry(space)) return null;
+
+    const spaceName = space.renamedTo ?? space.name;
+    return `${path}: is ${name}, but ${spaceName} has no ${key} rule; give ${spaceName} that rule, or \`${key}: true\` to ${key} all its rows`;
   }
 }
 

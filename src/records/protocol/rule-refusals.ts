@@ -1,4 +1,5 @@
 import { nameFieldInPath } from '../model/field-paths.js';
+import { findExpiryRulePath } from '../model/implied-rules.js';
 import { decideRule, listRuleTerms, type Permissions, type Rule } from '../model/rule.js';
 import { findRulePath, type Space, type SpaceField } from '../model/space.js';
 import { listGuardedFields, type GuardedField } from '../query/guarded-fields.js';
@@ -44,7 +45,7 @@ export function explainRuleRefusal(step: WriteStep, { isNewRow, permissions }: R
     .filter((path) => !fieldPaths.includes(path) && canRefuse(path));
   const suspects = guardedInputs
     .map((guarded) => ({ ...guarded, rulePaths: guarded.rulePaths.filter(canRefuse) }))
-    .filter(({ rulePaths }) => rulePaths.length > 0);
+    .filter(({ rulePaths, implied }) => rulePaths.length > 0 || implied !== null);
 
   const guardedFields = suspects.map(({ field }) => field);
   if (suspects.length > 0)
@@ -65,12 +66,14 @@ function describeFieldRules(
     kind,
   }: { readonly rowPaths: readonly string[]; readonly space: Space; readonly kind: StepKind },
 ): string {
-  const requirements = suspects.map(
-    ({ field, rulePaths }) => `to give ${field.graphqlName}, it must match ${nameRules(rulePaths, space)}`,
-  );
+  const requirements = suspects.flatMap((suspect) => listRequirements(suspect, { space, kind }));
   const sentences = [`: ${requirements.join('; ')}`];
 
-  const optionalNames = suspects
+  // An unchanged time of expiry is always allowed.
+  const alwaysTested = suspects.filter(
+    ({ rulePaths, implied }) => rulePaths.length > 0 || implied === 'claim',
+  );
+  const optionalNames = alwaysTested
     .filter(({ canBeOmitted }) => canBeOmitted)
     .map(({ field }) => field.graphqlName);
   if (optionalNames.length > 0)
@@ -79,7 +82,7 @@ function describeFieldRules(
     );
 
   // Only an upsert needs a field for an update.
-  const neededNames = suspects
+  const neededNames = alwaysTested
     .filter(({ canBeOmitted }) => !canBeOmitted)
     .map(({ field }) => field.graphqlName)
     .join(' and ');
@@ -89,6 +92,24 @@ function describeFieldRules(
     );
   if (rowPaths.length > 0) sentences.push(`The row must also match ${nameRules(rowPaths, space)}`);
   return sentences.join('. ');
+}
+
+function listRequirements(
+  { field, rulePaths, implied }: GuardedField,
+  { space, kind }: { readonly space: Space; readonly kind: StepKind },
+): readonly string[] {
+  const name = field.graphqlName;
+  const requirements: string[] = [];
+  if (rulePaths.length > 0)
+    requirements.push(`to give ${name}, it must match ${nameRules(rulePaths, space)}`);
+  if (implied === 'claim') {
+    const where = kind === 'update' ? ", and only in a row that is not another user's" : '';
+    requirements.push(`${name} takes only the claim ${field.preset} of the token${where}`);
+  }
+  const expiryRulePath = implied === 'removal' ? findExpiryRulePath(space) : null;
+  if (expiryRulePath !== null)
+    requirements.push(`to expire sooner by ${name}, it must match ${nameRules([expiryRulePath], space)}`);
+  return requirements;
 }
 
 function nameRules(paths: readonly string[], space: Space): string {

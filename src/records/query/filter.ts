@@ -3,7 +3,7 @@ import { camelCase } from '../model/names.js';
 import { fitsDeclaredType, Row } from '../model/row.js';
 import { findField, type Space, type SpaceField, listAllFields } from '../model/space.js';
 import { isFloat, getFieldType, fieldTypes } from '../values/field-types.js';
-import { filterOperators, sameSymbolsOperator, type FilterOperator } from '../values/filter-operators.js';
+import { filterOperators, type FilterOperator } from '../values/filter-operators.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { toSearchableText, createWordSearch } from '../values/words.js';
 import { hasIdType } from './filter-keys.js';
@@ -349,13 +349,11 @@ function createSearchMatcher(space: Space, { text }: Search): Matcher {
   return (row) => hasWords(getSearchableText(space, row));
 }
 
-const publicAndInternalOperators = [...filterOperators, sameSymbolsOperator];
-
 /** Compiles the conditions on fields at the top level of a filter. */
 function createFieldsMatcher(space: Space, filter: RowFilter): (row: Row) => boolean {
   const matchers: ((row: Row) => boolean)[] = [];
   for (const field of listAllFields(space)) {
-    for (const operator of publicAndInternalOperators) {
+    for (const operator of filterOperators) {
       const operand = filter[field.name]?.[operator.name];
       if (operand !== undefined) matchers.push(createConditionMatcher(field, operator, operand));
     }

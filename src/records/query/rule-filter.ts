@@ -5,7 +5,6 @@ import { findField, findSpace, type Space, type SpaceField } from '../model/spac
 import { maxAncestors } from '../model/tree.js';
 import { isNormalizedApartFromCase, parseOperand } from '../model/values.js';
 import { isIntegerType, getFieldType } from '../values/field-types.js';
-import { sameSymbolsOperator } from '../values/filter-operators.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import {
   intersectFilters,
@@ -14,7 +13,6 @@ import {
   everyRow,
   noRow,
   negateFilter,
-  type FieldConditions,
   type RowFilter,
   toRelationFilter,
 } from './filter.js';
@@ -38,8 +36,6 @@ export interface CallerCredentials {
 
 interface RuleScope extends CallerCredentials {
   readonly spaces: readonly Space[];
-  /** True in select-only mode, in which the gateway evaluates all filters. */
-  readonly isSelectOnly: boolean;
   /** True inside an odd number of `not`. */
   readonly isNegated?: boolean;
 }
@@ -93,29 +89,18 @@ export function listRuleClaims(spaces: readonly Space[]): readonly string[] {
 const toConstantFilter = (matches: boolean): RowFilter => (matches ? everyRow : noRow);
 
 /**
- * Returns the filter of the rows in which a field equals a value of a claim. All comparisons with claims use this
- * filter.
+ * Returns the filter of the rows in which a field equals a value of a claim. Without a usable value, the result of the comparison is unknown,
+ * like that with NULL in SQL. It then counts as the result that denies access: as a match inside `not`, and otherwise as none.
  */
-function compareWithClaim(field: SpaceField, claim: string, { claims, isSelectOnly }: RuleScope): RowFilter {
+function compareWithClaim(
+  field: SpaceField,
+  claim: string,
+  { claims, isNegated = false }: RuleScope,
+): RowFilter {
   const values = readClaimInputs(claims, claim, field).map((input) => parseOperand(input, field, field.name));
   const [first] = values;
-  if (first === undefined) return noRow;
-
-  const equality: FieldConditions = values.length === 1 ? { eq: first } : { in: values };
-  if (field.collation === null) return { [field.name]: equality };
-
-  // With a collation, `eq` and `in` are more tolerant than a unique index: "ali" also matches "alı", which can be the name
-  // of another user. A range from the value to itself is as strict as the index, so that range is added.
-  const buildStrictEquality = (value: StoredValue): FieldConditions => {
-    const range = { gte: value, lte: value };
-    // In select-only mode the gateway compares the strings. Its collation can treat more symbols as equal than the
-    // collation of the nodes, so the symbols must also be identical.
-    return isSelectOnly ? { ...range, [sameSymbolsOperator.name]: value } : range;
-  };
-  if (values.length === 1) return { [field.name]: { ...equality, ...buildStrictEquality(first) } };
-
-  const strictFilters = values.map((value) => ({ [field.name]: buildStrictEquality(value) }));
-  return intersectFilters([{ [field.name]: equality }, uniteFilters(strictFilters)]);
+  if (first === undefined) return toConstantFilter(isNegated);
+  return { [field.name]: values.length === 1 ? { eq: first } : { in: values } };
 }
 
 /**

@@ -102,11 +102,13 @@ interface NormalScope {
   readonly names: Names;
   /** Decides the permissions, and the claims that its token lacks. Null leaves both open. */
   readonly caller: CallerCredentials | null;
+  /** True inside an odd number of `not`, where a missing claim counts as a match: rule-filter.ts. */
+  readonly isNegated?: boolean;
 }
 
 function normalize(rule: Rule, space: Space, scope: NormalScope): NormalForm {
   if (typeof rule === 'boolean') return rule;
-  const { names, caller } = scope;
+  const { names, caller, isNegated = false } = scope;
   const { kind } = rule;
 
   switch (kind) {
@@ -114,7 +116,7 @@ function normalize(rule: Rule, space: Space, scope: NormalScope): NormalForm {
       return caller?.permissions.has(rule.permission) ?? { kind, parts: [rule.permission] };
     case 'claim': {
       const lacksClaim = caller !== null && [findClaim(caller.claims, rule.claim) ?? []].flat().length === 0;
-      if (lacksClaim) return false;
+      if (lacksClaim) return isNegated;
       return { kind, parts: [names.ofField(findField(rule.field, space)), rule.claim] };
     }
     case 'condition': {
@@ -122,7 +124,7 @@ function normalize(rule: Rule, space: Space, scope: NormalScope): NormalForm {
       return { kind, parts: [names.ofField(findField(rule.field, space)), rule.operator, operands] };
     }
     case 'not': {
-      const negated = normalize(rule.rule, space, scope);
+      const negated = normalize(rule.rule, space, { ...scope, isNegated: !isNegated });
       return typeof negated === 'boolean' ? !negated : { kind, parts: [negated] };
     }
     case 'relation':

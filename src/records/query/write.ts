@@ -1,6 +1,7 @@
 import { isTakenFromParent } from '../model/constraints.js';
 import type { CodeKind } from '../model/errors.js';
 import type { Id } from '../model/ids.js';
+import { listFieldUpdateRulePaths } from '../model/implied-rules.js';
 import { isNow } from '../model/initial-values.js';
 import type { Row } from '../model/row.js';
 import type { UpdateCase } from '../model/rule.js';
@@ -397,9 +398,9 @@ export const listRuleKinds = (kind: StepKind): readonly Exclude<StepKind, 'upser
   kind === 'upsert' ? ['update', 'add'] : [kind];
 
 /** Returns the paths of the rules for giving a field in a step of this kind. An upsert can be an add, which ignores `update`. */
-export function listFieldRulePaths({ writeRule, updateRule }: SpaceField, kind: StepKind): readonly string[] {
-  const paths = kind === 'update' ? [writeRule, updateRule] : [writeRule];
-  return paths.filter((path) => path !== null);
+export function listFieldRulePaths(field: SpaceField, kind: StepKind): readonly string[] {
+  if (kind === 'update') return listFieldUpdateRulePaths(field);
+  return field.writeRule === null ? [] : [field.writeRule];
 }
 
 /** Like `listFieldRulePaths`, for a field that a step gives. For an upsert, `kind` tells whether it updates or adds its row. */

@@ -26,6 +26,7 @@ import { parseValueToStore } from '../model/values.js';
 import { listCascadeSpaces } from '../query/cascades.js';
 import type { Viewpoint } from '../query/derived-definitions.js';
 import {
+  hasConditions,
   intersectFilters,
   everyRow,
   createCompoundFilter,
@@ -46,13 +47,16 @@ import {
   listGivenFields,
   isComputed,
   getNewValue,
+  listRuleKinds,
   listWriteRulePaths,
   type AuthorValue,
+  type StepKind,
   type WriteStep,
   type Write,
 } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { findParent } from './alike-reads.js';
+import { findExpiryRule, listPresetRules } from './implied-rules.js';
 import { FieldMask } from './masks.js';
 
 export interface StoreCaller {
@@ -124,7 +128,10 @@ export class Access implements Viewpoint {
       // A mistake has the form "<path in config.yaml>: <problem>".
       const [mistakePath = ''] = mistake.split(': ', 1);
       const place = nameFieldInPath(mistakePath, space);
-      const message = `${space.name} is unavailable: config.yaml has an invalid rule at ${place}`;
+      const problem = mistake.includes(': is missing')
+        ? `lacks the rule ${place}`
+        : `has an invalid rule at ${place}`;
+      const message = `${space.name} is unavailable: config.yaml ${problem}`;
       throw new NotAvailableError({ message });
     }
 
@@ -145,12 +152,7 @@ export class Access implements Viewpoint {
   #buildFilter(rule: Rule, space: Space): RowFilter {
     const { permissions, claims } = this.#caller;
     if (claims === null) return everyRow;
-    return buildRuleFilter(rule, space, {
-      permissions,
-      claims,
-      spaces: this.spaces,
-      isSelectOnly: this.#isSelectOnly,
-    });
+    return buildRuleFilter(rule, space, { permissions, claims, spaces: this.spaces });
   }
 
   /** Returns the filter of the rows that the caller can see. */
@@ -285,7 +287,9 @@ export class Access implements Viewpoint {
 
     const authors = this.#listAuthors(steps);
     const filled = authors.length === 0 ? { ...write, steps } : { ...write, steps, authors };
-    if (Object.keys(readFilters).length === 0) return filled;
+    // A preset can restrict a write in a space without rules.
+    const isRestricted = Object.keys(readFilters).length > 0 || writeFilters.flat().some(hasConditions);
+    if (!isRestricted) return filled;
     const cases = steps.map((step) => this.#getUpdateCases(step));
     return { ...filled, access: { read: readFilters, write: writeFilters, cases } };
   }
@@ -405,16 +409,36 @@ export class Access implements Viewpoint {
   #buildWriteFilters(step: WriteStep): readonly RowFilter[] {
     this.assertVisible(step.space, listComparedFields(step));
     const pathWithCases = step.space.updateCases === null ? null : findRulePath(step.space, 'update');
-    return listWriteRulePaths(step).map((paths) => {
-      const plainPaths = paths.filter((path) => path !== pathWithCases);
-      return intersectFilters(plainPaths.map((path) => this.getRuleFilter(step.space, path)));
+    const pathsByKind = listWriteRulePaths(step);
+    return listRuleKinds(step.kind).map((kind, position) => {
+      const plainPaths = (pathsByKind[position] ?? []).filter((path) => path !== pathWithCases);
+      const declaredFilters = plainPaths.map((path) => this.getRuleFilter(step.space, path));
+      return intersectFilters([...declaredFilters, ...this.#buildPresetFilters(step, kind)]);
     });
   }
 
+  #buildPresetFilters(step: WriteStep, kind: StepKind): readonly RowFilter[] {
+    const { claims } = this.#caller;
+    if (claims === null || bypasses(this.#bypassed, step.space)) return [];
+    return listPresetRules(step, kind, claims).map((rule) => this.#buildFilter(rule, step.space));
+  }
+
+  /** Returns the cases of which the update of a step must match one. Empty if the filters of the step decide alone. */
   #getUpdateCases(step: WriteStep): readonly UpdateCase<RowFilter>[] {
     const { space } = step;
-    if (space.updateCases === null || bypasses(this.#bypassed, space) || !('changes' in step)) return [];
+    if (bypasses(this.#bypassed, space) || !('changes' in step)) return [];
 
+    const declaredCases = this.#getDeclaredCases(space);
+    const expiryRule = findExpiryRule(step);
+    if (expiryRule === null) return declaredCases;
+
+    const expiryFilter = this.#buildFilter(expiryRule, space);
+    const cases = declaredCases.length > 0 ? declaredCases : [{ before: everyRow, after: everyRow }];
+    return cases.map(({ before, after }) => ({ before: intersectFilters([before, expiryFilter]), after }));
+  }
+
+  #getDeclaredCases(space: Space): readonly UpdateCase<RowFilter>[] {
+    if (space.updateCases === null) return [];
     const known = this.#updateCases.get(space);
     if (known !== undefined) return known;
     const cases = space.updateCases.map(({ before, after }) => ({

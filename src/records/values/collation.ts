@@ -32,10 +32,6 @@ const portableLetters = 'A-Za-zÀ-ÖØ-öø-ľŁ-ňŌ-žΆΈ-ΊΌΎ-ΡΣ-ώЀ-џ
 /** Matches strings that consist only of printable ASCII and `portableLetters`. */
 export const portableTextPattern = new RegExp(`^[ -~${portableLetters}]*$`);
 
-const eachPortableLetter = new RegExp(`[${portableLetters}]`, 'g');
-
-export const removePortableLetters = (text: string): string => text.replace(eachPortableLetter, '');
-
 /** Returns a string that sorts after all strings with this prefix. ICU sorts U+FFFF last for this purpose. */
 export const getPrefixUpperBound = (prefix: string): string => `${prefix}\uffff`;
 

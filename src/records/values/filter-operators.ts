@@ -1,4 +1,4 @@
-import { collatedSearch, exactSearch, removePortableLetters } from './collation.js';
+import { collatedSearch, exactSearch } from './collation.js';
 import type { ValueComparison, TextSearch } from './stored-value.js';
 import { listSubstringForms } from './texts.js';
 
@@ -158,21 +158,3 @@ export const filterOperators: readonly FilterOperator[] = [
 export const findUsedOperators = (
   conditions: Readonly<Record<string, unknown>> = {},
 ): readonly FilterOperator[] => filterOperators.filter(({ name }) => conditions[name] !== undefined);
-
-/**
- * An internal operator: two strings must be identical apart from their Latin, Greek and Cyrillic letters.
- *
- * Access rules add it when they compare a string with a token claim under a collation, and the nodes do not run our Lua
- * code. The gateway then does that comparison, and its version of the library ICU can treat more symbols as equal than
- * the version of the nodes. Without this operator, a claim could match the rows of another user.
- */
-export const sameSymbolsOperator: FilterOperator = {
-  name: 'same_symbols',
-  group: 'equality',
-  operand: 'value',
-  description: 'Differs from this string only in Latin, Greek and Cyrillic letters.',
-  test: (operand) => {
-    const symbols = removePortableLetters(String(operand));
-    return (value) => removePortableLetters(String(value)) === symbols;
-  },
-};

@@ -1,4 +1,9 @@
 import {
+  createPresetRule,
+  findExpiryRulePath,
+  takesOnlyItsClaim,
+} from '../../../records/model/implied-rules.js';
+import {
   listSpacePermissions,
   toReadPermission,
   toWritePermission,
@@ -173,6 +178,10 @@ function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePai
     before.updateRule,
     before.preset,
   ];
+  const guardsExpiry = (space: Space, each: SpaceField) =>
+    each === space.expires && findExpiryRulePath(space) !== null;
+  if (guardsExpiry(spaces.before, before) && field === spaces.space.expires && field.writeRule !== null)
+    yield 'its write rule can let rows expire that their writer may not remove';
   if (!before.isSetOnUpdate && restrictions.every((restriction) => restriction === null)) return;
 
   const { formulas } = spaces;
@@ -194,11 +203,21 @@ function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePai
     yield field.updateRule === null
       ? 'it loses its update rule'
       : 'its update rule can let more users change it';
+  if (before.writeRule === null && field.writeRule !== null && !implies(newUpdaters, formerReaders))
+    yield 'its write rule can let users change it who cannot read it';
 
   // With `on_update`, the leader sets the field at each update. A preset fills it in a new row, from a claim of the token.
   if (before.isSetOnUpdate && !field.isSetOnUpdate) yield 'clients can set it, without on_update';
   if (before.preset !== null && field.preset !== before.preset)
     yield `new rows no longer get the claim ${before.preset} in it`;
+  else if (takesOnlyItsClaim(spaces.before, before) && !takesOnlyItsClaim(spaces.space, field)) {
+    const setters = formulas.build(
+      spaces.space,
+      field.isKey ? findRulePath(spaces.space, 'add') : field.writeRule,
+    );
+    if (!implies(setters, formulas.buildFromRule(spaces.before, createPresetRule(before))))
+      yield `it can get other values than the claim ${before.preset}`;
+  }
 }
 
 /** Returns the condition for reading a field: both its permission and its read rule. */

@@ -3,8 +3,9 @@ import { parseBoth } from '../../../base/errors.js';
 import { asObject } from '../../../base/json.js';
 import type { RecordContext } from '../../context.js';
 import { listConstraintPermissions } from '../../model/constraints.js';
+import { listPermissionsToOverwrite } from '../../model/implied-rules.js';
 import { avoidTakenNames, capitalize, type NameRegistry } from '../../model/names.js';
-import { toSomeRowsPermissions, toWritePermission } from '../../model/permissions.js';
+import { toReadPermission, toSomeRowsPermissions, toWritePermission } from '../../model/permissions.js';
 import {
   listChangeableFields,
   listInputFields,
@@ -240,7 +241,10 @@ function printPayloadFields(space: Space, { kind, bulk, descriptions }: Mutation
   return `${rowsField} "${opening} if the row was added, false if it already existed." ${nameWasAddedField(space)}: ${wasAddedType}`;
 }
 
-/** Returns the permissions for a mutation. Each row-level rule that applies must allow the caller at least some rows. */
+/**
+ * Returns the permissions for a mutation. Each kind but an add finds a stored row and returns it, so the client must be allowed to read.
+ * Each row-level rule that applies must allow the caller at least some rows.
+ */
 export function listMutationPermissions(
   space: Space,
   { kind, requires = [] }: Pick<MutationSpec, 'kind' | 'requires'>,
@@ -249,7 +253,8 @@ export function listMutationPermissions(
   const rulePermissions = ruleKinds.flatMap((ruleKind) =>
     toSomeRowsPermissions(findRulePath(space, ruleKind)),
   );
-  return [toWritePermission(space.name), ...rulePermissions, ...requires];
+  const readPermissions = kind === 'add' ? [] : [toReadPermission(space.name)];
+  return [toWritePermission(space.name), ...rulePermissions, ...readPermissions, ...requires];
 }
 
 /** Returns the permissions and deprecations for the fields of an input type that takes the values of a row. */
@@ -259,7 +264,10 @@ export function buildInputMembers(
 ): Record<string, SchemaMember> {
   if (listFieldPermissions === undefined) return Object.create(null);
   return buildSchemaMembers(fields, (field) => {
-    const rulePermissions = listFieldRulePaths(field, kind).flatMap(toSomeRowsPermissions);
+    const rulePermissions = [
+      ...(kind === 'add' ? [] : listPermissionsToOverwrite(field)),
+      ...listFieldRulePaths(field, kind).flatMap(toSomeRowsPermissions),
+    ];
     // The id of a row reveals its primary key anyway, so a field of that key cannot have a permission or a rule.
     const fieldPermissions = field.isKey ? [] : [...listFieldPermissions(field), ...rulePermissions];
     const constraintPermissions = listConstraintPermissions(space, field, kind === 'add' ? 'new' : 'stored');

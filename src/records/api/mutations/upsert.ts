@@ -1,5 +1,5 @@
 import { memoize } from '../../../base/memoize.js';
-import { listPermissionsToReveal, toReadPermission } from '../../model/permissions.js';
+import { listPermissionsToReveal } from '../../model/permissions.js';
 import { avoidTakenNames, NameRegistry } from '../../model/names.js';
 import { toFormerField } from '../../model/former-names.js';
 import { getOrderName, type NonEmptyFields, type Space, type SpaceField } from '../../model/space.js';
@@ -41,8 +41,7 @@ export const upsertFeature: SpaceFeature = (space, api) => {
     kind: 'upsert',
     printFields,
     options: `"The unique key that identifies an existing ${one}. The input must include the fields of this key." ${byField}: ${keyEnum}! = ID`,
-    // An upsert finds stored rows by their values and returns them, so the client must be allowed to read.
-    requires: [toReadPermission(space.name), ...requires],
+    requires,
     listFieldPermissions: (field) => listChangePermissions(space, field),
   } satisfies Partial<MutationSpec>;
   const single: MutationSpec = {
