@@ -41,6 +41,7 @@ roles_cfg:
       accounts:
         # Only the operations of accounts.ts use it.
         read: false
+        write: false
         mutations: false
         key: [user_id]
         fields:

@@ -52,9 +52,10 @@ roles_cfg:
           or:
             - { organization: writable }
             - { email: { claim: email }, email_verified: { claim: email_verified } }
-        # There is no rule for `remove`, so the invitee can decline.
         add: { organization: writable }
         update: { organization: writable }
+        # The invitee can decline.
+        remove: true
         unique: [[organization_id, email]]
         fields:
           - { name: id, type: unsigned }

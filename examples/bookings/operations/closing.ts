@@ -44,6 +44,7 @@ type Space = (typeof spaces)[number];
 export const removeClosedOrganization = task(
   {
     args: { id: t.id, space: t.enum('RemovedSpace', spaces) },
+    as: 'task',
     writes: [...spaces, 'organizations'],
     // No user can write to a closed organization. If a hold expires during a step, the step fails, and is retried.
     isolation: 'none',

@@ -14,7 +14,7 @@ export function enqueueReminder(
 
 export const sendReminder = task(
   // A serializable task would send the mail again if the booking changed during the request.
-  { args: { bookingId: t.id, startsAt: t.dateTime }, isolation: 'none' },
+  { args: { bookingId: t.id, startsAt: t.dateTime }, as: 'task', isolation: 'none' },
   async ({ bookingId, startsAt }, db, { id, signal }) => {
     // A task cannot be withdrawn, so it tests whether it is still needed.
     const booking = await db.bookings.get(bookingId);

@@ -3,6 +3,7 @@ import { mutation, OperationError, t, task } from 'employee-gateway';
 export const payroll = task(
   {
     args: { month: t.string },
+    as: 'task',
     each: {
       space: 'employees',
       // A second run for a month pays only the employees that the first run has not paid.

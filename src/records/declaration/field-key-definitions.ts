@@ -139,14 +139,15 @@ export const fieldKeys = {
     since: '0.5.0',
     type: 'string',
     description:
-      'The [permission](security.md#permissions) that is needed to read the field, and to filter, sort or compare by it, such as `salaries:read`.',
+      'The [permission](security.md#permissions) that is needed to read or update the field, and to filter, sort or compare by it, such as `salaries:read`.',
   },
   read: {
     since: '0.5.0',
     newerForm: newerForms.inheritedRule,
     type: 'any',
     shape: shapes.rule,
-    description: 'The [row-level rule](row-rules.md) for the rows in which a caller can see this field.',
+    description:
+      'The [row-level rule](row-rules.md) for the rows in which a caller can see this field, and update it.',
   },
   references: {
     since: '0.5.0',
@@ -222,6 +223,7 @@ export const fieldKeys = {
     newerForm: newerForms.inheritedRule,
     type: 'any',
     shape: shapes.rule,
-    description: 'The [row-level rule](row-rules.md) for the rows in which a caller can set this field.',
+    description:
+      'The [row-level rule](row-rules.md) for the rows in which a caller can set this field. It replaces the [guards without a rule](row-rules.md#writes).',
   },
 } satisfies KeyDefinitions;

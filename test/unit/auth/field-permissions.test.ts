@@ -50,14 +50,7 @@ test('a field with a permission is protected wherever its value can be seen, exc
     (coordinate) => /salary/i.test(coordinate) && !required.get(coordinate)?.includes('private:read'),
   );
   // A value that another row has is rejected, if it must be unique: this would reveal it.
-  const inputs = [
-    'AddEmployeeInput',
-    'NewEmployeeInput',
-    'UpdateEmployeeInput',
-    'UpdateEmployeesItem',
-    'UpsertEmployeeInput',
-    'UpsertEmployeesItem',
-  ];
+  const inputs = ['AddEmployeeInput', 'NewEmployeeInput'];
   const ofNewChildren = ['id', 'salary', 'employees'].map((name) => `NewEmployeeOfSalaryPayerInput.${name}`);
   expect(new Set(unprotected)).toEqual(
     new Set([

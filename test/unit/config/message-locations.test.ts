@@ -73,7 +73,7 @@ test.each(['\n', '\r\n', '\r'])(
 );
 
 test('a warning that has moved to another line is the same warning', () => {
-  const text = buildConfig('type: integer', 'read: { owner: true }');
+  const text = buildConfig('type: integer', 'write: { owner: true }');
   expect(omitLine(getMessages(`\n${text}`))).toBe(omitLine(getMessages(text)));
 });
 

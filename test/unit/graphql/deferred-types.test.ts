@@ -55,7 +55,7 @@ test('validating a request builds only the types and root fields that it uses', 
 
 test('a root field that is built late has its permissions', () => {
   const { permissions } = buildEmployees();
-  expect(permissions.get('Mutation.removeEmployees')).toEqual(['employees:write']);
+  expect(permissions.get('Mutation.removeEmployees')).toEqual(['employees:write', 'employees:read']);
 });
 
 test('a root field that is built late without permissions is not public', () => {

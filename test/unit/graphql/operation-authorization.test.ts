@@ -39,10 +39,10 @@ describe('the most permissions that an operation can need', () => {
     ],
     ['{ topology @skip(if: true) { term } }', ['cluster:read']],
     ['{ ...A } fragment A on Query { ... { topology { term } } ...A }', ['cluster:read']],
-    ['mutation { removeEmployee(input: { id: 1 }) { bookmark } }', ['employees:write']],
+    ['mutation { removeEmployee(input: { id: 1 }) { bookmark } }', ['employees:write', 'employees:read']],
     [
       'mutation { updateEmployee(input: { id: 1, expected: { salary: 1 } }) { bookmark } }',
-      ['employees:write', 'salaries:read'],
+      ['employees:write', 'employees:read', 'salaries:read'],
     ],
     ['subscription { topologyChanged { term } }', ['cluster:read']],
   ])('%s', (text, expected) => {

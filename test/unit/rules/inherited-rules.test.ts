@@ -73,17 +73,29 @@ test('a permission that opens all organizations opens the whole chain without a 
   expect(buildForSupport({ sharding_key: ['id'] })).toHaveProperty('$related');
 });
 
-test('each row of a space without rules is readable, and without a write rule, a readable row is writable', () => {
+test('each row of a space that is open on purpose is readable, and each readable row is writable', () => {
   const spaces = declare({
-    organizations: { fields: [id] },
+    organizations: { read: true, write: true, fields: [id] },
     bookings: {
       read: { user: { claim: 'sub' }, organization: 'readable' },
+      write: true,
       fields: [id, referenceTo('organization'), user],
     },
     comments: { ...inheritFrom('booking'), fields: [id, referenceTo('booking')] },
   });
   expect(buildFilter(spaces, 'spaces.bookings.read')).toEqual({ user: { eq: 'ann' } });
   expect(buildFilter(spaces, 'spaces.comments.write')).toEqual(buildFilter(spaces, 'spaces.comments.read'));
+});
+
+test('readable and writable are mistakes if the related space lacks their rule', () => {
+  const spaces = declare({
+    organizations: { add: false, update: false, remove: false, fields: [id] },
+    bookings: { ...inheritFrom('organization'), fields: [id, referenceTo('organization')] },
+  });
+  expect(listMistakes(spaces)).toEqual([
+    expect.stringMatching(/^spaces.bookings.read.organization: .* no read rule; .*`read: true`/),
+    expect.stringMatching(/^spaces.bookings.write.organization: .* no write rule; .*`write: true`/),
+  ]);
 });
 
 test('a cycle is a mistake that names its rules, and closes each space that depends on it', () => {
@@ -97,7 +109,7 @@ test('a cycle is a mistake that names its rules, and closes each space that depe
 
 test.each([
   [{ read: { parent: 'readable' } }, '(spaces.folders.read -> spaces.folders.read)'],
-  [{ read: { not: { folders: 'writable' } } }, '(spaces.folders.read -> spaces.folders.read)'],
+  [{ read: { not: { folders: 'writable' } }, write: true }, '(spaces.folders.read -> spaces.folders.read)'],
   [{ write: { parent: 'writable' } }, '(spaces.folders.write -> spaces.folders.write)'],
   [{ read: 'readable' }, 'spaces.folders.read: must name the relation to inherit from'],
   [{ read: { or: ['writable'] } }, 'spaces.folders.read.or[0]: must name the relation to inherit from'],

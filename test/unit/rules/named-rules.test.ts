@@ -114,7 +114,7 @@ test.each([
     'mine includes spaces.messages.read',
   ],
   [
-    { read: { messages: 'readable' } },
+    { read: { messages: 'readable' }, write: true },
     { read: { channel: 'writable' } },
     'writable includes spaces.channels.read',
   ],

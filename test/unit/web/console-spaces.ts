@@ -17,7 +17,7 @@ export const spaces = declare({
     fields: [
       { name: 'id', type: 'unsigned' },
       { name: 'name', type: 'string', index: true },
-      { name: 'salary', type: 'unsigned', index: true, permission: 'salaries:read' },
+      { name: 'salary', type: 'unsigned', index: true, permission: 'salaries:read', write: true },
       { name: 'is_active', type: 'boolean', default: true },
       { name: 'account', type: 'unsigned', max: 2 ** 60, is_nullable: true },
       { name: 'hired_at', type: 'datetime', is_nullable: true },

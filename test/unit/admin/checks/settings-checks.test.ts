@@ -52,9 +52,6 @@ async function fileOf(name: string, content: string, mode: number): Promise<stri
   return path;
 }
 
-const findWarning = async (more: Environment) =>
-  (await problemsOf({ ...production(), ...more }))['write-only'];
-
 async function findRisk(from: string, to: string): Promise<string | undefined> {
   await writeFile(own, (await readFile(own, 'utf8')).replace(from, to));
   return (await problemsOf(production()))['unsafe-options'];
@@ -99,30 +96,13 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toEqual({});
   });
 
-  test('report a role or visitors whose updates and removals return rows that they cannot read', async () => {
-    const role = { JWT_ROLE_PERMISSIONS: 'form=employees:write' };
-    expect(await findWarning(role)).toMatch(
-      /^warning: the role form lacks employees:read, but can update and remove rows/,
-    );
-    expect(await findWarning({ ANONYMOUS_PERMISSIONS: 'employees:write' })).toMatch(
-      /^warning: every visitor lacks/,
-    );
-    expect(await findWarning({ JWT_ROLE_PERMISSIONS: 'hr=employees:read,employees:write' })).toBeUndefined();
-    const config = await readFile(own, 'utf8');
-    const update = "update: { permission: 'employees:read' }";
-    await writeFile(own, config.replace(/^( +)fields:/m, `$1${update}\n$&`));
-    expect(await findWarning(role)).toContain('but can remove rows');
-    await writeFile(own, config.replace(/^( +)fields:/m, `$1${update}\n$1remove: false\n$&`));
-    expect(await findWarning(role)).toBeUndefined();
-  });
-
   test('report rules that apply to no client, and fail for a mistake in one', async () => {
     const config = await readFile(own, 'utf8');
-    const declare = (rule: string) => writeFile(own, config.replace(/^( +)fields:/m, `$1read: ${rule}\n$&`));
+    const declare = (rule: string) => writeFile(own, config.replace(/^( +)fields:/m, `$1write: ${rule}\n$&`));
     await declare('{ name: { claim: name } }');
     expect(await problemsOf(production())).toEqual({
       rules: expect.stringMatching(
-        /^warning: a rule compares employees.name with a claim, and unicode_ci also ignores accents/,
+        /^error: .*cannot test employees.name, whose collation .* delete `collation: unicode_ci`/,
       ),
     });
     await declare('{ id: { claim: number } }');
@@ -130,14 +110,15 @@ describe('the checks of the settings', () => {
     expect((await problemsOf({ CLUSTER_CONFIG: own }))['rules']).toMatch(/^warning: the rules of employees/);
     await declare('{ nmae: { claim: name } }');
     expect(await problemsOf(production())).toEqual({
-      rules: expect.stringMatching(/^error: spaces\.employees\.read\.nmae: /),
+      rules: expect.stringMatching(/^error: spaces\.employees\.write\.nmae: /),
     });
   });
 
   test('report a tree that a rule follows, unless a write rule limits its moves', async () => {
     const config = await readFile(own, 'utf8');
     const boss = '{ name: boss_id, type: unsigned, is_nullable: true, references: units, tree: true }';
-    const units = `read: { ancestors: { id: { claim: unit } } }, fields: [{ name: id, type: unsigned }, ${boss}]`;
+    const budget = '{ name: budget, type: unsigned, read: { ancestors: { id: { claim: unit } } } }';
+    const units = `fields: [{ name: id, type: unsigned }, ${boss}, ${budget}]`;
     const declare = (keys: string) =>
       writeFile(own, config.replace(/^( +)employees:$/m, `$1units: { ${keys} }\n$&`));
     await declare(units);
@@ -145,18 +126,6 @@ describe('the checks of the settings', () => {
       rules: expect.stringContaining('sets units.boss_id changes who has access'),
     });
     await declare(`${units}, write: true`);
-    expect(await problemsOf(production())).toEqual({});
-  });
-
-  test.each([
-    ['read: { id: { claim: number } }', /cannot read employees.position can still set it/],
-    ['default: { claim: job }', /can give employees.position another value/],
-  ])('report a field with %s, unless it has a write rule', async (keys, problem) => {
-    const config = await readFile(own, 'utf8');
-    const declare = (more: string) => writeFile(own, config.replace('name: position,', `$& ${more},`));
-    await declare(keys);
-    expect(await problemsOf(production())).toEqual({ rules: expect.stringMatching(problem) });
-    await declare(`${keys}, write: true`);
     expect(await problemsOf(production())).toEqual({});
   });
 
@@ -173,47 +142,9 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toMatchObject({
       visitors: expect.stringMatching(/^warning: access.visitors has no effect .* set it to none/),
       roles: expect.stringMatching(/^warning: ops can read private fields and manage the cluster/),
-      'write-only': expect.stringContaining('a user without a role lacks employees:read'),
     });
     expect(await problemsOf({ ...production(), ANONYMOUS_PERMISSIONS: 'none' })).toMatchObject({
       visitors: expect.stringMatching(/^warning: every client has employees:write without/),
-    });
-  });
-
-  test('report a role that can write the rows which a rule lets it read', async () => {
-    const config = await readFile(own, 'utf8');
-    const access =
-      "access: { users: ['employees:read', 'employees:write'], roles: { auditor: ['audit:all'] } }";
-    const withRules = (write: string) =>
-      config
-        .replace('roles.records:\n', `$&    ${access}\n`)
-        .replace(
-          /^ {6}employees:\n/m,
-          `$&        read: { or: [{ id: { claim: sub } }, { permission: 'audit:all' }] }\n${write}`,
-        );
-
-    await writeFile(own, withRules(''));
-    expect((await problemsOf(production()))['rules']).toContain(
-      'the role auditor can also write the rows of employees',
-    );
-    await writeFile(own, withRules('        write: { id: { claim: sub } }\n'));
-    expect(await problemsOf(production())).not.toHaveProperty('rules');
-  });
-
-  test('report a preset whose name only a related row compares with a claim', async () => {
-    const config = await readFile(own, 'utf8');
-    const tasks = `      tasks:
-        read: { employee: readable }
-        fields:
-          - { name: id, type: unsigned }
-          - { name: employee_id, type: unsigned, references: employees }
-          - { name: name, type: string, default: { claim: name } }
-      employees:
-        read: { name: { claim: name } }
-`;
-    await writeFile(own, config.replace(/^ {6}employees:\n/m, tasks));
-    expect(await problemsOf(production())).toEqual({
-      rules: expect.stringMatching(/can give tasks.name another value/),
     });
   });
 
