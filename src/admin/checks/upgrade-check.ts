@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { AccessPolicy } from '../../auth/access-policy.js';
 import { asObject } from '../../base/json.js';
 import type { Configuration } from '../../config/configuration.js';
+import { listChangePermissions } from '../../records/api/mutations/update.js';
 import { asDeclaredList, type DeclaredMap } from '../../records/declaration/declared-entries.js';
 import { nameFieldInPath } from '../../records/model/field-paths.js';
 import {
@@ -148,7 +149,11 @@ function warnOfUpdate(space: Space, field: SpaceField, spaceEntry: DeclaredMap):
   if (field.writeRule !== null || !listChangeableFields(space).includes(field)) return [];
   const entry = asObject(asDeclaredList(spaceEntry['fields'])[field.index]);
 
-  const demands = listPermissionsToOverwrite(field).map((permission) => ({
+  const formerPermissions = listChangePermissions(space, field);
+  const newPermissions = listPermissionsToOverwrite(field).filter(
+    (name) => !formerPermissions.includes(name),
+  );
+  const demands = newPermissions.map((permission) => ({
     text: `the permission ${permission}`,
     rule: { permission } as unknown,
   }));

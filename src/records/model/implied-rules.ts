@@ -29,7 +29,8 @@ export function takesOnlyItsClaim(space: Space, field: SpaceField): boolean {
 /** Returns the rule for the rows in which a caller can update a preset, so that no caller takes over the row of another. */
 export function createPresetRule(field: SpaceField): Rule {
   const { name, preset, isNullable } = field;
-  if (preset === null || !getFieldType(field).operators.includes('equality')) return false;
+  const comparesExactly = field.collation === null && getFieldType(field).operators.includes('equality');
+  if (preset === null || !comparesExactly) return false;
 
   const hasClaim: Rule = { kind: 'claim', field: name, claim: preset };
   const isUnset: Rule = { kind: 'condition', field: name, operator: 'is_null', operand: true };

@@ -7,6 +7,7 @@ spaces:
     rows: [[1, false], [2, false], [3, true], [4, false]]
   cards:
     read: { is_hidden: { eq: false } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: board_id, type: unsigned, references: boards, on_remove: cascade }

@@ -4,29 +4,32 @@ spaces:
     sharding_key: [id]
     read: &own { login: { claim: sub } }
     indexes: [[login, age]]
+    write: true
     fields:
       - { name: id, type: unsigned }
-      - { name: login, type: string, index: true, collation: unicode_ci }
+      - { name: login, type: string, index: true }
       - { name: age, type: unsigned }
     rows: [[1, yilmaz, 30], [2, yılmaz, 40], [5, José, 70], [6, Nguyễn, 80]]
   badges:
     read: { or: [{ profile: *own }, { holder: { claim: sub } }] }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: profile_id, type: unsigned, references: profiles }
-      - { name: holder, type: string, collation: unicode_ci }
+      - { name: holder, type: string }
     rows: [[1, 1, nobody], [2, 2, nobody], [3, 5, yilmaz], [4, 5, yılmaz]]
   lockers:
     sharding_key: [id]
     fields:
       - { name: id, type: unsigned }
-      - { name: login, type: string, collation: unicode_ci }
+      - { name: login, type: string }
       - { name: code, type: unsigned, read: *own }
     rows: [[1, yilmaz, 11], [2, yılmaz, 22]]
   pinboards:
     sharding_key: [id]
     read: { team: { claim: 'https://app.example.com/app_metadata.team.ids' } }
     indexes: [[team, title]]
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: team, type: unsigned, index: true }
@@ -34,7 +37,7 @@ spaces:
     rows: [[1, 1, b], [2, 200, a], [3, 201, c]]
 
 cases:
-  a claim does not match a spelling that unique keeps apart:
+  a claim does not match another spelling:
     - { claims: &dotted { sub: yilmaz }, list: profiles, ids: [1], orderedBy: { AGE: [1] } }
     - { claims: &dotless { sub: yılmaz }, list: profiles, ids: [2] }
     - { claims: *dotless, list: badges, ids: [2, 4] }
@@ -44,10 +47,10 @@ cases:
     - claims: *dotted
       request: 'mutation { updateProfile(input: { id: 2, age: 1 }) { bookmark } }'
       errors: [{ code: PROFILE_NOT_FOUND }]
-  a claim still ignores case and accents:
-    - { claims: { sub: JOSE }, list: profiles, ids: [5] }
-    - { claims: { sub: nguyễn }, list: profiles, ids: [6] }
-    - { claims: { sub: nguyễn }, request: '{ profile(id: 6) { id } }', data: { profile: { id: '6' } } }
+  a claim ignores neither case nor accents:
+    - { claims: { sub: JOSE }, list: profiles, ids: [] }
+    - { claims: { sub: Nguyễn }, list: profiles, ids: [6] }
+    - { claims: { sub: Nguyen }, request: '{ profile(id: 6) { id } }', data: { profile: null } }
   a claim with 200 values is compared in the same way:
     - claims:
         {

@@ -3,6 +3,7 @@ spaces:
   campuses:
     singular: campus
     read: { is_secret: { eq: false } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: city, type: string }
@@ -22,6 +23,7 @@ spaces:
   staffers:
     read: { is_hidden: { eq: false } }
     indexes: [[division_id, pay]]
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: login, type: string, unique: true }
@@ -68,6 +70,8 @@ spaces:
       - [5, eve, 1, 1, false, '50']
       - [6, fay, null, 2, false, '40']
   keycards:
+    read: true
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: staffer_id, type: unsigned, references: staffers, unique: true, inverse_row: keycard }
@@ -86,6 +90,7 @@ spaces:
     rows: [[1, 1, '0.1', 3], [2, 2, '5', 2], [3, 2, '2.5', 1], [4, 3, '7', 7], [5, 1, '1', 1]]
   cubes:
     read: { owner: { claim: sub } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: owner, type: string }

@@ -1,6 +1,7 @@
 spaces:
   patrons:
     read: { or: [{ permission: 'patrons:write' }, { name: { claim: sub } }] }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: name, type: string }
@@ -8,6 +9,7 @@ spaces:
   receipts:
     sharding_key: [id]
     read: { or: [{ permission: 'receipts:write' }, { country: { claim: country } }] }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: patron_id, type: unsigned, references: patrons }

@@ -61,6 +61,7 @@ spaces:
   # Eight relations, which are the limit, with `not`, `and` and a list among them.
   ware_tags:
     read: { ware: { and: [readable, { not: writable }] } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: ware_id, type: unsigned, references: wares }
@@ -68,16 +69,19 @@ spaces:
     rows: [[1, 1, 1], [2, 3, 2]]
   tag_sheets:
     read: { ware_tags: readable }
+    write: true
     fields: [{ name: id, type: unsigned }]
     rows: [[1], [2], [3]]
   tag_prints:
     read: { tag_sheet: readable }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: tag_sheet_id, type: unsigned, references: tag_sheets }
     rows: [[1, 1], [2, 2], [3, 3]]
   tag_scans:
     read: { tag_print: readable }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: tag_print_id, type: unsigned, references: tag_prints }

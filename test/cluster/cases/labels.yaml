@@ -3,6 +3,7 @@ spaces:
   regattas:
     label: [name, year]
     read: { year: { gt: 2000 } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: name, type: string, collation: unicode_ci }
@@ -16,6 +17,8 @@ spaces:
     rows: [[1, 1, 5], [2, 5, 6], [3, 1, 7], [4, 2, 5], [5, 3, 6], [6, 4, 7], [7, null, 5]]
   protests:
     key: [heat_id, regatta_id]
+    read: true
+    write: true
     fields:
       - { name: heat_id, type: unsigned, references: heats }
       - { name: regatta_id, type: unsigned, references: regattas }

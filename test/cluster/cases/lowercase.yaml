@@ -4,6 +4,7 @@ spaces:
   invitees:
     sharding_key: [id]
     read: { or: [{ email: { claim: email } }, { team: { eq: Open } }] }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: email, type: string, lowercase: true, index: true, default: { claim: email } }

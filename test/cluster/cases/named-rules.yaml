@@ -13,6 +13,7 @@ spaces:
       postable: { studio: active, lounge_seats: { login: { claim: sub }, role: { ne: reader } } }
       moderated: { lounge_seats: { login: { claim: sub }, role: { eq: moderator } } }
       listed: { code: { ne: fourth } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: studio_id, type: unsigned, references: studios, default: 1 }
@@ -21,6 +22,7 @@ spaces:
     rows: [[1, 1, first], [2, 1, second], [3, 1, third], [4, 2, fourth]]
   lounge_seats:
     read: { lounge: listed }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: lounge_id, type: unsigned, references: lounges }

@@ -55,11 +55,10 @@ cases:
     permissions: ['offices:read']
     request: 'mutation { addOffice(input: { city: "Rome" }) { bookmark } }'
     errors: [{ code: FORBIDDEN, permission: 'offices:write' }]
-  a private field is written without its permission, unless the space is of another program:
+  a private field is updated only with its permission:
     permissions: *public
     request: 'mutation { updateClerk(input: { id: 3, wage: 350 }) { clerk { id } } }'
-    data: { updateClerk: { clerk: { id: '3' } } }
-    except: { existing: { errors: *private } }
+    errors: *private
   the row that has a taken value is named only to a client that may read it:
     - permissions: ['offices:write']
       request: &taken 'mutation { addOffice(input: { city: "Oslo" }) { bookmark } }'

@@ -1,6 +1,7 @@
 spaces:
   clubs:
     read: { seats: { login: { claim: sub } } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: title, type: string }
@@ -37,6 +38,7 @@ spaces:
   eggs:
     read: { basket: *own }
     add: { basket: *own, size: { lte: 3 } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: basket_id, type: unsigned, references: baskets }

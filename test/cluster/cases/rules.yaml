@@ -32,6 +32,8 @@ spaces:
       - [14, writers, ann, 2024, false, gone]
   postings:
     sharding_key: [id]
+    read: true
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: ledger_id, type: unsigned, references: ledgers }
@@ -41,12 +43,14 @@ spaces:
     sharding_key: [user]
     key: [user, topic]
     read: { user: { claim: profile.id } }
+    write: true
     fields:
       - { name: user, type: unsigned, default: { claim: profile.id } }
       - { name: topic, type: string }
     rows: [[7, lua], [7, sql], [8, lua]]
   handles:
     read: { owner: { claim: sub } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: owner, type: string }
@@ -54,6 +58,7 @@ spaces:
     rows: [[1, ann, annie], [2, bob, bobby]]
   vaults:
     read: { ownr: { claim: sub } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: owner, type: string }

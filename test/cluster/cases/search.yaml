@@ -42,6 +42,7 @@ spaces:
   diaries:
     read: { or: [{ owner: { claim: sub } }, { permission: 'diaries:all' }] }
     search: [text]
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: owner, type: string, index: true }

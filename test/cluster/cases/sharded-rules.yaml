@@ -4,6 +4,7 @@ spaces:
     read: { or: [&owner { owner: { claim: sub } }, { deals: { agent: { claim: sub } } }] }
     add: { not: { deals: {} } }
     remove: { not: { deals: { is_open: { eq: true } } } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: owner, type: string, index: true }

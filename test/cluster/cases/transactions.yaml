@@ -58,7 +58,7 @@ cases:
     - { request: '{ purse(id: 12) { coins } }', data: { purse: { coins: 10 } } }
 
   other mutations are refused:
-    permissions: ['purses:write', 'cluster:manage']
+    permissions: ['purses:read', 'purses:write', 'cluster:manage']
     request: 'mutation @transaction { removePurse(input: { id: 12 }) { bookmark } transferLeadership(to: "a1") { __typename } }'
     errors: [{ code: GRAPHQL_VALIDATION_FAILED, message: 'send transferLeadership in a request of its own' }]
 

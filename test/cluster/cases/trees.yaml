@@ -29,12 +29,14 @@ spaces:
   medals:
     sharding_key: [id]
     write: { officer: *below }
+    read: true
     fields:
       - { name: id, type: unsigned }
       - { name: officer_id, type: unsigned, references: officers }
     rows: [[1, 5]]
   parades:
     write: { officer: *below, medal: {} }
+    read: true
     fields:
       - { name: id, type: unsigned }
       - { name: officer_id, type: unsigned, references: officers }

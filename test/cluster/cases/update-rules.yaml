@@ -9,6 +9,7 @@ spaces:
   complaints:
     sharding_key: [id]
     update: { before: { state: { eq: open }, desk: { clerk: { claim: sub } } } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: state, type: string, default: open }
@@ -27,6 +28,7 @@ spaces:
     rows: [[1, a], [2, a]]
   makeovers:
     update: { before: { eq: plain } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: before, type: string }

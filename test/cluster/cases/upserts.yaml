@@ -19,6 +19,7 @@ spaces:
     read: { or: [{ owner: { claim: sub } }, { is_public: { eq: true } }] }
     add: { owner: { claim: sub } }
     update: { owner: { claim: sub }, is_public: { eq: false } }
+    write: true
     fields:
       - { name: id, type: unsigned }
       - { name: word, type: string, unique: true }

@@ -25,7 +25,9 @@ const cluster = useCluster({
       lowercase: true,
       pattern: '^b',
     });
+    employees.fields[2] = { name: 'position', type: 'string', index: true };
     employees.read = { not: { position: { claim: 'unseen' } } };
+    employees.write = true;
   },
 });
 let replicaSet: OpenReplicaSet;
@@ -66,7 +68,7 @@ beforeAll(async () => {
       identify: ({ authorization }) => ({
         subject: authorization ?? '',
         permissions: new Set((authorization === 'guest' ? 'employees:write' : permissions).split(',')),
-        claims: authorization === 'junior' ? { unseen: 'Manager' } : {},
+        claims: { unseen: authorization === 'junior' ? 'Manager' : 'Owner' },
         expiresAt: null,
       }),
     },

@@ -12,6 +12,7 @@ const numbered = { fields: fieldsOf('id:unsigned name:string') };
 const spaces = {
   teams: {
     read: ofTenant,
+    write: true,
     fields: fieldsOf('id:unsigned tenant:string', { tenant: { index: true } }),
     rows: [
       [1, 'a'],
@@ -21,6 +22,7 @@ const spaces = {
   members: {
     read: ofTenant,
     unique: [['tenant', 'email']],
+    write: true,
     fields: fieldsOf('id:unsigned tenant:string email:string name:string team_id:unsigned? level:string', {
       tenant,
       team_id: { references: 'teams' },

@@ -95,7 +95,7 @@ const spaces = {
   tokens: { fields: fieldsOf('id:uuid') },
   offers: { expires: 'ends_at', fields: fieldsOf('id:unsigned ends_at:datetime?') },
   vaults: {
-    fields: fieldsOf('id:unsigned code:unsigned', { code: { permission: 'codes:read' } }),
+    fields: fieldsOf('id:unsigned code:unsigned', { code: { permission: 'codes:read', write: true } }),
     rows: [[1, 42]],
   },
   notes: { fields: fieldsOf('id:unsigned text:string') },

@@ -22,10 +22,13 @@ const spaces = {
     existing: true,
     is_sync: false,
     read: { employee: { login: { claim: 'sub' } } },
+    write: true,
     fields: [{ name: 'id', type: 'unsigned' }, ofEmployee],
   },
   replies: {
     mutations: false,
+    read: true,
+    write: true,
     fields: [
       { name: 'id', type: 'unsigned' },
       { name: 'review_id', type: 'unsigned', references: 'reviews' },

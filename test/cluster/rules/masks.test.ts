@@ -21,13 +21,6 @@ const spaces = {
       [2, 'bob', 'HIGH', 'foreign'],
     ],
   },
-  accounts: {
-    read: { login: { claim: 'sub' } },
-    fields: [
-      id,
-      { name: 'login', type: 'string', unique: true, collation: 'unicode_ci', default: { claim: 'sub' } },
-    ],
-  },
 };
 const operations = `
 import { field, query, t } from 'employee-gateway';
@@ -47,7 +40,7 @@ beforeAll(async () => {
   await writeFile(join(cluster().directory, 'operations/own.js'), operations);
   gateway = await startWithTokens(cluster());
   const ann = await gateway.as({ sub: 'ann' });
-  const all = '{ tips { totalCount } accounts { changesCursor } }';
+  const all = '{ tips { totalCount } }';
   await waitFor('the spaces are served', async () => (await ann.codesOf(all)).length === 0);
 });
 afterAll(() => gateway.stop());
@@ -66,29 +59,3 @@ test.each(['same', 'cloned', 'forged', 'unrestricted'])(
     expect(response).toEqual({ data: { tips: { nodes: rows }, own: rows } });
   },
 );
-
-// The ICU of the node decides which of these pairs are equal.
-test.each([
-  [10, 'yilmaz', 'yılmaz'],
-  [20, "o'neil", 'o’neil'],
-  [30, 'ᾳδω', 'αιδω'],
-  [40, 'Nguyễn', 'nguyen'],
-  [50, 'Ａnn', 'ann'],
-])('a claim matches exactly what unique takes for equal: %i %s %s', async (account, first, second) => {
-  const owner = await gateway.as({ sub: first });
-  const other = await gateway.as({ sub: second }, 'history:view');
-  expect(await owner.codesOf(`mutation { addAccount(input: { id: ${account} }) { bookmark } }`)).toEqual([]);
-  const refusals = await other.codesOf(`mutation { addAccount(input: { id: ${account + 1} }) { bookmark } }`);
-  const seen = refusals.includes('ACCOUNT_EXISTS') ? [{ id: String(account) }] : [];
-
-  const { data } = await other.post(`{
-    accounts(filter: { id: { eq: ${account} } }) { nodes { id } totalCount }
-    account(id: ${account}) { id }
-    accountHistory(id: ${account}) { nodes { id } }
-  }`);
-  expect(data).toEqual({
-    accounts: { nodes: seen, totalCount: seen.length },
-    account: seen[0] ?? null,
-    accountHistory: { nodes: seen },
-  });
-});

@@ -11,9 +11,10 @@ import { useCluster, withSettings } from '../../support/cluster.js';
 const id = { name: 'id', type: 'unsigned' };
 const own = { owner: { claim: 'sub' } };
 const spaces = {
-  bills: { read: own, fields: [id, { name: 'owner', type: 'string', default: own.owner }] },
+  bills: { read: own, write: true, fields: [id, { name: 'owner', type: 'string', default: own.owner }] },
   lines: {
     read: { bill: own },
+    write: true,
     fields: [id, { name: 'bill_id', type: 'unsigned', references: 'bills', on_remove: 'cascade' }],
   },
   posts: {

@@ -17,12 +17,32 @@ const belongsTo = (name: string, references: string) => ({
   on_remove: 'cascade',
 });
 const spaces = {
-  projects: { read: ofTenant, fields: [id, { name: 'tenant', type: 'string', default: ofTenant.tenant }] },
-  tasks: { read: { project: ofTenant }, fields: [id, belongsTo('project_id', 'projects'), title] },
-  offers: { fields: [id, belongsTo('project_id', 'projects'), { ...title, read: { project: ofTenant } }] },
-  rumors: { read: { not: { project: ofTenant } }, fields: [id, belongsTo('project_id', 'projects'), title] },
-  clubs: { read: { or: [ofMember, { permission: 'clubs:all' }] }, fields: [id, title] },
-  members: { fields: [id, belongsTo('club_id', 'clubs'), { name: 'login', type: 'string' }] },
+  projects: {
+    read: ofTenant,
+    write: true,
+    fields: [id, { name: 'tenant', type: 'string', default: ofTenant.tenant }],
+  },
+  tasks: {
+    read: { project: ofTenant },
+    write: true,
+    fields: [id, belongsTo('project_id', 'projects'), title],
+  },
+  offers: {
+    read: true,
+    write: true,
+    fields: [id, belongsTo('project_id', 'projects'), { ...title, read: { project: ofTenant } }],
+  },
+  rumors: {
+    read: { not: { project: ofTenant } },
+    write: true,
+    fields: [id, belongsTo('project_id', 'projects'), title],
+  },
+  clubs: { read: { or: [ofMember, { permission: 'clubs:all' }] }, write: true, fields: [id, title] },
+  members: {
+    read: true,
+    write: true,
+    fields: [id, belongsTo('club_id', 'clubs'), { name: 'login', type: 'string' }],
+  },
 };
 
 const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces }) });

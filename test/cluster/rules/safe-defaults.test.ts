@@ -42,10 +42,11 @@ employees:
 posts:
   fields:
     - { name: id, type: unsigned }
-    - { name: author, type: string, default: { claim: sub }, collation: unicode_ci }
+    - { name: author, type: string, default: { claim: sub } }
     - { name: team, type: string, is_nullable: true, default: { claim: teams } }
     - { name: alias, type: string, is_nullable: true, default: { claim: sub }, write: true }
     - { name: text, type: string, default: none }
+    - { name: signature, type: string, is_nullable: true, default: { claim: sub }, collation: unicode_ci }
   rows: [[1, ann], [2, bob]]
 profiles:
   key: [user]
@@ -161,7 +162,7 @@ describe('a preset', () => {
         extensions: { code: 'POST_FORBIDDEN', guardedFields: ['input.author'] },
       },
     ]);
-    expect(await mutate(bob, 'addPost', 'author: "BÖB"')).toEqual(['POST_FORBIDDEN']);
+    expect(await mutate(bob, 'addPost', 'signature: "BÖB"')).toEqual(['POST_FORBIDDEN']);
     expect(await mutate(bob, 'upsertPost', 'id: 90, author: "ann"')).toEqual(['POST_FORBIDDEN']);
     expect(await mutate(bob, 'addPost', 'team: "green"')).toEqual(['POST_FORBIDDEN']);
     expect(await mutate(getVisitor(), 'addPost', 'author: "ann"')).toEqual(['POST_FORBIDDEN']);

@@ -7,6 +7,7 @@ type Spaces = Readonly<Record<string, object>>;
 export const tenants: Spaces = parse(`
 projects:
   read: { tenant_id: { claim: tenant } }
+  write: true
   fields:
     - { name: id, type: unsigned }
     - { name: tenant_id, type: string, index: true, default: { claim: tenant } }

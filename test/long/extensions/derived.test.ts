@@ -69,11 +69,11 @@ ${probeSource}
 export const anyWorker = mutation({ ...declaration, returns: t.row('workers'), rows: 'all' }, run);
 const each = { space: 'workers', derived: ['teamBudget'] };
 const tasks = {
-  copyBudget: task({ each, writes }, async ({ row }, db, attempt) => {
+  copyBudget: task({ as: 'task', each, writes }, async ({ row }, db, attempt) => {
     await probe('copyBudget', row, attempt);
     db.workers.update(row.id, { pay: row.teamBudget });
   }),
-  spend: task({ each, writes, isolation: 'none' }, ({ row }, db) => db.teams.update(row.teamId, { budget: row.teamBudget - 1 })),
+  spend: task({ as: 'task', each, writes, isolation: 'none' }, ({ row }, db) => db.teams.update(row.teamId, { budget: row.teamBudget - 1 })),
 };
 export const { copyBudget, spend } = tasks;
 export const start = mutation({ args: { name: t.string }, returns: t.boolean, writes: [], permission: [] }, ({ name }, db) => {

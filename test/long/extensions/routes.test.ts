@@ -22,6 +22,7 @@ const moreSpaces = {
   events: existing(fieldsOf('id:uuid text:string')),
   diaries: {
     read: { owner: { claim: 'sub' } },
+    write: true,
     fields: [id, { name: 'owner', type: 'string' }],
     rows: [[1, 'ann']],
   },

@@ -20,6 +20,7 @@ const spaces = {
   }),
   notes: {
     read: { author: { claim: 'sub' } },
+    write: true,
     fields: fieldsOf('id:unsigned author:string', { author: { index: true } }),
     rows: [
       [1, 'ann'],

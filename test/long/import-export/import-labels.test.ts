@@ -17,6 +17,7 @@ const staff = (name: string) => ({
 const spaces = {
   brands: {
     read: { tenant: { claim: 'tenant' } },
+    write: true,
     fields: fieldsOf('id:unsigned tenant:string name:string secret:string? pin:string?', {
       tenant: { index: true },
       name: { ...unique, collation: 'unicode_ci' },

@@ -249,6 +249,7 @@ export function spacesOf(sales: readonly Sale[], used: readonly Column[]): Space
         ['tenant', 'status', 'quantity'],
         ['status', 'city'],
       ],
+      write: true,
       fields: [id, ...used.map(({ name, declared }) => ({ name, ...declared }))],
       rows: sales.map((sale) => [sale['id'], ...used.map(({ name }) => sale[name])]),
     },

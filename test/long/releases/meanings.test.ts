@@ -28,7 +28,12 @@ const pin = { pin: { permission: 'pins:read' } };
 
 const { cluster, gateway, lua, command, save, plan, release, post, send } = useProject(
   {
-    departments: { read: { employees: { login: { claim: 'sub' } } }, fields: [id], rows: [[1], [2]] },
+    departments: {
+      read: { employees: { login: { claim: 'sub' } } },
+      write: true,
+      fields: [id],
+      rows: [[1], [2]],
+    },
     ...employees(current, former),
     ...cards('id:unsigned pin:string city:string', pin),
   },

@@ -19,23 +19,29 @@ projects:
       - { permission: 'tickets:all' }
       - { members: { user: { claim: sub } }, not: { bans: { user: { claim: sub } } } }
       - { ancestors: { owner: { claim: sub } } }
+  write: true
   fields:
     - { name: id, type: unsigned }
     - { name: owner, type: string, default: ann }
     - { name: parent_id, type: unsigned, is_nullable: true, references: projects, tree: true }
 members:
+  read: true
+  write: true
   fields:
     - { name: id, type: unsigned }
     - { name: project_id, type: unsigned, references: projects, on_remove: cascade }
     - { name: user, type: string, index: true }
     - { name: is_lead, type: boolean, default: false }
 bans:
+  read: true
+  write: true
   fields:
     - { name: id, type: unsigned }
     - { name: project_id, type: unsigned, references: projects, on_remove: cascade }
     - { name: user, type: string, index: true }
 tickets:
   read: { project: readable }
+  write: true
   fields:
     - { name: id, type: unsigned }
     - { name: project_id, type: unsigned, references: projects, on_remove: cascade }

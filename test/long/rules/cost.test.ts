@@ -13,10 +13,12 @@ const spaces = {
   projects: {
     read: ofTenant,
     indexes: [['tenant_id', 'rank']],
+    write: true,
     fields: [id, { name: 'tenant_id', type: 'unsigned', index: true }, { name: 'rank', type: 'unsigned' }],
   },
   tasks: {
     read: { project: ofTenant },
+    write: true,
     fields: [id, { name: 'project_id', type: 'unsigned', references: 'projects' }],
   },
 };

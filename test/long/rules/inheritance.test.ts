@@ -24,7 +24,7 @@ const childOf = (parent: string, ...fields: readonly object[]) => ({
 /** User `u<n>` is the member of organization n. */
 const numbers = [1, 2, 3, 4, 5, 6];
 const spaces = {
-  organizations: { read: isMember, fields: [id], rows: numbers.map((number) => [number]) },
+  organizations: { read: isMember, write: true, fields: [id], rows: numbers.map((number) => [number]) },
   memberships: {
     ...childOf('organization', { name: 'user', type: 'string', index: true }),
     rows: numbers.map((number) => [number, number, `u${number}`]),

@@ -14,6 +14,7 @@ const id = { name: 'id', type: 'unsigned' };
 const tenant = { name: 'tenant', type: 'string' };
 const notes = {
   read: { tenant: { claim: 'tenant' } },
+  write: true,
   fields: [id, { ...tenant, default: { claim: 'tenant' } }],
 };
 

@@ -13,6 +13,7 @@ import { fieldsOf } from '../../support/existing-spaces.js';
 const spaces = {
   files: {
     read: { or: [{ tenant: { claim: 'tenant' } }, { tenant: { eq: 'public' } }] },
+    write: true,
     fields: fieldsOf('id:unsigned tenant:string team:string version:unsigned secret:string?', {
       secret: { read: { or: [{ team: { claim: 'org.team' } }, { permission: 'files:secrets' }] } },
     }),

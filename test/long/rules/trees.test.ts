@@ -21,14 +21,20 @@ const secretRules = {
 const treeOf = (space: string) => ({ parent_id: { references: space, tree: true, on_remove: 'cascade' } });
 const treeFields = 'id:unsigned parent_id:unsigned? login:string';
 const spaces = {
-  workers: { read: { or: [own, { ancestors: own }] }, fields: fieldsOf(treeFields, treeOf('workers')) },
-  folders: { read: own, fields: fieldsOf(treeFields, treeOf('folders')) },
+  workers: {
+    read: { or: [own, { ancestors: own }] },
+    write: true,
+    fields: fieldsOf(treeFields, treeOf('workers')),
+  },
+  folders: { read: own, write: true, fields: fieldsOf(treeFields, treeOf('folders')) },
   topics: {
     read: { not: { descendants: own } },
+    write: true,
     fields: fieldsOf(treeFields, { ...treeOf('topics'), login: { index: true } }),
   },
   slips: {
     read: { worker: 'readable' },
+    write: true,
     fields: fieldsOf('id:unsigned worker_id:unsigned', {
       worker_id: { references: 'workers', on_remove: 'cascade' },
     }),

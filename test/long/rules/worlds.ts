@@ -10,6 +10,7 @@ const orAll = (...rules: readonly object[]) => ({ or: [{ permission: 'rows:all' 
 export const spaces = {
   teams: {
     read: orAll({ is_open: { eq: true } }, { members: { login: own } }),
+    write: true,
     fields: [id, { name: 'title', type: 'string' }, { name: 'is_open', type: 'boolean' }],
   },
   members: {

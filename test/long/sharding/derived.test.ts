@@ -10,6 +10,7 @@ const spaces = {
   orders: {
     sharding_key: ['id'],
     read: { or: [{ account: { owner: { claim: 'sub' } } }, { price: { eq: 0 } }] },
+    write: true,
     fields: fieldsOf('id:unsigned account_id:unsigned price:unsigned', {
       account_id: { references: 'accounts' },
     }),

@@ -11,8 +11,10 @@ import { buildOperations, runScript } from '../extensions/own-writes/scripts.js'
 /* Ordered enums, quotients and averages, and children that take a field of `same` from their parent. */
 
 const spaces = {
-  regions: { read: { id: { ne: 9 } }, fields: fieldsOf('id:unsigned'), rows: [[1], [2], [9]] },
+  regions: { read: { id: { ne: 9 } }, write: true, fields: fieldsOf('id:unsigned'), rows: [[1], [2], [9]] },
   companies: {
+    read: true,
+    write: true,
     fields: fieldsOf('id:unsigned region_id:unsigned', {
       region_id: { references: 'regions', immutable: true },
     }),
@@ -32,6 +34,7 @@ const spaces = {
   },
   deals: {
     write: { region_id: { ne: 2 } },
+    read: true,
     fields: fieldsOf(
       'id:unsigned company_id:unsigned region_id:unsigned priority:string? amount:decimal? chance:double? owner:string?',
       {
@@ -57,6 +60,7 @@ const spaces = {
   plans: {
     label: ['tier'],
     read: { id: { ne: 4 } },
+    write: true,
     fields: fieldsOf('id:unsigned tier:string', {
       tier: { values: ['FREE', 'TEAM', 'BUSINESS'], ordered: true },
     }),

@@ -19,6 +19,7 @@ const spaces = {
   owners: { fields: fieldsOf('id:unsigned level:integer'), derived: { cart_count: { count: 'carts' } } },
   carts: {
     read,
+    write: true,
     fields: fieldsOf('id:unsigned owner_id:unsigned', { owner_id: { references: 'owners' } }),
     derived: {
       size: { count: 'items' },
@@ -26,7 +27,7 @@ const spaces = {
       owner_level: { from: 'owner.level' },
     },
   },
-  items: { read, fields: fieldsOf('id:unsigned cart_id:unsigned price:integer', ofCart) },
+  items: { read, write: true, fields: fieldsOf('id:unsigned cart_id:unsigned price:integer', ofCart) },
   visits: { fields: fieldsOf('id:unsigned') },
 };
 const operations = `
@@ -34,7 +35,7 @@ import { mutation, t, task } from 'employee-gateway';
 ${probeSource}
 const args = { filter: t.string, effect: t.string };
 export const visit = task(
-  { args, each: { space: 'carts', filter: ({ filter }) => JSON.parse(filter) }, writes: ['carts', 'owners', 'visits'] },
+  { as: 'task', args, each: { space: 'carts', filter: ({ filter }) => JSON.parse(filter) }, writes: ['carts', 'owners', 'visits'] },
   async ({ row, args }, db, run) => {
     await probe('visit', row, run);
     db.visits.add({ id: row.id });

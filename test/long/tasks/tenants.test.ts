@@ -13,10 +13,11 @@ import { addTasks, isKindIdle } from './project.js';
 const read = { or: [{ tenant: { claim: 'sub' } }, { permission: 'tenants:all' }] };
 const preset = { tenant: { default: { claim: 'sub' } } };
 const spaces = {
-  reports: { read, fields: fieldsOf('id:unsigned tenant:string', preset) },
-  files: { read, fields: fieldsOf('id:uuid tenant:string', preset) },
+  reports: { read, write: true, fields: fieldsOf('id:unsigned tenant:string', preset) },
+  files: { read, write: true, fields: fieldsOf('id:uuid tenant:string', preset) },
   pages: {
     read,
+    write: true,
     fields: fieldsOf('id:unsigned tenant:string report_id:unsigned?', {
       ...preset,
       report_id: { references: 'reports', on_remove: 'cascade' },
@@ -27,7 +28,7 @@ const spaces = {
 const operations = `
 import { mutation, schedule, t, task } from 'employee-gateway';
 ${probeSource}
-export const mail = task({ args: { id: t.string } }, () => {});
+export const mail = task({ as: 'task', args: { id: t.string } }, () => {});
 export const mailLater = mutation(
   { args: { id: t.string }, returns: t.boolean, writes: [], permission: 'reports:write' },
   (args, db) => mail.enqueue(db, args, { at: '2100-01-01T00:00:00Z' }),

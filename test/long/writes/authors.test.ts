@@ -35,7 +35,7 @@ export const forge = mutation({ returns: t.id, writes }, (_, db) => {
   db.notes.update(1, { text: 'forged', updatedBy: 'bob' });
   return db.notes.add({ id: 10, updatedBy: 'bob' });
 });
-export const tidy = task({ writes }, (_, db) => void db.notes.update(1, { text: 'tidy' }));
+export const tidy = task({ as: 'task', writes }, (_, db) => void db.notes.update(1, { text: 'tidy' }));
 export const askToTidy = mutation({ returns: t.boolean, writes }, (_, db) => {
   tidy.enqueue(db, {});
   return true;

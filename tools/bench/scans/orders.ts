@@ -43,10 +43,11 @@ export const createOrderTables = `
 export const member = 1;
 
 export const spacesWithRules = {
-  customers: { ...orderSpaces.customers, read: { memberships: { user_id: { claim: 'sub' } } } },
-  orders: { ...orderSpaces.orders, read: { customer: 'readable' } },
+  customers: { ...orderSpaces.customers, read: { memberships: { user_id: { claim: 'sub' } } }, write: false },
+  orders: { ...orderSpaces.orders, read: { customer: 'readable' }, write: false },
   memberships: {
     read: { user_id: { claim: 'sub' } },
+    write: false,
     unique: [['customer_id', 'user_id']],
     fields: [
       { name: 'id', type: 'unsigned' },

@@ -18,7 +18,7 @@ const mutatedRows = 1_000;
 const operations = `
 import { mutation, t, task } from 'employee-gateway';
 export const payInterest = task(
-  { each: { space: 'accounts' }, writes: ['accounts'], isolation: 'serializable', readOwnWrites: true },
+  { as: 'task', each: { space: 'accounts' }, writes: ['accounts'], isolation: 'serializable', readOwnWrites: true },
   ({ row }, db) => db.accounts.update(row.id, { balance: row.balance + 1 }),
 );
 export const startInterest = mutation({ returns: t.boolean, writes: [] }, (_args, db) => {

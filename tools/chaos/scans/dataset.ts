@@ -97,11 +97,14 @@ function declareFamily(family: Family, { hasRankIndex, isWeightRenamed, extraFie
     [`${family}_owners`]: {
       ...shardBy('id'),
       read: { members: { user_id: { claim: 'sub' } } },
+      write: true,
       fields: [id, { name: 'region', type: 'unsigned' }],
     },
     [`${family}_members`]: {
       ...shardBy('owner_id'),
       key: ['owner_id', 'user_id'],
+      read: true,
+      write: true,
       fields: [
         { ...ownerId, inverse: 'members' },
         { name: 'user_id', type: 'unsigned', index: true },
@@ -112,6 +115,7 @@ function declareFamily(family: Family, { hasRankIndex, isWeightRenamed, extraFie
       ...(isSharded && { key: ['owner_id', 'serial'] }),
       ...(extraField === 'erased' && { removed: ['extra'] }),
       read: { owner: 'readable' },
+      write: true,
       fields: [
         ...(isSharded ? [] : [id]),
         ownerId,

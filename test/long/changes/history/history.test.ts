@@ -24,6 +24,7 @@ const spaces = {
   },
   notes: {
     read: { owner: { claim: 'sub' } },
+    write: true,
     fields: fieldsOf('id:unsigned owner:string text:string', { owner: { index: true } }),
   },
   spares: { fields: fieldsOf('id:unsigned text:string') },

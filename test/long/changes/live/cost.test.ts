@@ -20,23 +20,31 @@ const [team, others, crowd] = [1, 2, 3];
 const spaces = {
   channels: {
     read: { memberships: { user: { claim: 'sub' } } },
+    write: true,
     fields: [id],
     rows: [[team], [others], [crowd]],
   },
   memberships: {
     key: ['channel_id', 'user'],
+    read: true,
+    write: true,
     fields: [reference('channel_id', 'channels'), text('user')],
     rows: [...users.map((user) => [team, user]), [others, 'stranger']],
   },
   messages: {
     read: { channel: 'readable' },
+    write: true,
     fields: [id, reference('channel_id', 'channels'), text('body')],
     rows: [1, 2, 3].map((each) => [each, team, 'first']),
   },
-  reactions: { read: { message: 'readable' }, fields: [id, reference('message_id', 'messages')] },
+  reactions: {
+    read: { message: 'readable' },
+    write: true,
+    fields: [id, reference('message_id', 'messages')],
+  },
   tags: { existing: true, fields: [text('id')], derived: { use_count: { count: 'uses' } } },
   uses: { existing: true, fields: [id, { ...text('tag_id'), references: 'tags' }] },
-  notes: { read: { owner: { claim: 'sub' } }, fields: [id, text('owner')] },
+  notes: { read: { owner: { claim: 'sub' } }, write: true, fields: [id, text('owner')] },
 };
 
 const createExistingSpaces = `

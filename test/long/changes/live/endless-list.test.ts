@@ -21,18 +21,26 @@ const reference = (name: string, references: string) => ({ name, type: 'unsigned
 
 const spaces = {
   users: { fields: [id, text('name')], rows: [[1, 'Bob']] },
-  channels: { read: { memberships: { user: { claim: 'sub' } } }, fields: [id], rows: [[1], [2]] },
+  channels: {
+    read: { memberships: { user: { claim: 'sub' } } },
+    write: true,
+    fields: [id],
+    rows: [[1], [2]],
+  },
   memberships: {
     key: ['channel_id', 'user'],
+    read: true,
+    write: true,
     fields: [reference('channel_id', 'channels'), text('user')],
     rows: [[1, 'ann']],
   },
   messages: {
     read: { channel: 'readable' },
+    write: true,
     fields: [id, reference('channel_id', 'channels'), reference('author_id', 'users'), text('body')],
     derived: { like_count: { count: 'likes' } },
   },
-  likes: { read: { message: 'readable' }, fields: [id, reference('message_id', 'messages')] },
+  likes: { read: { message: 'readable' }, write: true, fields: [id, reference('message_id', 'messages')] },
 };
 
 /** The first 10,000 messages have the ids 10, 20 and so on, which leaves room for inserts between them. */

@@ -22,8 +22,10 @@ const spaces = {
   banks: { fields: [id, amount], rows: [[1, 0]] },
   orders: { fields: [id, amount], rows: ids.map((each) => [each, 0]) },
   items: { fields: [id, amount, { name: 'order_id', type: 'unsigned', references: 'orders' }] },
-  vaults: { read: { grants: { user: { claim: 'sub' } } }, fields: [id, amount], rows: [[1, 0]] },
+  vaults: { read: { grants: { user: { claim: 'sub' } } }, write: true, fields: [id, amount], rows: [[1, 0]] },
   grants: {
+    read: true,
+    write: true,
     fields: [
       id,
       { name: 'vault_id', type: 'unsigned', references: 'vaults' },
@@ -32,6 +34,7 @@ const spaces = {
   },
   secrets: {
     read: { vault: 'readable' },
+    write: true,
     fields: [id, amount, { name: 'vault_id', type: 'unsigned', references: 'vaults' }],
     rows: [[1, 7, 1]],
   },

@@ -31,11 +31,13 @@ const spaces = {
   sites: { fields: [id, collated('name')] },
   teams: {
     read: isOwnOrPublic,
+    write: true,
     fields: [id, { ...collated('name'), is_nullable: true }, owner, reference('site_id', 'sites'), stage],
     derived: { site_name: { from: 'site.name' } },
   },
   workers: {
     read: isOwnOrPublic,
+    write: true,
     fields: [
       id,
       { ...collated('name'), index: true },

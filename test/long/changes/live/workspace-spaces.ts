@@ -43,6 +43,7 @@ export function declareWorkspace({ isSharded, keyTypes }: Layout): Readonly<Reco
     channels: {
       ...shardedBy('id'),
       read: { memberships: { user_id: isCaller } },
+      write: true,
       fields: [id('channels'), text('name')],
       derived: {
         pin_count: { count: 'pins' },
@@ -60,6 +61,7 @@ export function declareWorkspace({ isSharded, keyTypes }: Layout): Readonly<Reco
       ...shardedBy('channel_id'),
       key: ['channel_id', 'user_id'],
       read: { channel: 'readable' },
+      write: true,
       fields: [reference('channel_id', 'channels'), user('user_id')],
       derived: { best_pin: { from: 'channel.best_pin' } },
     },
@@ -68,12 +70,14 @@ export function declareWorkspace({ isSharded, keyTypes }: Layout): Readonly<Reco
       key: ['channel_id', 'slot'],
       read: { channel: 'readable' },
       indexes: [['channel_id', 'score']],
+      write: true,
       fields: [reference('channel_id', 'channels'), text('slot'), integer('score')],
     },
     messages: {
       ...shardedBy('id'),
       read: { channel: 'readable' },
       search: ['body'],
+      write: true,
       fields: [
         id('messages'),
         reference('channel_id', 'channels'),
@@ -94,10 +98,12 @@ export function declareWorkspace({ isSharded, keyTypes }: Layout): Readonly<Reco
       ...shardedBy('message_id'),
       key: ['message_id', 'emoji'],
       read: { message: 'readable' },
+      write: true,
       fields: [reference('message_id', 'messages'), text('emoji'), integer('weight')],
     },
     folders: {
       read: { or: [{ owner: isCaller }, { ancestors: { owner: isCaller } }] },
+      write: true,
       fields: [
         id('folders'),
         { ...reference('parent_id', 'folders'), is_nullable: true, tree: true },
@@ -114,6 +120,7 @@ export function declareWorkspace({ isSharded, keyTypes }: Layout): Readonly<Reco
     },
     files: {
       read: { folder: 'readable' },
+      write: true,
       fields: [{ name: 'id', type: 'unsigned' }, reference('folder_id', 'folders'), integer('size')],
     },
   };

@@ -16,6 +16,7 @@ export const modelSpaces = {
   },
   members: {
     read: { team: { is_open: { eq: true } } },
+    write: true,
     fields: [
       key,
       { name: 'name', type: 'string', unique: true },

@@ -50,15 +50,17 @@ const spaces = {
   },
   clubs: { fields: [key, { name: 'secret', type: 'string', is_nullable: true, read: isMember }] },
   memberships: { key: ['club_id', 'login'], fields: [clubId, login] },
-  posts: { read: { club: isMember }, fields: [{ name: 'id', type: 'uuid' }, clubId] },
+  posts: { read: { club: isMember }, write: true, fields: [{ name: 'id', type: 'uuid' }, clubId] },
   cards: {
     read: { club: isMember },
     unique: [['club_id', 'number']],
+    write: true,
     fields: [key, { ...clubId, on_remove: 'cascade' }, { name: 'number', type: 'integer' }],
   },
   tags: {
     read: { club: isMember },
     unique: [['club_id', 'name']],
+    write: true,
     fields: [key, clubId, { name: 'name', type: 'string', collation: 'unicode_ci' }],
   },
   events: existing(fieldsOf('id:unsigned text:string')),
@@ -70,7 +72,7 @@ const moreOperations = `
 export const club = mutation({ ...declaration, returns: t.list(t.row('clubs')) }, run);
 export const twoFunctions = mutation({ ...declaration, isolation: 'serializable' }, run, ({ notes }) => notes.map(({ text }) => text));
 export const withIds = mutation({ ...declaration, args: { script: t.string, ids: t.list(t.int) }, isolation: 'serializable' }, run);
-export const later = task({ args: declaration.args, writes }, run);
+export const later = task({ as: 'task', args: declaration.args, writes }, run);
 export const enqueue = mutation(declaration, (args, db) => later.enqueue(db, args));
 const serve = async (request, db, caller, params) => Response.json(await run(params, db));
 export const seeing = route({ method: 'POST', path: '/seeing/:script', public: true, writes }, serve);

@@ -200,10 +200,10 @@ export async function startShop(
 ): Promise<TestCluster> {
   const isSelectOnly = kind.traits.includes('plain');
   const spaces = tables.map((table) => {
-    const read = rules[table.name];
+    const access = Object.keys(rules).length > 0 && { read: rules[table.name] ?? true, write: true };
     return [
       table.name,
-      { ...declarationOf(table), ...(read && { read }), ...(isSelectOnly && { rows: valuesOf(table) }) },
+      { ...declarationOf(table), ...access, ...(isSelectOnly && { rows: valuesOf(table) }) },
     ] as const;
   });
   const cluster = await kind.start(Object.fromEntries(spaces), keep);

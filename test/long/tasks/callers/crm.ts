@@ -40,12 +40,14 @@ export const spaces = {
   },
   replies: {
     read: { note: 'readable' },
+    write: true,
     fields: fieldsOf('id:unsigned note_id:unsigned', { note_id: { references: 'notes' } }),
   },
   labels: {
     key: ['contact_id', 'name'],
     unique: [['contact_id', 'rank']],
     read: { login: own },
+    write: true,
     fields: fieldsOf('contact_id:unsigned name:string rank:unsigned login:string', {
       contact_id: { references: 'contacts', on_remove: 'cascade' },
       login: { default: own },
@@ -53,6 +55,7 @@ export const spaces = {
   },
   notices: {
     read: { login: own },
+    write: true,
     fields: fieldsOf('id:unsigned login:string text:string', { login: { default: own } }),
   },
 };
@@ -128,11 +131,11 @@ export const countBypassing = query({ returns: t.json, permission: [], rows: { a
   Promise.all([db.contacts.count(), db.notes.count(), db.replies.count()]),
 );
 
-export const backfill = task({ each: { space: 'contacts' }, writes: ['contacts'], touch: false, readOwnWrites: true }, async ({ row }, db) => {
+export const backfill = task({ as: 'task', each: { space: 'contacts' }, writes: ['contacts'], touch: false, readOwnWrites: true }, async ({ row }, db) => {
   await db.contacts.update(row.id, { tag: 'filled' });
   if ((await db.contacts.get(row.id)).isLocked) await db.contacts.remove(row.id);
 });
 export const startBackfill = mutation({ returns, writes: [], permission }, enqueue(backfill));
-export const withoutCaller = task({ retryForMs: 0 }, (_args, db) => tagOne.enqueue(db, { id: 1 }));
+export const withoutCaller = task({ as: 'task', retryForMs: 0 }, (_args, db) => tagOne.enqueue(db, { id: 1 }));
 export const startWithoutCaller = mutation({ returns, writes: [], permission }, enqueue(withoutCaller));
 `;

@@ -9,11 +9,12 @@ const own = { claim: 'sub' };
 const owners = ['ann', 'bob', 'cem', 'dan'];
 const read = { owner_id: own };
 const spaces = {
-  owners: { read: { id: own }, fields: fieldsOf('id:string'), rows: owners.map((id) => [id]) },
+  owners: { read: { id: own }, write: true, fields: fieldsOf('id:string'), rows: owners.map((id) => [id]) },
   cards: {
     read,
     remove: { size: { lt: 3 } },
     sharding_key: ['id'],
+    write: true,
     fields: fieldsOf('id:unsigned owner_id:string size:integer', {
       owner_id: { references: 'owners', immutable: true },
     }),
@@ -22,6 +23,7 @@ const spaces = {
     read,
     key: ['card_id', 'name'],
     sharding_key: ['card_id'],
+    write: true,
     fields: fieldsOf('card_id:unsigned name:string owner_id:string', {
       card_id: { references: 'cards', same: ['owner_id'], on_remove: 'cascade' },
       owner_id: { references: 'owners' },
@@ -30,6 +32,7 @@ const spaces = {
   notices: {
     read,
     sharding_key: ['id'],
+    write: true,
     fields: fieldsOf('id:unsigned owner_id:string text:string', { owner_id: { default: own } }),
   },
 };

@@ -9,6 +9,7 @@ import { probeSource } from '../../../support/task-probe.js';
 export const messages = {
   read: { channel: { members: { login: { claim: 'sub' }, team: { claim: 'team' } } } },
   remove: { is_pinned: { eq: false } },
+  write: true,
   fields: fieldsOf('id:unsigned channel_id:unsigned is_pinned:boolean', {
     channel_id: { references: 'channels' },
   }),

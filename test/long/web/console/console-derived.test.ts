@@ -12,6 +12,7 @@ teams:
   rows: [[1, Sales, Oslo], [2, Legal, Rome], [3, Research, Rome]]
 members:
   read: { name: { ne: Hidden } }
+  write: true
   fields:
     - { name: id, type: unsigned }
     - { name: name, type: string }
@@ -26,6 +27,7 @@ tickets:
   read: { title: { ne: Secret } }
   update: { before: { is_open: { eq: true } } }
   remove: { is_open: { eq: false } }
+  write: true
   fields:
     - { name: id, type: unsigned }
     - { name: title, type: string, write: { title: { ne: Fixed } } }
@@ -42,6 +44,8 @@ memos:
     - { name: origin, type: string, update: false }
   rows: [[1, Plan, draft, Inbox, Mail], [2, Report, sent, Archive, Fax]]
 badges:
+  read: true
+  write: true
   fields:
     - { name: id, type: unsigned }
     - { name: member_id, type: unsigned, references: members, unique: true, inverse_row: badge }
