@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { drawDeclaration } from '../../support/drawn/draw-declaration.js';
 import { listIndirectCases, writeIndirectly } from '../../support/drawn/indirect-steps.js';
+import {
+  listOmissionCases,
+  readWithPartialPermissions,
+  writeWithOmissions,
+} from '../../support/drawn/omission-steps.js';
 import { readPairs, writePairs } from '../../support/drawn/pair-steps.js';
 import { Project } from '../../support/drawn/project.js';
 import { readOnce, readSpace } from '../../support/drawn/read-steps.js';
@@ -19,11 +24,13 @@ test.each(listSeeds(suites.rules))(
   'each user reads and writes what the drawn rules allow: seed %i',
   async (seed) => {
     const project = await Project.start(seed, drawDeclaration(seed, suites.rules));
-    const { users, spaces } = project.declaration;
+    const { users, partialUsers, spaces } = project.declaration;
     for (const user of users) for (const space of spaces) await readSpace(project, user, space);
+    for (const user of partialUsers) await readWithPartialPermissions(project, user);
     for (const each of await readPairs(project)) exercised.add(each);
     for (const each of await writeIndirectly(project)) exercised.add(each);
     for (const each of await writePairs(project)) exercised.add(each);
+    for (const each of await writeWithOmissions(project)) exercised.add(each);
 
     for (let number = 0; number < writeCount; number += 1) {
       await writeOnce(project);
@@ -39,6 +46,10 @@ test.each(listSeeds(suites.rules))(
 if (usesDefaultSeeds()) {
   test('the seeds have exercised each pair of kinds of rules, with each of the two rules refusing alone', () => {
     expect(listRulePairCases().filter((each) => !exercised.has(each))).toEqual([]);
+  });
+
+  test('the seeds have exercised each refusal by an omission', () => {
+    expect(listOmissionCases().filter((each) => !exercised.has(each))).toEqual([]);
   });
 
   test('the seeds have exercised each indirect cause of an outcome', () => {

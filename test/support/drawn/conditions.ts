@@ -87,6 +87,8 @@ interface Subject {
   readonly scope: Scope;
   /** True if a relation of the rule has led to the row. */
   readonly isRelated?: boolean;
+  /** True inside an odd number of `not`. */
+  readonly isNegated?: boolean;
 }
 
 /** The rules that a word such as `readable` stands for. */
@@ -98,7 +100,7 @@ function listInherited({ space, isRelated }: Subject, word: string): readonly (V
   return isRelated === true ? [space.read, named] : [named];
 }
 
-/** Evaluates a rule or a filter. A rule that is not declared allows every row. */
+/** Evaluates a rule or a filter. A rule that a valid declaration omits (missing-rules.ts) allows every row. */
 export function evaluate(condition: Value | undefined, subject: Subject): Verdict {
   if (condition === undefined) return true;
   if (typeof condition === 'boolean') return condition;
@@ -113,7 +115,7 @@ function evaluateKey(key: string, value: Value, subject: Subject): Verdict {
   const { space, row, scope } = subject;
   if (key === 'and') return all(toList(value).map((part) => evaluate(part, subject)));
   if (key === 'or') return some(toList(value).map((part) => evaluate(part, subject)));
-  if (key === 'not') return negate(evaluate(value, subject));
+  if (key === 'not') return negate(evaluate(value, { ...subject, isNegated: subject.isNegated !== true }));
   if (key === 'permission') return scope.hasPermission(toText(value));
   if (isRowState(key)) return evaluate(value, subject);
   if (key === 'search') return row && hasWord(space, row, toText(value));
@@ -133,17 +135,21 @@ const hasWord = ({ search = [] }: Space, row: Row, prefix: string): boolean =>
         .some((word) => word.startsWith(prefix)),
   );
 
-function evaluateOperator(field: Field, [name, operand]: [string, Value], { row, scope }: Subject): Verdict {
+function evaluateOperator(field: Field, [name, operand]: [string, Value], subject: Subject): Verdict {
+  const { row, scope, isNegated = false } = subject;
   if (name === 'claim') {
     const values = scope.readClaim(toText(operand), field);
-    if (row === null) return scope.knowsClaims && values.length === 0 ? false : null;
+    // A missing claim has the result that admits no row.
+    if (values.length === 0 && (row !== null || scope.knowsClaims)) return isNegated;
+    if (row === null) return null;
     return values.some((value) => isEqual(field, row[field.name] ?? null, value));
   }
   return row && getOperator(name)(field, row[field.name] ?? null, operand);
 }
 
-function evaluateRelation(relation: Relation, condition: Value, { space, row, scope }: Subject): Verdict {
-  const target = { space: scope.getSpace(relation.target), scope, isRelated: true };
+function evaluateRelation(relation: Relation, condition: Value, subject: Subject): Verdict {
+  const { space, row, scope, isNegated = false } = subject;
+  const target = { space: scope.getSpace(relation.target), scope, isRelated: true, isNegated };
   if (row !== null) {
     const matches = (related: Row) => evaluate(condition, { ...target, row: related }) === true;
     return scope.listRelated(row, relation).some(matches);

@@ -111,14 +111,16 @@ export interface User {
   readonly name: string;
   /** By their paths, such as `org.tenant`. */
   readonly claims: Row;
-  /** Beside the permission to read all spaces. */
   readonly permissions: readonly string[];
 }
 
 export interface Declaration {
   /** Each space refers only to earlier spaces, and to itself. */
   readonly spaces: readonly Space[];
+  /** Each can read all spaces. */
   readonly users: readonly User[];
+  /** Each has the permissions of only some spaces. */
+  readonly partialUsers: readonly User[];
   readonly firstRows: Data;
   /** Further keys of `roles.records`. */
   readonly settings: Row;
@@ -126,7 +128,9 @@ export interface Declaration {
 
 /** The number of first rows in a space. */
 export const usualRowCount = 12;
+export const readAllPermission = '*:read';
 export const writePermission = '*:write';
+export const toPermission = ({ name }: Space, action: 'read' | 'write'): string => `${name}:${action}`;
 /** The permissions that rules and private fields name. */
 export const rulePermissions = ['rows:red', 'rows:green', 'rows:blue'];
 /** The name of the user who sends no token. */
@@ -193,14 +197,18 @@ export function declareRole({ spaces, firstRows, settings }: Declaration): Row {
   const declaredSpaces = { ...Object.fromEntries(entries), visits };
   // The gateway refuses a role with a permission that nothing names.
   const named = rulePermissions.filter((permission) => JSON.stringify(declaredSpaces).includes(permission));
-  const roles = [writePermission, ...named].map((permission) => [nameRole(permission), [permission]]);
-  const access = { visitors: ['*:read'], users: ['*:read'], roles: Object.fromEntries(roles) };
+  const ofSpaces = spaces.flatMap((space) => [toPermission(space, 'read'), toPermission(space, 'write')]);
+  const permissions = [readAllPermission, writePermission, ...ofSpaces, ...named];
+  const roles = permissions.map((permission) => [nameRole(permission), [permission]]);
+  // Each user has the permissions of `visitors`, so the visitor gets the others from a setting (project.ts).
+  const access = { visitors: ['visits:read'], users: ['visits:read'], roles: Object.fromEntries(roles) };
   // An object that occurs twice would become an alias in YAML.
   return JSON.parse(JSON.stringify({ ...settings, access, spaces: declaredSpaces }));
 }
 
 /** Each permission has a role of its own. */
-export const nameRole = (permission: string): string => `may_${permission.replace(/.*:/, '')}`;
+export const nameRole = (permission: string): string =>
+  `may_${permission.replace('*', 'all').replace(':', '_')}`;
 
 /** Tasks write here what they have seen: operations.ts. */
 const visits = {

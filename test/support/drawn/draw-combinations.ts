@@ -49,6 +49,7 @@ export function combineKeys(dice: Dice, declaration: Draft, seed: number): void 
   giveAllRules(scopeOf(linked), drawLinkedRule);
   giveAllRules(scopeOf(computed), drawComputedRule);
   linked.update = drawSelective(scopeOf(linked), minShare, drawLinkedUpdateRule);
+  shareWriteRule(dice, others);
 
   const references = dice.shuffle(listReferences(declaration)).filter(({ field }) => field.unique !== true);
   const tested = references.find(({ space }) => others.includes(space));
@@ -57,6 +58,19 @@ export function combineKeys(dice: Dice, declaration: Draft, seed: number): void 
   );
   if (tested !== undefined) testReferenceInRule(dice, tested);
   if (hidden !== undefined) hideReference(scopeOf(hidden.space), hidden);
+}
+
+/**
+ * Gives spaces one and the same rule for their removals, on fields that each has at a position of its own. The rule has a negation, so
+ * that most rows match it if it tests the wrong position.
+ */
+function shareWriteRule(dice: Dice, spaces: readonly Space[]): void {
+  const rule = { or: [{ owner: { claim: 'sub' } }, { not: { tenant: { claim: 'org.tenant' } } }] };
+  for (const space of spaces) {
+    space.write = rule;
+    delete space.remove;
+    if (dice.chance(0.5)) delete space.update;
+  }
 }
 
 /** Without the references of trees. */

@@ -88,7 +88,9 @@ function drawRelation(position: Position): Value {
 }
 
 function drawClaim({ dice, space }: Position): Value {
-  const fields = space.fields.filter(({ domain }) => domain.claim !== undefined);
+  const fields = space.fields.filter(
+    ({ domain, collation }) => domain.claim !== undefined && collation === undefined,
+  );
   const usual = fields.filter(({ name }) => name === 'owner' || name === 'tenant');
   const { name, domain } = dice.oneOf(dice.chance(0.5) ? usual : fields);
   return { [name]: { claim: domain.claim ?? null } };
@@ -102,6 +104,12 @@ function drawOwnName({ dice, space, isInRelation }: Position): Value {
   return name;
 }
 
+const listInheritableWords = (space: Space): readonly string[] => [
+  ...(space.read === undefined ? [] : ['readable']),
+  ...(space.write === undefined ? [] : ['writable']),
+  ...listRuleNames(space),
+];
+
 /** Only outside of relations, which keeps a chain of inherited rules within the limit of their depth. */
 function drawInheritance(position: Position): Value {
   const { dice, declaration, space, inheritable, isInRelation } = position;
@@ -109,7 +117,8 @@ function drawInheritance(position: Position): Value {
   if (isInRelation || relations.length === 0) return null;
 
   const { name, target } = dice.oneOf(relations);
-  const word = dice.oneOf(['readable', 'writable', ...listRuleNames(getSpace(declaration, target))]);
+  const [word] = dice.someOf(listInheritableWords(getSpace(declaration, target)), 1, 1);
+  if (word === undefined) return null;
   if (dice.chance(0.7)) return { [name]: word };
   const other = drawComparison(dice, getSpace(declaration, target).fields);
   return { [name]: dice.pick<Value>([{ and: [word, other] }, { or: [word, other] }, { not: word }]) };

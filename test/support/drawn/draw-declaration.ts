@@ -6,6 +6,7 @@ import {
   isTimestamp,
   isInUniqueKey,
   nameRow,
+  readAllPermission,
   rulePermissions,
   usualRowCount,
   visitor,
@@ -27,6 +28,7 @@ import {
   drawUpdateRule,
   type RuleScope,
 } from './draw-conditions.js';
+import { completeRules, drawPartialUsers } from './draw-omissions.js';
 import {
   canBeIndexed,
   createEditor,
@@ -75,9 +77,12 @@ export function drawDeclaration(
 
   // Four consecutive seeds have all combinations.
   const settings = { isolation: seed % 2 === 0 ? 'serializable' : 'none', read_own_writes: seed % 4 < 2 };
-  const declaration = { spaces, firstRows, settings, users: drawUsers(dice, spaces) };
+  const users = drawUsers(dice, spaces);
+  const partialUsers = drawPartialUsers(dice, spaces, dice.oneOf(users.slice(0, 2)));
+  const declaration = { spaces, firstRows, settings, users, partialUsers };
   drawRules(dice, declaration);
   if (combinesKeys) combineKeys(dice, declaration, seed);
+  completeRules(dice, declaration);
   for (const space of spaces)
     if (space.unique !== undefined && dice.chance(0.6)) drawConditionalKey(dice, space);
   return declaration;
@@ -179,9 +184,10 @@ function drawReferenceKeys(dice: Dice, space: Space, reference: Field): void {
   if (!isKey && (reference.unique === true || dice.chance(0.4))) reference.is_nullable = true;
   const actions = ['restrict', 'cascade', 'cascade'] as const;
   reference.on_remove = reference.is_nullable === true && dice.chance(0.6) ? 'set_null' : dice.pick(actions);
-  if (isKey || reference.tree === true) return;
-  if (reference.on_remove !== 'set_null' && dice.chance(0.15)) reference.immutable = true;
-  if (reference.domain.claim !== undefined && dice.chance(0.15)) reference.preset = reference.domain.claim;
+  if (reference.tree === true) return;
+  if (!isKey && reference.on_remove !== 'set_null' && dice.chance(0.15)) reference.immutable = true;
+  if (reference.domain.claim !== undefined && dice.chance(isKey ? 0.4 : 0.15))
+    reference.preset = reference.domain.claim;
 }
 
 function drawSame(dice: Dice, reference: Field, parents: readonly Space[]): void {
@@ -289,6 +295,9 @@ function drawDerivedFields(dice: Dice, { relations }: Space): Field[] {
   });
 }
 
+/** Any claim can be missing, but this one always is. */
+const userWithoutTenant = 'dan';
+
 function drawUsers(dice: Dice, spaces: readonly Space[]): readonly User[] {
   const fieldsByClaim = new Map(
     spaces.flatMap(({ fields }) => fields.map((field) => [field.domain.claim, field])),
@@ -304,13 +313,14 @@ function drawUsers(dice: Dice, spaces: readonly Space[]): readonly User[] {
     // The first user has all permissions, and the last user can only read.
     const permissions = position === 0 ? rulePermissions : dice.someOf(rulePermissions, 0, 2);
     const canWrite = position < subjects.length - 1;
+    const { 'org.tenant': _tenant, ...withoutTenant } = drawClaims(name);
     return {
       name,
-      claims: drawClaims(name),
-      permissions: canWrite ? [writePermission, ...permissions] : permissions,
+      claims: name === userWithoutTenant ? withoutTenant : drawClaims(name),
+      permissions: [readAllPermission, ...(canWrite ? [writePermission] : []), ...permissions],
     };
   });
-  return [...users, { name: visitor, claims: {}, permissions: [] }];
+  return [...users, { name: visitor, claims: {}, permissions: [readAllPermission] }];
 }
 
 /** Null for a missing claim. */
@@ -347,7 +357,7 @@ function drawFieldRules(scope: RuleScope, field: Field): void {
   if (space.key.includes(field.name)) return;
   const isRequired = field.is_nullable !== true && field.default === undefined;
   if (field.on_update === undefined && dice.chance(isRequired ? 0.05 : 0.2))
-    field.write = dice.chance(0.15) ? false : drawSelective(scope, 0.3);
+    field.write = dice.chance(0.3) ? dice.chance(0.5) : drawSelective(scope, 0.3);
   if (field.on_update === undefined && dice.chance(0.15))
     field.update = dice.chance(0.2) ? false : drawSelective(scope, 0.3);
 

@@ -1,5 +1,6 @@
 import { Dice } from '../dice.js';
 import {
+  declareWithoutRows,
   getField,
   getRows,
   getSpace,
@@ -147,9 +148,11 @@ const addUniqueKey: Change = ({ dice, space }) => {
   return undefined;
 };
 
-const addCollation: Change = ({ space }) => {
+const addCollation: Change = ({ declaration, space }) => {
   const field = space.fields.find(({ name, immutable }) => name === 'word' && immutable !== true);
-  if (field !== undefined && !JSON.stringify(space.checks ?? {}).includes('"word"'))
+  // A rule cannot compare a claim with a collated field.
+  const isCompared = JSON.stringify(declareWithoutRows(declaration)).includes('"claim":"word"');
+  if (field !== undefined && !isCompared && !JSON.stringify(space.checks ?? {}).includes('"word"'))
     field.collation = 'unicode_ci';
   return undefined;
 };

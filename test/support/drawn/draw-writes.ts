@@ -55,7 +55,11 @@ function drawValue(scope: WriteScope, field: Field): Value {
   if (['id', 'slot', 'code'].includes(field.name) && !canRepeat)
     return toUniqueValue(field, project.nextNumber());
   const claimed = field.domain.claim === undefined ? [] : sight.readClaim(field.domain.claim, field);
-  return dice.oneOf(claimed.length > 0 && dice.chance(0.4) ? claimed : field.domain.values);
+  return dice.oneOf(
+    claimed.length > 0 && dice.chance(field.preset === undefined ? 0.4 : 0.75)
+      ? claimed
+      : field.domain.values,
+  );
 }
 
 export const drawValues = (scope: WriteScope, fields: readonly Field[]): Row =>

@@ -6,6 +6,7 @@ import {
   getField,
   getRows,
   getSpace,
+  isMap,
   listWriters,
   pascalCase,
   type Data,
@@ -338,9 +339,39 @@ const withUnequalRows: Search = {
   },
 };
 
+const sharedRuleCases = {
+  refused: 'a rule that two spaces share refuses the second of two removals',
+  applied: 'a rule that two spaces share allows two removals',
+};
+
+/** Removals from two spaces with equal rules in one transaction. Each rule must test the fields of its own space. */
+const underSharedRule: Search = {
+  drawCount: 300,
+  requiredCases: Object.values(sharedRuleCases),
+  draw({ project, sight: { actor }, space }) {
+    const listRemovalRules = ({ write, remove }: Space) => [write, remove];
+    const isTwin = (other: Space) =>
+      other !== space && isDeepStrictEqual(listRemovalRules(other), listRemovalRules(space));
+    const twin = project.declaration.spaces.find(isTwin);
+    if (twin === undefined || !isMap(space.write)) return null;
+
+    const scope = { project, space, sight: project.sightOf({ ...actor, isCode: true }) };
+    const writes = [space, twin].map((each): Write => {
+      const key = toKey(each, project.dice.oneOf(getRows(project.data, each)));
+      return { kind: 'remove', space: each, key, values: {} };
+    });
+    if (!writes.slice(0, 1).every((first) => isApplied(scope.sight, first))) return null;
+    const attempt = callCode(scope, 'makeWrites', writes);
+    if (attempt.outcome.causes.length === 0) return { attempt, name: sharedRuleCases.applied };
+    const isRefusedByRule = findRefusingRule(attempt.outcome, twin) === 'rule write';
+    return isRefusedByRule ? { attempt, name: sharedRuleCases.refused, variant: space.name } : null;
+  },
+};
+
 /** The removals come first, while the first rows still have all their links. */
 const searches = [
   belowCascade,
+  underSharedRule,
   afterEarlierWrite,
   withComputedValue,
   withNullInCheck,

@@ -21,6 +21,7 @@ import {
   nameRole,
   toList,
   toMap,
+  toPermission,
   toText,
   visitor,
   type Data,
@@ -39,7 +40,6 @@ export const node = 'a1';
 
 const gatewaySettings = {
   JWT_ROLE_PERMISSIONS: '',
-  ANONYMOUS_PERMISSIONS: 'none',
   INTROSPECTION: 'on',
   // The drawn requests are about results, not about the limits of an operation.
   MAX_COST: '1000000000',
@@ -96,10 +96,17 @@ export class Project {
   }
 
   async #startGateway(): Promise<void> {
-    const gateway = await startWithTokens(this.cluster, gatewaySettings);
+    const anonymous = this.declaration.spaces.map((space) => toPermission(space, 'read')).join();
+    const gateway = await startWithTokens(this.cluster, {
+      ...gatewaySettings,
+      ANONYMOUS_PERMISSIONS: anonymous,
+    });
     onTestFinished(() => gateway.stop());
     const { url } = await gateway.as({});
-    for (const { name, claims, permissions } of this.declaration.users) {
+    for (const { name, claims, permissions } of [
+      ...this.declaration.users,
+      ...this.declaration.partialUsers,
+    ]) {
       const caller = await gateway.as(nestClaims(claims), ...permissions.map(nameRole));
       this.#callers.set(name, name === visitor ? callerOf(new URL(url).origin) : caller);
     }
@@ -117,7 +124,9 @@ export class Project {
       collectionStyle: 'flow',
       lineWidth: 160,
     });
-    const users = this.declaration.users.map((user) => JSON.stringify(user));
+    const users = [...this.declaration.users, ...this.declaration.partialUsers].map((user) =>
+      JSON.stringify(user),
+    );
     const steps = this.#story.map((step, index) => `${index + 1}. ${step}`).slice(-printedStepCount);
     const lines = [`The seed ${seed} has failed: DECLARATIONS=${seed} repeats it.`, 'Declaration:', declared];
     return [...lines, 'Users:', ...users, 'Last steps:', ...steps, ''].join('\n');

@@ -64,10 +64,11 @@ export function drawUsefulFilter({ dice, declaration }: Project, sight: Sight, s
 const listIds = (space: Space, rows: readonly Row[]): readonly string[] =>
   rows.map((row) => formatId(space, row)).toSorted();
 
-export const canFollow = (sight: Sight, space: Space, relation: Relation): boolean =>
-  relation.isInverse
-    ? sight.canCompare(...sight.getReference(space, relation))
-    : sight.canSelect(...sight.getReference(space, relation));
+export function canFollow(sight: Sight, space: Space, relation: Relation): boolean {
+  if (!sight.canRead(getSpace(sight.declaration, relation.target))) return false;
+  const reference = sight.getReference(space, relation);
+  return relation.isInverse ? sight.canCompare(...reference) : sight.canSelect(...reference);
+}
 
 /** All rows, with all fields and relations that the caller may select. */
 const readEverything: ReadStep = async (project, sight, space) => {

@@ -5,6 +5,7 @@ import {
   getSpace,
   toList,
   toMap,
+  toPermission,
   type Data,
   type Declaration,
   type Field,
@@ -153,6 +154,18 @@ export class Sight {
     return kind === 'max' ? Math.max(...amounts) : Math.min(...amounts);
   }
 
+  /** True if the caller has the permission of a space for an action, or needs none. */
+  hasPermission(space: Space, action: 'read' | 'write'): boolean {
+    const { user, isCode = false } = this.actor;
+    return (
+      isCode || [`*:${action}`, toPermission(space, action)].some((name) => user.permissions.includes(name))
+    );
+  }
+
+  canRead(space: Space): boolean {
+    return this.hasPermission(space, 'read');
+  }
+
   #hasFieldPermission(field: Field): boolean {
     const { permission } = getFieldAccess(field);
     if (permission === undefined || this.actor.isCode === true) return true;
@@ -167,7 +180,7 @@ export class Sight {
 
     const { kind, relation } = field.formula;
     const target = getSpace(this.declaration, relation.target);
-    const canFollow = this.canSelect(...this.getReference(space, relation));
+    const canFollow = this.canRead(target) && this.canSelect(...this.getReference(space, relation));
     return canFollow && (kind === 'count' || this.canSelect(target, getField(target, 'amount')));
   }
 
@@ -191,7 +204,8 @@ export class Sight {
       const relation = space.relations.find(({ name }) => name === key);
       if (relation !== undefined) {
         const target = getSpace(this.declaration, relation.target);
-        return this.canCompare(...this.getReference(space, relation)) && this.canFilter(target, value);
+        const canFollow = this.canRead(target) && this.canCompare(...this.getReference(space, relation));
+        return canFollow && this.canFilter(target, value);
       }
       const names = key === 'search' ? (space.search ?? []) : [key];
       return names.every((name) => this.canCompare(space, getField(space, name)));

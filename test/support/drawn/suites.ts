@@ -15,10 +15,13 @@ export const suites: Readonly<Record<'rules' | 'bulkActions' | 'each' | 'rebuild
   rules: { seeds: [103, 106], fullSeeds: [100, 109], combinesKeys: true },
   bulkActions: { seeds: [201, 203], fullSeeds: [200, 207] },
   // More rows than a page of a task.
-  each: { seeds: [301, 303], fullSeeds: [300, 307], lastRowCount: 260 },
-  rebuilds: { seeds: [404, 405], fullSeeds: [403, 408] },
-  live: { seeds: [500, 502], fullSeeds: [500, 509], combinesKeys: true },
+  each: { seeds: [302, 304], fullSeeds: [300, 307], lastRowCount: 260 },
+  rebuilds: { seeds: [446, 447], fullSeeds: [444, 449] },
+  live: { seeds: [504, 506], fullSeeds: [500, 509], combinesKeys: true },
 };
+
+/** For declarations from which rules are then omitted. These need not have each key. */
+export const omissionSuite: Suite = { seeds: [600, 605], fullSeeds: [600, 639] };
 
 const listRange = ([first, last]: SeedRange): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);

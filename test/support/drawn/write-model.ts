@@ -8,7 +8,6 @@ import {
   listUniqueKeys,
   nameRow,
   toText,
-  writePermission,
   type ConditionalKey,
   type Data,
   type Field,
@@ -17,7 +16,7 @@ import {
   type Value,
 } from './declaration.js';
 import type { Operation, RowAccess } from './rule-pairs.js';
-import { follow, Sight } from './sight.js';
+import { follow, getFieldAccess, Sight } from './sight.js';
 
 /* The model of writes, from docs/row-rules.md, docs/writes.md and docs/constraints.md. Imports nothing of the product. */
 
@@ -61,6 +60,14 @@ interface Effect {
   /** Null if anything but a rule refuses the write. */
   readonly access: RowAccess | null;
 }
+
+/** The causes with which a field without a `write` rule refuses a write. */
+export const guardCauses = {
+  privateField: 'implied rule: the caller can read the field in no row',
+  hiddenField: 'implied rule: the field is hidden in the row',
+  givenPreset: 'implied rule: a preset gets another value than its claim',
+  storedPreset: 'implied rule: a preset has another value than its claim',
+} as const;
 
 /** Stands for a time of the leader, which must differ from the time that follows these words. */
 export const newTimePrefix = 'a new time in place of ';
@@ -143,7 +150,10 @@ class WriteModel {
   }
 
   #describeAccess(operation: Operation, before: Row, after: Row): RowAccess | null {
-    const isByRules = this.#refusals.every(({ stage }) => stage === 'row' || stage === 'rule');
+    const guards: readonly string[] = Object.values(guardCauses);
+    const isByRules = this.#refusals.every(
+      ({ stage, cause }) => stage === 'row' || (stage === 'rule' && !guards.includes(cause)),
+    );
     // The field by which an upsert finds its row has only some of its rules.
     if (!isByRules || this.#write.by !== undefined) return null;
     const fields = this.#listGivenFields();
@@ -205,8 +215,13 @@ class WriteModel {
   #checkPermissions(): void {
     const [space, sight] = [this.#space, this.#sight];
     const { kind } = this.#write;
-    if (!sight.actor.user.permissions.includes(writePermission))
-      this.#refuse('request', 'FORBIDDEN', 'no permission');
+    if (!sight.hasPermission(space, 'write')) this.#refuse('request', 'FORBIDDEN', 'no permission');
+    if (kind !== 'add' && !sight.canRead(space)) this.#refuse('request', 'FORBIDDEN', 'no read permission');
+    const isUnreadable = (field: Field) => field.write === undefined && !sight.canSelect(space, field);
+    // Like the rule `update` of the space, this also refuses an upsert that would add its row.
+    const canUpdate = kind === 'update' || kind === 'upsert';
+    if (canUpdate && this.#listGivenFields().some(isUnreadable))
+      this.#refuse('request', 'FORBIDDEN', guardCauses.privateField);
 
     const ownRules = kind === 'upsert' ? [space.add, space.update] : [space[kind]];
     const rules = [space.write, ...ownRules, ...this.#listGivenFields().map(({ write }) => write)];
@@ -278,6 +293,40 @@ class WriteModel {
     for (const { write } of this.#listGivenFields()) check(write, 'rule write of a field');
   }
 
+  /** The given fields that have no `write` rule, and so keep the guards that need no declaration. */
+  #listGuardedFields(): readonly Field[] {
+    if (this.#sight.actor.bypassed?.includes(this.#space.name) === true) return [];
+    return this.#listGivenFields().filter(({ write }) => write === undefined);
+  }
+
+  #hasClaimedValue({ name, preset }: Field, row: Row): boolean {
+    return preset === undefined || this.#sight.allows(this.#space, { [name]: { claim: preset } }, row);
+  }
+
+  #checkGuardsOfNewRow(row: Row): void {
+    const { key, add } = this.#space;
+    const given = { ...this.#write.key, ...this.#write.values };
+    for (const field of this.#listGuardedFields()) {
+      const isDecidedByAddRule = key.includes(field.name) && add !== undefined;
+      if (given[field.name] !== null && !isDecidedByAddRule && !this.#hasClaimedValue(field, row))
+        this.#refuse('rule', 'FORBIDDEN', guardCauses.givenPreset);
+    }
+  }
+
+  #checkGuardsOfUpdate(stored: Row, row: Row): void {
+    const [space, sight] = [this.#space, this.#sight];
+    for (const field of this.#listGuardedFields()) {
+      // The key by which an upsert finds its row is no update of that field.
+      if (field.name === this.#write.by || space.key.includes(field.name)) continue;
+      const isShown = (state: Row) => sight.allows(space, getFieldAccess(field).rule, state);
+      if (!sight.canSelect(space, field)) this.#refuse('rule', 'FORBIDDEN', guardCauses.privateField);
+      else if (!isShown(stored) || !isShown(row)) this.#refuse('rule', 'FORBIDDEN', guardCauses.hiddenField);
+      if (!this.#hasClaimedValue(field, row)) this.#refuse('rule', 'FORBIDDEN', guardCauses.givenPreset);
+      if (stored[field.name] !== null && !this.#hasClaimedValue(field, stored))
+        this.#refuse('rule', 'FORBIDDEN', guardCauses.storedPreset);
+    }
+  }
+
   #checkExpected(stored: Row): void {
     const entries = Object.entries(this.#write.expected ?? {});
     if (entries.some(([name, value]) => stored[name] !== value))
@@ -287,6 +336,7 @@ class WriteModel {
   #add(row: Row): Effect {
     const space = this.#space;
     this.#checkRules(row, 'new');
+    this.#checkGuardsOfNewRow(row);
     if (!this.#sight.allows(space, space.add, row)) this.#refuse('rule', 'FORBIDDEN', 'rule add');
     if (this.#find(this.#write.key) !== undefined) this.#refuse('constraint', 'EXISTS', 'duplicate id');
     this.#checkConstraints(row, null);
@@ -306,6 +356,7 @@ class WriteModel {
 
     this.#checkRules(stored, 'stored');
     this.#checkRules(row, 'new');
+    this.#checkGuardsOfUpdate(stored, row);
     const before = (rule: Value) => this.#sight.allows(space, rule, stored);
     const after = (rule: Value) => this.#sight.allows(space, rule, row);
     for (const { name, update: rule = true } of this.#listGivenFields()) {

@@ -5,9 +5,11 @@ import { derivedKeys } from '../../../src/records/declaration/derived-keys.js';
 import { fieldKeys } from '../../../src/records/declaration/field-key-definitions.js';
 import { isBuiltInName, type BuiltInName } from '../../../src/records/declaration/inherited-rules.js';
 import type { KeyDefinitions } from '../../../src/records/declaration/key-definition.js';
+import { addMissingRuleMistakes } from '../../../src/records/declaration/missing-rules.js';
 import { spaceKeys } from '../../../src/records/declaration/space-keys.js';
 import type { Rule, UpdateCase } from '../../../src/records/model/rule.js';
 import { filterOperators } from '../../../src/records/values/filter-operators.js';
+import { Dice } from '../../support/dice.js';
 import {
   declareRole,
   declareWithoutRows,
@@ -23,8 +25,10 @@ import {
   type Value,
 } from '../../support/drawn/declaration.js';
 import { drawDeclaration } from '../../support/drawn/draw-declaration.js';
+import { omitRules } from '../../support/drawn/draw-omissions.js';
 import { drawReleases } from '../../support/drawn/draw-releases.js';
-import { listDefaultSeeds, suites } from '../../support/drawn/suites.js';
+import { listRefusals } from '../../support/drawn/missing-rules.js';
+import { listDefaultSeeds, listSeeds, omissionSuite, suites } from '../../support/drawn/suites.js';
 import { declare } from '../../support/spaces.js';
 
 /* The default seeds must draw all that a declaration can have. A new key fails here until it is drawn, or exempted with a reason. */
@@ -183,6 +187,12 @@ function listDrawn(declaration: Declaration): readonly string[] {
   ];
 }
 
+/** Returns the spaces of the product, with the mistakes of their rules. */
+function parseSpaces(declaration: Declaration) {
+  const spaces = declare(toMap(declareWithoutRows(declaration)['spaces']));
+  return addMissingRuleMistakes({ spaces, isSelectOnly: false });
+}
+
 describe.each(Object.entries(suites))('the drawn declarations of %s', (name, suite) => {
   const hasReleases = name === 'rebuilds';
   const declarations = listDefaultSeeds(suite).flatMap((seed) => {
@@ -199,11 +209,29 @@ describe.each(Object.entries(suites))('the drawn declarations of %s', (name, sui
   });
 
   test('are valid', () => {
-    const spaces = declarations.flatMap((declaration) =>
-      declare(toMap(declareWithoutRows(declaration)['spaces'])),
-    );
+    const spaces = declarations.flatMap(parseSpaces);
     expect(spaces.flatMap(({ ruleMistakes }) => ruleMistakes)).toEqual([]);
   });
+});
+
+test('a drawn declaration that omits rules is refused in exactly the spaces that the model names', () => {
+  const outcomes = new Set<string>();
+  for (const seed of listSeeds(omissionSuite)) {
+    const [dice, complete] = [new Dice(seed), drawDeclaration(seed)];
+    for (const declaration of dice.repeat(8, 8, () => omitRules(dice, complete))) {
+      const refusals = listRefusals(declaration);
+      const spaces = parseSpaces(declaration);
+      const refused = spaces.filter(({ ruleMistakes }) => ruleMistakes.length > 0);
+      const mistakes = refused.flatMap(({ ruleMistakes }) => ruleMistakes).join('\n');
+      expect(refused.map(({ name }) => name).toSorted(), `DECLARATIONS=${seed}\n${mistakes}`).toEqual(
+        [...refusals.keys()].toSorted(),
+      );
+      for (const causes of refusals.values()) outcomes.add(causes.join());
+      if (refusals.size === 0) outcomes.add('valid');
+    }
+  }
+  const alone = ['valid', 'no write rule', 'no read rule', 'inherits a missing rule'];
+  expect([...outcomes]).toEqual(expect.arrayContaining(alone));
 });
 
 const listIndexedNames = ({ fields, indexes = [] }: Space): readonly string[] => [

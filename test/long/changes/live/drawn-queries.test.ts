@@ -10,6 +10,7 @@ import {
   drawFamily,
   listDependencyCases,
 } from '../../../support/drawn/draw-dependencies.js';
+import { drawGainedRight, gainedRightCase } from '../../../support/drawn/draw-gained-rights.js';
 import { drawQueries, type DrawnQuery } from '../../../support/drawn/draw-live-queries.js';
 import { drawPage, drawPageChanges, listPageCases } from '../../../support/drawn/draw-pages.js';
 import {
@@ -153,6 +154,9 @@ async function playAlone(
 }
 
 async function playSingleChanges(project: Project, open: OpenQueries, space: Space): Promise<void> {
+  const gainedRight = drawGainedRight(project, space);
+  if (gainedRight !== null) await playAlone(project, open, gainedRight);
+
   // Few users see a row together with its distant ancestors.
   const familyCount = space.fields.some(({ tree }) => tree === true) ? 4 : 1;
   for (const user of project.dice.someOf(project.declaration.users, familyCount, familyCount)) {
@@ -220,7 +224,7 @@ if (usesDefaultSeeds()) {
   });
 
   test('the seeds have changed each kind of field on which a result depends, and the end of each kind of page', () => {
-    const required = [...listDependencyCases(), ...listPageCases()];
+    const required = [...listDependencyCases(), ...listPageCases(), gainedRightCase];
     expect(required.filter((each) => !exercised.has(each))).toEqual([]);
   });
 }

@@ -1,4 +1,4 @@
-import { type Field, type Filter, type Space, type World, isId, type Formula } from './model.js';
+import { type Field, type Filter, type Space, type World, isId, noRule, type Formula } from './model.js';
 
 /** Without limits, the integers of an existing space would be BigInt. */
 const maxInteger = 100_000;
@@ -9,8 +9,9 @@ export const declareSpaces = (world: World): object =>
 
 function declareSpace(space: Space, { storage, policies }: World): object {
   const { fields, key, indexes, unique, isSharded } = space;
-  const alternatives = policies.map(({ permission, rules }) => {
+  const alternatives = policies.flatMap(({ permission, rules }) => {
     const rule = rules.get(space);
+    if (rule === noRule) return [];
     return { permission, ...(rule !== undefined && declareRule(rule)) };
   });
   const secretAlternatives = policies.flatMap(({ permission, secretRules }) => {
@@ -32,7 +33,8 @@ function declareSpace(space: Space, { storage, policies }: World): object {
     ...(key.length > 1 && { key }),
     ...(isSharded && { sharding_key: key.slice(0, 1) }),
     ...(storage === 'vinyl' && { existing: true, is_sync: false }),
-    ...(policies.some(({ rules }) => rules.has(space)) && { read: { or: alternatives } }),
+    read: policies.some(({ rules }) => rules.has(space)) ? { or: alternatives } : true,
+    write: true,
   };
 }
 

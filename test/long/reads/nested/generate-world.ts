@@ -1,7 +1,7 @@
 import type { Dice } from '../../../support/dice.js';
 import { addDerivedFields, addFittingIndexes } from './generate-derived.js';
 import { generateRule } from './generate-filters.js';
-import type { Field, Row, Space, Storage, Value, World } from './model.js';
+import { noRule, type Field, type Row, type Space, type Storage, type Value, type World } from './model.js';
 
 interface Outline {
   readonly singular: string;
@@ -48,10 +48,12 @@ export function generateWorld(
     ),
     secretRules: new Map(withSecrets.map((space) => [space, generateRule(dice, space)])),
   }));
+  policies.at(-1)?.rules.set(restricted[0] ?? notes, noRule);
   if (hasDerived) addDerivedFields(dice, spaces, storage);
   const teamIds = teams.rows.slice(0, maxClaimValues).map((row) => row['id'] ?? null);
   const claimsByUser = {
     stranger: {},
+    newcomer: { owners: ['rare'] },
     guest: { owners: ['rare'], teams: teamIds.slice(2, 5), levels: [3] },
     employee: { owners: ['common'], teams: dice.someOf(teamIds.slice(0, 2), 1, 1), levels: [0, 1] },
     consultant: { owners: ['frequent', 'rare'], teams: dice.someOf(teamIds, 200, 200), levels: [-2, 2, 9] },

@@ -158,3 +158,6 @@ export const idOf = ({ key }: Space, row: Row): string => key.map((name) => row[
 
 /** True if GraphQL has the field as an ID, and so as a string. */
 export const isId = (name: string): boolean => name === 'id' || name.endsWith('Id');
+
+/** Stands for a policy that the rule of a space does not name. Like an empty `or`, it matches no row. */
+export const noRule: Filter = { kind: 'or', parts: [] };

@@ -25,7 +25,10 @@ test(
   async () => {
     const olderRoot = await buildOlderVersion('0.5.0');
     // Version 0.5.0 refuses longer claims.
-    const world = generateWorld(new Dice(seed), 'memtx', { maxClaimValues: 100 });
+    const generated = generateWorld(new Dice(seed), 'memtx', { maxClaimValues: 100 });
+    // That version also lets a missing claim admit rows under `not`.
+    const { stranger: _stranger, newcomer: _newcomer, ...claimsByUser } = generated.claimsByUser;
+    const world = { ...generated, claimsByUser };
     const cluster = await startWorld(world, join(olderRoot, relative(packageRoot, bundledApplicationDir)));
     const older = await startOlderGateway(cluster, olderRoot, gatewaySettings);
     onTestFinished(() => older.stop());

@@ -149,23 +149,28 @@ export class VisibleRows {
     );
   }
 
-  #toPredicate(filter: Filter, rowsOf: (space: Space) => readonly Row[]): Predicate {
+  /** `isNegated` is true inside an odd number of `not`. */
+  #toPredicate(filter: Filter, rowsOf: (space: Space) => readonly Row[], isNegated = false): Predicate {
     if (filter.kind === 'condition') return (row) => satisfies(row, filter);
     if (filter.kind === 'claim') {
       const values = new Set(this.#claims[filter.claim]);
+      // A missing claim has the result that admits no row.
+      if (values.size === 0) return () => isNegated;
       return (row) => values.has(row[filter.field] ?? null);
     }
     if (filter.kind === 'not') {
-      const matches = this.#toPredicate(filter.part, rowsOf);
+      const matches = this.#toPredicate(filter.part, rowsOf, !isNegated);
       return (row) => !matches(row);
     }
     if (filter.kind === 'relation') {
       const { related } = joinFieldsOf(filter.relation);
-      const targets = rowsOf(filter.relation.target).filter(this.#toPredicate(filter.part, rowsOf));
+      const targets = rowsOf(filter.relation.target).filter(
+        this.#toPredicate(filter.part, rowsOf, isNegated),
+      );
       const keys = new Set(targets.map((target) => target[related]));
       return (row) => this.#listJoinValues(row, filter.relation).some((value) => keys.has(value));
     }
-    const parts = filter.parts.map((part) => this.#toPredicate(part, rowsOf));
+    const parts = filter.parts.map((part) => this.#toPredicate(part, rowsOf, isNegated));
     if (filter.kind === 'or') return (row) => parts.some((matches) => matches(row));
     return (row) => parts.every((matches) => matches(row));
   }

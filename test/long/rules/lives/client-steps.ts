@@ -122,6 +122,7 @@ function acceptTask(life: Life, user: User, task: Task): void {
     if (target !== null && target !== stored?.[reference]) expect(visibleProjects).toContain(target);
   }
   expect([stored ?? task, task].map((version) => sight.seesTask(version))).toEqual([true, true]);
+  expect([sight.mayGiveOwner(task, stored), sight.mayGiveNote(task, stored)]).toEqual([true, true]);
   put(life.data.tasks, task.id, task);
 }
 
@@ -198,6 +199,10 @@ export const importTasks: Step = async (life) => {
   expect(
     written.filter((task) => !sight.seesTask(rows.get(task.id) ?? task) || !sight.seesTask(task)),
   ).toEqual([]);
+  const mayGiveFields = (task: Task, stored = rows.get(task.id)) =>
+    // An import leaves out an owner that stays the same.
+    (task.owner === stored?.owner || sight.mayGiveOwner(task, stored)) && sight.mayGiveNote(task, stored);
+  expect(written.filter((task) => !mayGiveFields(task))).toEqual([]);
   for (const task of written) put(life.data.tasks, task.id, task);
   return what;
 };

@@ -15,6 +15,9 @@ export const projectRules = ['tenant', 'tenantOrOwner'] as const;
 export const taskRules = ['tenant', 'owner', 'tenantOrOwner', 'all'] as const;
 export type TaskRule = (typeof taskRules)[number];
 
+/** How the tasks allow writes: by `write`, or by one rule for each kind of write. A release without one of these rules must be refused. */
+export const taskWriteRules = ['write', 'each', 'incomplete'] as const;
+
 export interface Design {
   tasks: Naming;
   fields: Record<TaskField, Naming>;
@@ -27,6 +30,9 @@ export interface Design {
   projectRule: (typeof projectRules)[number];
   taskRule: TaskRule;
   noteRule: TaskRule;
+  taskWrites: (typeof taskWriteRules)[number];
+  /** False if the owner has a `write` rule that lets anyone give any owner. Otherwise that field has only the guard of a preset. */
+  guardsOwner: boolean;
 }
 
 export const everything = 'everything:all';
@@ -51,6 +57,8 @@ export const firstDesign = (): Design => ({
   projectRule: 'tenant',
   taskRule: 'tenant',
   noteRule: 'all',
+  taskWrites: 'write',
+  guardsOwner: false,
 });
 
 /** Gives a release an index to build. */
@@ -94,6 +102,11 @@ export function declareSpaces(design: Design): object {
     tenantOrOwner: { read: anyOf(byTenant, byOwner) },
     all: {},
   };
+  const writeRules = {
+    write: { write: true },
+    each: { add: true, update: true, remove: true },
+    incomplete: { add: true, update: true },
+  };
   const reference = (inverse: string) => ({
     type: 'unsigned',
     references: 'projects',
@@ -102,7 +115,12 @@ export function declareSpaces(design: Design): object {
   const keys: Record<TaskField, object> = {
     project: { ...reference('work'), on_remove: 'cascade' },
     review: { ...reference('reviews'), is_nullable: true, on_remove: 'set_null' },
-    owner: { type: 'string', index: true, default: { claim: 'sub' } },
+    owner: {
+      type: 'string',
+      index: true,
+      default: { claim: 'sub' },
+      ...(!design.guardsOwner && { write: true }),
+    },
     title: { type: 'string', default: 'untitled' },
     credit: { type: design.creditType, default: 0 },
     note: { type: 'string', is_nullable: true, ...rules[design.noteRule] },
@@ -116,15 +134,18 @@ export function declareSpaces(design: Design): object {
   return {
     projects: {
       read: anyOf(ofTenant, ...byOwnTask),
+      write: true,
       fields: [
         id,
-        { name: 'tenant', type: 'string', default: ofTenant.tenant },
+        { name: 'tenant', type: 'string', default: ofTenant.tenant, write: anyOf(ofTenant) },
         { name: 'name', type: 'string' },
       ],
     },
     [design.tasks.name]: {
       ...renaming(design.tasks),
+      read: true,
       ...rules[design.taskRule],
+      ...writeRules[design.taskWrites],
       ...(design.note === 'erased' && { removed: [design.fields.note.name] }),
       fields: [id, ...listDeclaredFields(design).map(declareField)],
     },

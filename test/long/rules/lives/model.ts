@@ -141,6 +141,17 @@ export class Sight {
     return this.#permits(this.#design.noteRule, task);
   }
 
+  /** True if the user may give the owner of a task. `stored` is undefined for a new task. */
+  mayGiveOwner(task: Task, stored: Task | undefined): boolean {
+    return !this.#design.guardsOwner || [stored ?? task, task].every(({ owner }) => owner === this.#user.sub);
+  }
+
+  /** Like `mayGiveOwner`, for the note. */
+  mayGiveNote(task: Task, stored: Task | undefined): boolean {
+    if (stored === undefined || this.#design.note !== 'declared') return true;
+    return this.seesNote(stored) && this.seesNote(task);
+  }
+
   showTask(task: Task): Shown {
     const showField = (field: TaskField): unknown => {
       if (field === 'note') return this.seesNote(task) ? task.note : null;

@@ -6,6 +6,7 @@ import {
   moveIndex,
   projectRules,
   taskRules,
+  taskWriteRules,
   type Design,
   type Naming,
 } from './design.js';
@@ -58,6 +59,11 @@ const changeRules: Edit = (design, { random }) => {
   design.noteRule = random.pick(taskRules);
 };
 
+const changeWriteRules: Edit = (design, life) => {
+  design.taskWrites = life.random.pick(taskWriteRules);
+  design.guardsOwner = life.chance(0.4);
+};
+
 /** Each with the probability that a release has it. */
 const edits: readonly (readonly [Edit, number])[] = [
   [renameField, 0.6],
@@ -67,6 +73,7 @@ const edits: readonly (readonly [Edit, number])[] = [
   [retype, 0.3],
   [changeNote, 0.25],
   [changeRules, 0.35],
+  [changeWriteRules, 0.4],
 ];
 
 /** Then a narrower type is accepted, and the history has values that no longer fit. Chance alone rarely finds this moment. */
@@ -88,6 +95,11 @@ export const release: Step = async (life) => {
   await life.saveDesign(next, nextCards, rankCount);
   const { isOk, output } = await life.run(['release']);
   const what = `release ${JSON.stringify(next)}\n${JSON.stringify(nextCards)}\n${output}`;
+  if (next.taskWrites === 'incomplete') {
+    expect([isOk, output], what).toEqual([false, expect.stringContaining('remove')]);
+    await life.saveDesign(life.design);
+    return `refused: ${what}`;
+  }
   if (!isOk) {
     if (!output.includes('Nothing was released')) throw new Error(`An incomplete ${what}`);
     // No stored row can stand in the way of a constraint.

@@ -41,6 +41,7 @@ export const onReport = task({ on: { space: 'reports' } }, async ({ before, afte
 export const declareReports = (rankCount: number): object => ({
   expires: 'ends_at',
   read: { or: [{ permission: everything }, { tenant: { claim: 'tenant' } }] },
+  write: true,
   fields: [
     { name: 'id', type: 'unsigned' },
     { name: 'tenant', type: 'string', default: { claim: 'tenant' } },
