@@ -339,6 +339,8 @@ const withUnequalRows: Search = {
   },
 };
 
+const listRemovalRules = ({ write, remove }: Space) => [write, remove];
+
 const sharedRuleCases = {
   refused: 'a rule that two spaces share refuses the second of two removals',
   applied: 'a rule that two spaces share allows two removals',
@@ -349,7 +351,6 @@ const underSharedRule: Search = {
   drawCount: 300,
   requiredCases: Object.values(sharedRuleCases),
   draw({ project, sight: { actor }, space }) {
-    const listRemovalRules = ({ write, remove }: Space) => [write, remove];
     const isTwin = (other: Space) =>
       other !== space && isDeepStrictEqual(listRemovalRules(other), listRemovalRules(space));
     const twin = project.declaration.spaces.find(isTwin);
