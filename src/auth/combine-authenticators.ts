@@ -1,5 +1,5 @@
 import { type DevelopmentTokens, isDevelopmentToken } from './development-tokens.js';
-import { InvalidTokenError } from './errors.js';
+import { InvalidTokenError, UnauthenticatedError } from './errors.js';
 import {
   createUnrestrictedIdentity,
   type Authenticator,
@@ -7,7 +7,7 @@ import {
   type Identity,
 } from './identity.js';
 import { describeIgnoredAuthorization } from './ignored-authorization.js';
-import { isLocalRequest } from './loopback.js';
+import { isLocalRequest } from './local-request.js';
 import { createAddressFinder } from './proxies.js';
 import { checkNotVisitor, createVisitorIdentity } from './visitors.js';
 
@@ -25,13 +25,19 @@ interface VisitorSettings {
   readonly anonymousPermissions: readonly string[] | null;
   /** The addresses and networks of proxies whose `X-Forwarded-For` is believed. */
   readonly trustedProxies: readonly string[];
+  /** True if clients of other machines are unrestricted too. */
+  readonly dangerouslyAllowUnauthenticated?: boolean;
 }
 
-/** Present only on a gateway that no other machine can reach. There, `access.visitors` of config.yaml is enough to serve visitors. */
+/** Present only on a gateway that listens on loopback, and has no JWT settings or runs under `start`. There, `access.visitors` of config.yaml is enough to serve visitors. */
 interface LocalVisitors {
   /** True if the config.yaml that is served now has `access.visitors`. */
   readonly areDeclared: () => boolean;
 }
+
+/** Short enough for the reason in the close frame of a WebSocket. */
+const proxiedRequestMessage =
+  'Behind a proxy, this gateway needs JWT settings or visitors: see docs/security.md';
 
 /**
  * Builds the authenticator of a gateway. A client without a token is either unrestricted (it has all permissions), a
@@ -45,10 +51,13 @@ interface LocalVisitors {
  * | no           | yes                   | visitor                 | refused                |
  * | yes          | no                    | refused                 | verified               |
  * | yes          | yes                   | visitor                 | verified               |
+ *
+ * Only a local request is unrestricted, and with trusted proxies no request is local. Other requests are refused in the first case,
+ * unless DANGEROUSLY_ALLOW_UNAUTHENTICATED is set.
  */
 export function combineAuthenticators(
   { tokens, development, warn }: TokenVerifiers,
-  { anonymousPermissions, trustedProxies }: VisitorSettings,
+  { anonymousPermissions, trustedProxies, dangerouslyAllowUnauthenticated = false }: VisitorSettings,
   localVisitors: LocalVisitors | null = null,
 ): Authenticator {
   const findClientAddress = createAddressFinder(trustedProxies);
@@ -56,13 +65,19 @@ export function combineAuthenticators(
   const servesVisitors = (): boolean =>
     anonymousPermissions !== null || localVisitors?.areDeclared() === true;
 
+  const isBehindProxy = trustedProxies.length > 0;
+  const isLocal = (credentials: Credentials): boolean => !isBehindProxy && isLocalRequest(credentials);
+
   /** True if the request is refused without a token. A proxy on this machine must not open a gateway that requires tokens. */
   function needsToken(credentials: Credentials): boolean {
     if (anonymousPermissions !== null) return false;
-    return !servesVisitors() || !isLocalRequest(credentials);
+    return !servesVisitors() || !isLocal(credentials);
   }
 
   function identifyUnrestricted(credentials: Credentials): Identity {
+    if (!dangerouslyAllowUnauthenticated && !isLocal(credentials))
+      throw new UnauthenticatedError(proxiedRequestMessage);
+
     const identity = createUnrestrictedIdentity(findClientAddress(credentials));
     if (localVisitors === null) return identity;
     return { ...identity, grantee: { kind: 'unrestricted-without-visitors' } };
@@ -76,7 +91,7 @@ export function combineAuthenticators(
   }
 
   function identifyDeveloper(authorization: string, credentials: Credentials): Promise<Identity> {
-    if (development === null || !isLocalRequest(credentials)) {
+    if (development === null || !isLocal(credentials)) {
       throw new InvalidTokenError(
         'A development token works only with employee-gateway start, and only from its machine',
       );
@@ -104,7 +119,8 @@ export function combineAuthenticators(
 
   return {
     get withoutToken() {
-      return servesVisitors() ? 'visitor' : tokens?.withoutToken;
+      if (servesVisitors()) return 'visitor';
+      return isBehindProxy && !dangerouslyAllowUnauthenticated ? 'refused' : tokens?.withoutToken;
     },
     identify,
   };

@@ -61,7 +61,7 @@ export interface Credentials {
 /** Returns the entries of a comma-separated header to which each proxy appends. Empty if the header is missing. */
 export function readForwardedHeader(
   { headers }: Credentials,
-  name: 'x-forwarded-for' | 'x-forwarded-host' | 'x-forwarded-proto',
+  name: 'x-forwarded-for' | 'x-forwarded-proto',
 ): string[] {
   const value = headers?.[name]?.toString();
   if (value === undefined) return [];

@@ -1,5 +1,3 @@
-import { readForwardedHeader, type Credentials } from './identity.js';
-
 /** Matches `127.x.x.x`, `::1`, and `::ffff:127.x.x.x` (IPv4 on an IPv6 socket). */
 const loopbackAddress = /^(?:127\.\d{1,3}\.\d{1,3}\.\d{1,3}|::1|::ffff:127\.\d{1,3}\.\d{1,3}\.\d{1,3})$/;
 
@@ -23,22 +21,4 @@ export function isLoopbackAuthority(authority: string): boolean {
     lastResult = { authority, isLoopback: isLoopbackHost(withoutPort) };
   }
   return lastResult.isLoopback;
-}
-
-/**
- * True if a request comes from this machine and is addressed to a loopback host, which prevents DNS rebinding.
- *
- * The clients and hosts that proxies report must be loopback too. So a local development proxy such as Vite passes,
- * but a tunnel from the internet does not.
- */
-export function isLocalRequest(credentials: Credentials): boolean {
-  const { address, headers = {} } = credentials;
-  // The header `Forwarded` is not parsed, and could name a remote client.
-  if (headers.forwarded !== undefined) return false;
-
-  const clientAddresses = [address, ...readForwardedHeader(credentials, 'x-forwarded-for')];
-  if (!clientAddresses.every(isLoopbackAddress)) return false;
-
-  const hosts = [headers.host ?? '', ...readForwardedHeader(credentials, 'x-forwarded-host')];
-  return hosts.every(isLoopbackAuthority);
 }

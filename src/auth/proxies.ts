@@ -81,7 +81,7 @@ const bracketedIpv6 = /^\[(.*)\](?::\d+)?$/;
 const ipv4WithPort = /^([\d.]+):\d+$/;
 
 /** Returns the bare address of an entry of `X-Forwarded-For`. Azure's proxies add a port. */
-function stripPort(entry: string): string {
+export function stripPort(entry: string): string {
   const match = bracketedIpv6.exec(entry) ?? ipv4WithPort.exec(entry);
   return match?.[1] ?? entry;
 }

@@ -12,7 +12,7 @@ import type { Settings } from './settings.js';
  * | mode               | token needed | reachable from other machines                          |
  * | ------------------ | ------------ | ------------------------------------------------------ |
  * | `token-required`   | yes          | maybe                                                  |
- * | `visitors-only`    | no           | yes, with `ANONYMOUS_PERMISSIONS`                      |
+ * | `visitors-only`    | no           | yes, with `ANONYMOUS_PERMISSIONS` or `TRUSTED_PROXIES` |
  * | `loopback-only`    | no           | no                                                     |
  * | `public-allowed`   | no           | maybe: `DANGEROUSLY_ALLOW_UNAUTHENTICATED` is set      |
  * | `public-forbidden` | no           | yes, and that setting is missing: the start is refused |
@@ -27,8 +27,9 @@ type AccessMode =
 export function decideAccessMode(settings: Settings): AccessMode {
   if (settings.jwtJwksUrl !== null || settings.jwtKeyFile !== null) return 'token-required';
   if (settings.dangerouslyAllowUnauthenticated) return 'public-allowed';
-  if (settings.anonymousPermissions !== null && !servesOnlyThisMachine(settings)) return 'visitors-only';
-  return isLoopbackHost(settings.host) ? 'loopback-only' : 'public-forbidden';
+  if (servesOnlyThisMachine(settings)) return 'loopback-only';
+  const hasVisitorSetting = settings.anonymousPermissions !== null;
+  return hasVisitorSetting || isLoopbackHost(settings.host) ? 'visitors-only' : 'public-forbidden';
 }
 
 /**
@@ -42,8 +43,10 @@ export const servesOnlyThisMachine = ({ host, trustedProxies }: Settings): boole
  * True if `access.visitors` of config.yaml is enough to serve visitors, without ANONYMOUS_PERMISSIONS. A gateway with JWT
  * settings does not qualify: on a loopback address too, it normally serves other machines through a proxy.
  */
-export const allowsLocalVisitors = (settings: Settings): boolean =>
-  decideAccessMode(settings) === 'loopback-only' && servesOnlyThisMachine(settings);
+export function allowsLocalVisitors(settings: Settings): boolean {
+  const mode = decideAccessMode(settings);
+  return isLoopbackHost(settings.host) && (mode === 'loopback-only' || mode === 'visitors-only');
+}
 
 /** True if the command `serve` treats a request without a token as a visitor. */
 export function servesVisitors(settings: Settings, { access }: Pick<ClusterDefinition, 'access'>): boolean {

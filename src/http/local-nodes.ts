@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { isLoopbackAddress, isLoopbackAuthority } from '../auth/loopback.js';
+import { isLocalRequest } from '../auth/local-request.js';
+import { readCredentials } from './authentication.js';
 import { isSameOrigin } from './cross-origin.js';
 
 const localActions = ['kill', 'freeze', 'resume', 'start'] as const;
@@ -31,10 +32,16 @@ interface ActionRoute {
  * Adds `GET /local/nodes` and `POST /local/nodes/<name>/<action>`, with which the web console lists, kills and starts
  * local nodes to try out failover. The response header `x-local-nodes` tells the console that these routes exist.
  *
- * Only users of this machine may kill a node. Requests must come from a loopback address and, against DNS rebinding,
- * have a loopback `Host`. An action also needs a header that pages of other origins cannot send.
+ * Only users of this machine may kill a node. An action also needs a header that pages of other origins cannot send.
  */
-export function addLocalNodeRoutes(app: FastifyInstance, control: LocalNodeControl): void {
+export function addLocalNodeRoutes(
+  app: FastifyInstance,
+  control: LocalNodeControl,
+  { trustedProxies }: { readonly trustedProxies: readonly string[] },
+): void {
+  const isLocal = (request: FastifyRequest): boolean =>
+    trustedProxies.length === 0 && isLocalRequest(readCredentials(request));
+
   app.addHook('onRequest', async (request, reply) => {
     if (request.routeOptions.url === '/' && isLocal(request)) void reply.header('x-local-nodes', '1');
   });
@@ -69,10 +76,6 @@ const canManage = ({ permissions }: FastifyRequest): boolean => permissions.has(
 
 const sendProblem = (reply: FastifyReply, status: number, problem: string): FastifyReply =>
   reply.code(status).header('cache-control', 'no-store').send({ problem });
-
-function isLocal({ socket, headers }: FastifyRequest): boolean {
-  return isLoopbackAddress(socket.remoteAddress ?? '') && isLoopbackAuthority(headers.host ?? '');
-}
 
 /**
  * True if a request has the header that the gateway's pages send, and no sign of another origin. A page of another

@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { DevelopmentTokens } from '../auth/development-tokens.js';
 import { ForbiddenError, UnauthenticatedError } from '../auth/errors.js';
 import type { Authenticator } from '../auth/identity.js';
-import { isLocalRequest } from '../auth/loopback.js';
+import { isLocalRequest } from '../auth/local-request.js';
 import { viewerSchema } from '../auth/viewer.js';
 import { OperatorError } from '../base/errors.js';
 import { readSampleSubjects } from '../records/api/sample-subjects.js';

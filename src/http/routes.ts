@@ -93,7 +93,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     isReloadable: localNodes !== null,
   });
   if (options.pages.includes('console')) addDenialsRoute(app, options);
-  if (localNodes !== null) addLocalNodeRoutes(app, localNodes);
+  if (localNodes !== null) addLocalNodeRoutes(app, localNodes, options);
   if (options.developmentTokens && options.pages.length > 0)
     addLocalTokenRoutes(app, options.developmentTokens, options);
   addOperationsRoute(app, options.expensiveOperations);

@@ -11,20 +11,17 @@ import {
   decideRateLimit,
   findUsersWithDefaultPassword,
   decideWebFeatures,
-  servesOnlyThisMachine,
   servesVisitors,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { silentLog } from '../../observability/log.js';
-import { expiresFieldCheck } from './expiry-checks.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 import { type IssuerFacts, issuersCheck } from './issuers-check.js';
 import { rolesCheck, visitorsCheck } from './permission-checks.js';
 import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
 import { rulesCheck } from './rules-check.js';
-import { writeOnlyCheck } from './write-only-check.js';
 
 /** The configuration, and facts about the files that it names. */
 interface SettingsFacts extends Configuration, IssuerFacts {
@@ -115,6 +112,11 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
           mode === 'token-required' ? 'clients without a token are visitors' : 'all clients are visitors',
         );
       if (mode === 'token-required') return ok('clients need a token');
+      if (mode === 'visitors-only')
+        return error(
+          'with TRUSTED_PROXIES no client is local, so only public routes are served',
+          'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS. DANGEROUSLY_ALLOW_UNAUTHENTICATED=true gives every client all permissions',
+        );
       return mode === 'loopback-only'
         ? ok(`no token needed, and only this machine can connect to ${settings.host}`)
         : error(
@@ -135,8 +137,6 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     },
   },
   rules: rulesCheck,
-  'write-only': writeOnlyCheck,
-  'expires-field': expiresFieldCheck,
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
     run: ({ cluster, login }) => {
@@ -163,8 +163,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
       // Nodes without our role have no user `gateway`. A first look at them from this machine needs no change of the nodes.
       const fix =
         'before you serve other machines, create a user that can only read the declared spaces, and set TARANTOOL_USER to its name';
-      const isLocal = decideAccessMode(settings) === 'loopback-only' && servesOnlyThisMachine(settings);
-      return isLocal ? warning(text, fix) : error(text, fix);
+      return isLocalOnly(settings) ? warning(text, fix) : error(text, fix);
     },
   },
   'password-source': {
