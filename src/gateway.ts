@@ -4,6 +4,7 @@ import type { AccessSource } from './auth/access-policy.js';
 import { combineAuthenticators } from './auth/combine-authenticators.js';
 import { createAuthenticator } from './auth/create-authenticator.js';
 import { limitRepeats } from './auth/ignored-authorization.js';
+import { assertRulesTestIssuer } from './auth/issuer-rules.js';
 import { DevelopmentTokens } from './auth/development-tokens.js';
 import { type Clock, systemClock } from './base/clock.js';
 import {
@@ -108,6 +109,7 @@ export async function createGateway(
 
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
+  assertRulesTestIssuer(cluster.spaces, settings);
   const tracesUrl = resolveTracesUrl(settings);
   const runsLocalNodes = localNodes !== null;
 
@@ -202,6 +204,7 @@ export async function createGateway(
   const cleanups = new DisposeStack();
 
   async function reload(next: ClusterDefinition, reloadNodes: () => Promise<void>): Promise<void> {
+    assertRulesTestIssuer(next.spaces, settings);
     const nextExtensions = await loadExtensions(next);
     await server.api.replace({ spaces: next.spaces, access: next.access, ...nextExtensions }, reloadNodes);
     tasks.serve({ ...next, tasks: nextExtensions.tasks });

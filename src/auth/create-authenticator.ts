@@ -3,6 +3,8 @@ import { asError, ConfigError } from '../base/errors.js';
 import { TextFileError, readTextFile } from '../base/text-file.js';
 import type { Algorithm } from './algorithms.js';
 import type { Authenticator } from './identity.js';
+import { hasSeparateSubjects, type IssuerSettings } from './issuer-rules.js';
+import { describeUnboundKeys, keyBindingAdvice, needsBoundKeys } from './key-issuers.js';
 import type { Log } from '../observability/log.js';
 import { maxKeyBytes, RemoteKeys } from './remote-keys.js';
 import type { RolePermissions } from './roles.js';
@@ -10,11 +12,11 @@ import { parseStaticKeys, type StaticKeys, UnusableKeyError } from './static-key
 import { createTokenAuthenticator } from './token-authenticator.js';
 
 /** The `JWT_` settings. Tokens are not verified if there is neither a URL nor a file with keys. */
-interface IdentitySettings {
+interface IdentitySettings extends IssuerSettings {
   readonly jwtJwksUrl: string | null;
   /** The absolute path of the key file. */
   readonly jwtKeyFile: string | null;
-  readonly jwtIssuer: readonly string[];
+  readonly jwtSharedKeys: boolean;
   readonly jwtAudience: readonly string[];
   readonly jwtAlgorithms: readonly Algorithm[];
   readonly jwtClockToleranceMs: number;
@@ -43,13 +45,22 @@ export async function createAuthenticator(
 ): Promise<Authenticator | null> {
   const { jwtJwksUrl, jwtKeyFile, jwtAlgorithms } = settings;
   if (jwtJwksUrl !== null) {
-    const keys = new RemoteKeys({ url: new URL(jwtJwksUrl), clock, log });
+    const keys = new RemoteKeys({
+      url: new URL(jwtJwksUrl),
+      clock,
+      log,
+      needsBoundKeys: needsBoundKeys(settings),
+    });
     keys.refreshIfStale();
     return createAuthenticatorWithKeys(settings, { keys, algorithms: jwtAlgorithms }, clock);
   }
 
   if (jwtKeyFile === null) return null;
   const file = await readKeyFile(jwtKeyFile, jwtAlgorithms);
+  const problem = needsBoundKeys(settings) ? describeUnboundKeys(file.jwks) : null;
+  if (problem !== null)
+    throw new ConfigError(`Invalid JWT_KEY_FILE ${jwtKeyFile}`, [`${problem}: ${keyBindingAdvice}`]);
+
   for (const warning of file.warnings) log.warn({}, warning);
   return createAuthenticatorWithKeys(settings, file, clock);
 }
@@ -67,6 +78,7 @@ function createAuthenticatorWithKeys(
       algorithms,
       clockToleranceMs: settings.jwtClockToleranceMs,
     },
+    hasSeparateSubjects: hasSeparateSubjects(settings),
     rolesClaim: settings.jwtRolesClaim,
     rolePermissions: settings.jwtRolePermissions,
     clock,

@@ -22,8 +22,10 @@ export type Grantee =
 
 /** The result of authentication: which client has sent a request, and what it may do. */
 export interface Identity {
-  /** The subject (`sub`) of the token, or a name derived from the client's address. Limits count per subject. */
+  /** The subject (`sub`) of the token, or a name derived from the client's address. */
   readonly subject: string;
+  /** Set if a user of another issuer can have the same subject: see `getLimitKey`. */
+  readonly limitKey?: string;
   /**
    * The granted permissions, such as `employees:read`. An authenticator grants only those of the settings, because a
    * cached identity outlives a release. AccessPolicy adds those of config.yaml.
@@ -47,6 +49,9 @@ export interface Identity {
 /** True if two identities are the same user or visitor. A subject is unique only within its issuer. */
 export const isSameCaller = (a: Identity, b: Identity): boolean =>
   a.subject === b.subject && a.claims?.['iss'] === b.claims?.['iss'];
+
+/** Returns the key under which the limits of rate and connections count a client. */
+export const getLimitKey = ({ limitKey, subject }: Identity): string => limitKey ?? subject;
 
 /** The parts of a request that authentication reads. */
 export interface Credentials {

@@ -8,7 +8,27 @@ import { createLocalJWKSet, decodeJwt, errors, type FlattenedJWSInput, type JWTV
 /** The key of a token is known, but not for the token's issuer. */
 export class OtherIssuerKeyError extends errors.JWKSNoMatchingKey {}
 
-export const isUnbound = (key: JsonWebKey): boolean => key['iss'] === undefined;
+const isUnbound = (key: JsonWebKey): boolean => key['iss'] === undefined;
+
+/** True if a key needs `iss` to verify any token. */
+export const needsBoundKeys = (settings: {
+  readonly jwtIssuer: readonly string[];
+  readonly jwtSharedKeys: boolean;
+}): boolean => new Set(settings.jwtIssuer).size > 1 && !settings.jwtSharedKeys;
+
+export const keyBindingAdvice =
+  'give each key its "iss" in a JWKS (docs/security.md#several-issuers). If one provider signs for all issuers, set JWT_SHARED_KEYS=on';
+
+/** Says how many signing keys lack `iss`. Null if all have it. */
+export function describeUnboundKeys(keys: readonly JsonWebKey[]): string | null {
+  const signingKeys = keys.filter((key) => key['use'] !== 'enc');
+  const unboundCount = signingKeys.filter(isUnbound).length;
+  if (unboundCount === 0) return null;
+  return `JWT_ISSUER has several issuers, but ${unboundCount} of ${signingKeys.length} keys lack "iss"`;
+}
+
+/** Returns the key, bound to no issuer at all if it lacks `iss`. */
+export const disableIfUnbound = (key: JsonWebKey): JsonWebKey => (isUnbound(key) ? { ...key, iss: [] } : key);
 
 const listIssuers = (key: JsonWebKey): readonly unknown[] => (isUnbound(key) ? [] : [key['iss']].flat());
 

@@ -11,7 +11,7 @@ import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
 import type { Log } from '../observability/log.js';
 import { AuthenticationUnavailableError } from './errors.js';
-import { createKeyFinder } from './key-issuers.js';
+import { createKeyFinder, describeUnboundKeys, disableIfUnbound, keyBindingAdvice } from './key-issuers.js';
 import { selectUsableKeys } from './static-keys.js';
 import type { TokenKeys } from './verify-token.js';
 
@@ -19,6 +19,8 @@ interface RemoteKeysOptions {
   readonly url: URL;
   readonly clock: Clock;
   readonly log: Log;
+  /** True if a key without `iss` verifies no token. */
+  readonly needsBoundKeys?: boolean;
 }
 
 // The timeout is short because requests wait for the first fetch.
@@ -145,18 +147,21 @@ export class RemoteKeys implements TokenKeys {
 
   /** Uses and logs the keys of the last fetch, if they have changed. `source` is the URL for the log. */
   #adoptKeys(source: string): void {
-    const { log } = this.#options;
+    const { log, needsBoundKeys = false } = this.#options;
     const keysJson = JSON.stringify(this.#keySet.jwks());
     if (keysJson === this.#keysJson) return;
     this.#keysJson = keysJson;
     this.#jwks = selectUsableKeys(this.#keySet.jwks()?.keys ?? []).usable;
-    this.#findFetched = createKeyFinder(this.#jwks);
+    this.#findFetched = createKeyFinder(needsBoundKeys ? this.#jwks.map(disableIfUnbound) : this.#jwks);
     this.#version += 1;
 
     const keyIds = this.#jwks.map(({ kid }) => kid);
     log.info({ url: source, keys: keyIds }, 'Updated the keys for token verification');
     if (this.#skipped.length > 0)
       log.warn({ url: source, keys: this.#skipped }, 'Some keys for token verification are not used');
+
+    const problem = needsBoundKeys ? describeUnboundKeys(this.#jwks) : null;
+    if (problem !== null) log.error({ url: source }, `${problem}, and verify no token: ${keyBindingAdvice}`);
   }
 }
 

@@ -9,6 +9,8 @@ import { verifyToken, type TokenKeys, type TokenRules } from './verify-token.js'
 interface TokenAuthenticatorOptions {
   readonly keys: TokenKeys;
   readonly rules: TokenRules;
+  /** True if users of different issuers can have the same subject. */
+  readonly hasSeparateSubjects?: boolean;
   /** The name of the claim that lists the roles of the user. */
   readonly rolesClaim: string;
   readonly rolePermissions: RolePermissions;
@@ -30,7 +32,7 @@ const maxCachedIdentities = 10_000;
  * operation, so the identity is cached, by the hash of the token, until the token expires or the keys change.
  */
 export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Authenticator {
-  const { keys, rules, rolesClaim, rolePermissions, clock } = options;
+  const { keys, rules, rolesClaim, rolePermissions, clock, hasSeparateSubjects = false } = options;
   const cache = new LRUCache<string, VerifiedIdentity>({ max: maxCachedIdentities });
 
   /** Returns the cached identity, or null if there is none that is still valid. Deletes an outdated entry. */
@@ -51,7 +53,8 @@ export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Au
     const granted = grantRoles(claims, { claimName: rolesClaim, rolePermissions }, (roles) =>
       collectRolePermissions(roles, rolePermissions),
     );
-    const identity: Identity = { subject, ...granted, claims, expiresAt };
+    const limits = hasSeparateSubjects && { limitKey: JSON.stringify([claims.iss, subject]) };
+    const identity: Identity = { subject, ...limits, ...granted, claims, expiresAt };
 
     // The version is null if the keys were fetched only during this verification. The token is then cached at its next use.
     if (version !== null) cache.set(tokenHash, { identity, expiresAt, version });

@@ -11,6 +11,7 @@ import { reportPlanProgress } from '../admin/release/leader-progress.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
+import { findRulesWithoutIssuer, issuerRuleAdvice } from '../auth/issuer-rules.js';
 import { OperatorError } from '../base/errors.js';
 import { showReportedProgress, type Terminal } from '../base/terminal.js';
 import { closedToVisitorsWarning } from '../config/access-mode.js';
@@ -37,6 +38,8 @@ import { readMessageLocator } from './problem-locations.js';
 /** The result of loading the project's custom operations and plugins. */
 interface ProjectReport extends ReleasedCode {
   readonly warnings: readonly string[];
+  /** What the gateways would refuse, if they have the settings of this command. */
+  readonly obstacles: readonly string[];
   readonly hasOperations: boolean;
   readonly tasks: readonly TaskKind[];
 }
@@ -202,7 +205,10 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   warnings.push(...(await findStaleTypesWarnings(cluster)));
   const hasOperations = operations.length > 0 || routes.length > 0 || tasks.length > 0;
   if (hasOperations) warnings.push(...warnOfDoubledFields(cluster.spaces));
-  return { warnings, operations, routes, tasks, hasOperations };
+  const obstacles = findRulesWithoutIssuer(cluster.spaces, settings).map(
+    (text) => `${text}; ${issuerRuleAdvice}`,
+  );
+  return { warnings, obstacles, operations, routes, tasks, hasOperations };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */
@@ -219,7 +225,12 @@ function addLocalFindings(
 
   return {
     ...plan,
-    obstacles: [...plan.obstacles, ...ruleMistakes, ...describeFindings(optionFindings, 'error')],
+    obstacles: [
+      ...plan.obstacles,
+      ...ruleMistakes,
+      ...project.obstacles,
+      ...describeFindings(optionFindings, 'error'),
+    ],
     warnings: [
       ...plan.warnings,
       ...plan.takenNames,

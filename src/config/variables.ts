@@ -160,6 +160,12 @@ const defineAuthenticationVariables = ({ cwd }: Directories) => ({
     'A file with those keys: public keys or certificates (PEM), a JWK or a JWKS. The gateway reads the file at startup.',
   ),
   JWT_ISSUER: commaSeparatedList.default([]).describe('The accepted values of the claim `iss`.'),
+  JWT_SHARED_KEYS: onOrOff
+    .default(false)
+    .describe('`on` lets a key without `iss` sign for [all issuers](security.md#several-issuers).'),
+  JWT_SHARED_SUBJECTS: onOrOff
+    .default(false)
+    .describe('`on` says that a `sub` means the same user at [all issuers](security.md#several-issuers).'),
   JWT_AUDIENCE: commaSeparatedList
     .default([])
     .describe(

@@ -6,6 +6,7 @@ import {
   OperationTypeNode,
   type GraphQLSchema,
 } from 'graphql';
+import { getLimitKey } from '../auth/identity.js';
 import type { Clock } from '../base/clock.js';
 import { asError } from '../base/errors.js';
 import type { Space } from '../records/model/space.js';
@@ -171,7 +172,7 @@ export function createOperationPreparer(
 
     // A subscription that resumes after a change of the schema was already charged at its start.
     const rateLimiter = context.isResumed ? null : options.rateLimiter;
-    const waitMs = rateLimiter?.take(identity.subject) ?? 0;
+    const waitMs = rateLimiter?.take(getLimitKey(identity)) ?? 0;
     if (waitMs > 0) return [createRateLimitError(waitMs)];
 
     const depthError = checkVariableDepth(request.variables);
@@ -182,7 +183,7 @@ export function createOperationPreparer(
     if (query.text === '') return [createNoQueryError()];
     tracker.text = query.text;
 
-    const charge = (tokens: number) => rateLimiter?.charge(identity.subject, tokens);
+    const charge = (tokens: number) => rateLimiter?.charge(getLimitKey(identity), tokens);
     const pending = { request, context, charge };
     const parsed = parseOperation(query.text, pending);
     const isValid = 'operation' in parsed;

@@ -1,5 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import {
+  getLimitKey,
   type Authenticator,
   unauthenticatedIdentity,
   type Credentials,
@@ -71,7 +72,7 @@ export function addRateLimit(
   const limitedPaths = new Set<string | undefined>(paths);
   app.addHook('onRequest', ({ method, routeOptions, identity }, _reply, done) => {
     if (method !== 'POST' || !limitedPaths.has(routeOptions.url)) return done();
-    const waitMs = rateLimiter.peekWaitMs(identity.subject);
+    const waitMs = rateLimiter.peekWaitMs(getLimitKey(identity));
     return waitMs > 0 ? done(createRateLimitError(waitMs)) : done();
   });
 }

@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { getLimitKey } from '../auth/identity.js';
 import { getClientNetwork } from '../auth/client-network.js';
 import type { ConnectionLimiter } from './connection-limiter.js';
 
@@ -93,5 +94,6 @@ function closeIfUnread(socket: Socket): void {
 
 /** Returns the authenticated subject. If a request has no identity or an empty subject, returns the client's network. */
 function getSubject({ identity, socket }: Partial<FastifyRequest> & Pick<FastifyRequest, 'socket'>): string {
-  return identity?.subject || getClientNetwork(socket.remoteAddress ?? '');
+  const key = identity === undefined ? '' : getLimitKey(identity);
+  return key || getClientNetwork(socket.remoteAddress ?? '');
 }

@@ -24,7 +24,7 @@ import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
 import { rulesCheck } from './rules-check.js';
 
 /** The configuration, and facts about the files that it names. */
-interface SettingsFacts extends Configuration, IssuerFacts {
+interface SettingsFacts extends Configuration, Pick<IssuerFacts, 'jwks'> {
   /** The accepted signature algorithms of tokens; empty if tokens are not used. */
   readonly algorithms: readonly Algorithm[];
   readonly files: readonly SettingFile[];

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { FastifyInstance, FastifyReply } from 'fastify';
+import { getLimitKey } from '../../auth/identity.js';
 import { Exporter } from '../../import-export/export/export.js';
 import { exportOptionNames } from '../../import-export/export/request.js';
 import type { FileFormat } from '../../import-export/file-job.js';
@@ -47,7 +48,7 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
   const { signal: disconnected, space } = job;
   const { subject } = request.identity;
 
-  const releaseConnection = connections.open(subject);
+  const releaseConnection = connections.open(getLimitKey(request.identity));
   if (releaseConnection === null) throw connections.createLimitError();
 
   if (compression) addVary(reply, 'accept-encoding');

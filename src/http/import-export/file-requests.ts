@@ -3,7 +3,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { GraphQLFormattedError } from 'graphql';
 import type { Logger } from 'pino';
 import { InvalidTokenError } from '../../auth/errors.js';
-import type { Identity } from '../../auth/identity.js';
+import { getLimitKey, type Identity } from '../../auth/identity.js';
 import type { Clock } from '../../base/clock.js';
 import { formatFailure } from '../../import-export/failure.js';
 import { fileFormats, FileJob, type FileFormat } from '../../import-export/file-job.js';
@@ -129,7 +129,7 @@ export function admitRequest({ headers, identity }: FastifyRequest, options: Fil
     throw new HttpRequestError(403, 'DOCUMENT_NOT_TRUSTED', message);
   }
 
-  const waitMs = rateLimiter?.take(identity.subject) ?? 0;
+  const waitMs = rateLimiter?.take(getLimitKey(identity)) ?? 0;
   if (waitMs > 0) throw createRateLimitError(waitMs);
 }
 
@@ -146,10 +146,10 @@ async function admitNextBatch(
   { api, rateLimiter, clock, isStopping }: FileRouteOptions,
 ): Promise<void> {
   if (rateLimiter !== null) {
-    let waitMs = rateLimiter.take(identity.subject);
+    let waitMs = rateLimiter.take(getLimitKey(identity));
     while (waitMs > 0 && !signal.aborted) {
       await delay(waitMs);
-      waitMs = rateLimiter.take(identity.subject);
+      waitMs = rateLimiter.take(getLimitKey(identity));
     }
   }
 

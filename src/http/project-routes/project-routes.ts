@@ -1,6 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { locatedError } from 'graphql';
 import type { Logger } from 'pino';
+import { getLimitKey } from '../../auth/identity.js';
 import { createAddressFinder, createSchemeFinder } from '../../auth/proxies.js';
 import type { RouteResponse } from '../../extensions/routes/responses.js';
 import { callRoute } from '../../extensions/routes/route-call.js';
@@ -104,7 +105,7 @@ async function serve(
 
   checkOrigin(request, route, options.origins);
   request.identity = await identifyCaller(request, route, options);
-  const waitMs = options.rateLimiter?.take(request.identity.subject) ?? 0;
+  const waitMs = options.rateLimiter?.take(getLimitKey(request.identity)) ?? 0;
   if (waitMs > 0) throw createRateLimitError(waitMs);
 
   const closed = new AbortController();

@@ -8,7 +8,7 @@ import {
   type SubscribePayload,
 } from 'graphql-ws';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
-import type { Credentials, Identity } from '../../auth/identity.js';
+import { getLimitKey, type Credentials, type Identity } from '../../auth/identity.js';
 import { createGenerator, iteratorDone, type ClosableGenerator } from '../../base/closable-generator.js';
 import { isObject } from '../../base/json.js';
 import type { ErrorCode } from '../../graphql/errors/error-codes.js';
@@ -226,7 +226,7 @@ const isSocketOperation = (args: ExecutionArgs | SocketOperation): args is Socke
 
 /** Counts a socket toward the connection limit of its user until it closes. Throws if the limit is reached. */
 function countUntilClosed({ identity, closed }: SocketContext, connections: ConnectionLimiter): void {
-  const release = connections.open(identity.subject);
+  const release = connections.open(getLimitKey(identity));
   if (release === null)
     throw new ConnectionRejectedError('RATE_LIMITED', tryAgainLaterCloseCode, connections.limitMessage);
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { type Identity, isSameCaller } from '../../auth/identity.js';
+import { getLimitKey, type Identity, isSameCaller } from '../../auth/identity.js';
 import type { GatewayContext } from '../../graphql/context.js';
 import { findHttpError, type GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { eventStream } from '../../graphql/media-type.js';
@@ -123,7 +123,7 @@ export class EventStreams {
     const httpError = isValid ? null : findHttpError(prepared);
     if (httpError !== null) return this.#sendHttpError(httpError, context, reply);
 
-    const releaseConnection = connections.open(request.identity.subject);
+    const releaseConnection = connections.open(getLimitKey(request.identity));
     if (releaseConnection === null)
       return this.#sendHttpError(connections.createLimitError(), context, reply);
 
@@ -151,14 +151,13 @@ export class EventStreams {
 
   /** Reserves a shared stream, and responds with its token. */
   #reserve(owner: Identity, reply: FastifyReply): FastifyReply {
-    const { subject } = owner;
     const { connections } = this.#options;
     const allStreams = [...this.#sharedStreams.values()];
-    const reservations = allStreams.filter((stream) => stream.owner.subject === subject && !stream.isOpen);
+    const reservations = allStreams.filter((stream) => isSameCaller(stream.owner, owner) && !stream.isOpen);
     if (reservations.length >= maxReservations) {
       throw new HttpRequestError(503, 'OVERLOADED', `${maxReservations} reserved streams wait to be opened`);
     }
-    const releaseConnection = connections.open(subject);
+    const releaseConnection = connections.open(getLimitKey(owner));
     if (releaseConnection === null) throw connections.createLimitError();
 
     const token = randomUUID();

@@ -37,14 +37,14 @@ async function authorize(iss: Issuer, signedBy = iss, header = {}) {
   };
 }
 
-async function start(...keys: Parameters<typeof publish>) {
-  const { gateway } = await startGatewayWith(await publish(...keys));
+async function start(keys: object, source?: (typeof sources)[number], environment = {}) {
+  const { gateway, logged } = await startGatewayWith({ ...(await publish(keys, source)), ...environment });
   onTestFinished(() => gateway.stop());
   const ask = async (...token: Parameters<typeof authorize>) => {
     const { body } = await gateway.post('{ __typename }', {}, await authorize(...token));
     return body.errors?.[0]?.message ?? 'accepted';
   };
-  return { gateway, ask };
+  return { gateway, ask, logged };
 }
 
 test.for(sources)('a bound key in %s does not sign for another issuer', async (source) => {
@@ -67,23 +67,52 @@ test('a single JWK can be bound', async () => {
   expect(await ask('staff', 'shop')).toContain('another issuer');
 });
 
-test('a key without iss signs for every issuer', async () => {
-  const { ask } = await start({ keys: [staffKey, signers.shop.publicJwk] });
-  expect(await ask('shop')).toBe('accepted');
-  expect(await ask('staff', 'shop')).toBe('accepted');
+const withUnboundKey = { keys: [staffKey, signers.shop.publicJwk] };
+
+test('a gateway does not start with a key file that has a key without iss', async () => {
+  await expect(start(withUnboundKey)).rejects.toThrow('1 of 2 keys lack "iss"');
+  await expect(start(signers.shop.publicJwk)).rejects.toThrow('1 of 1 keys lack "iss"');
 });
 
-test.for(sources)('check warns of an unbound key, and of an issuer without a key, in %s', async (source) => {
+test('a fetched key without iss signs for no issuer', async () => {
+  const { ask, logged } = await start(withUnboundKey, 'JWT_JWKS_URL');
+  expect(await ask('staff')).toBe('accepted');
+  expect(await ask('staff', 'shop')).toContain('another issuer');
+  expect(await ask('shop')).toContain('another issuer');
+  expect(logged.join()).toContain('JWT_SHARED_KEYS=on');
+});
+
+test.for(sources)('with JWT_SHARED_KEYS, a key without iss in %s signs for every issuer', async (source) => {
+  const { ask } = await start(withUnboundKey, source, { JWT_SHARED_KEYS: 'on' });
+  expect(await ask('shop')).toBe('accepted');
+  expect(await ask('staff', 'shop')).toBe('accepted');
+  expect(await ask('shop', 'staff')).toContain('another issuer');
+});
+
+test.for(sources)('check reports an unbound key, and an issuer without a key, in %s', async (source) => {
   const check = async (...keys: readonly object[]) => {
     const facts = await gatherSettingsFacts(await readConfiguration(await publish({ keys }, source)));
     const finding = runChecks(settingsChecks, facts).find(({ item }) => item === 'issuers');
     return `${finding?.level}: ${finding?.text}`;
   };
   expect(await check(staffKey, shopKey)).toBe('ok: staff, shop');
-  expect(await check(staffKey, signers.shop.publicJwk)).toBe(
-    'warning: 1 of 2 keys can sign tokens for every issuer',
-  );
+  expect(await check(staffKey, signers.shop.publicJwk)).toMatch(/^error: .*1 of 2 keys lack "iss"/);
   expect(await check(staffKey)).toBe('warning: no key verifies tokens of shop');
+});
+
+test('equal subjects of two issuers do not share their limits', async () => {
+  const environment = await publish({ keys: [staffKey, shopKey] });
+  const options = { settings: { rateLimit: 1, maxConnectionsPerSubject: 1 } };
+  const { gateway } = await startGatewayWith(environment, options);
+  onTestFinished(() => gateway.stop());
+  const ask = async (iss: Issuer) => (await gateway.post('{ __typename }', {}, await authorize(iss))).status;
+  const reserveStream = async (iss: Issuer) =>
+    (await fetch(`${gateway.url}/graphql/stream`, { method: 'PUT', headers: await authorize(iss) })).ok;
+
+  while ((await ask('shop')) === 200);
+  expect(await ask('staff')).toBe(200);
+  expect([await reserveStream('shop'), await reserveStream('shop')]).toEqual([true, false]);
+  expect(await reserveStream('staff')).toBe(true);
 });
 
 test('equal subjects of two issuers do not share a stored result', async () => {
