@@ -1,6 +1,7 @@
 import type { Space, SpaceField } from '../records/model/space.js';
 import { isTypeName, fieldTypes } from '../records/values/field-types.js';
 import { readStoredSpace, type StoredField, type StoredIndex, type StoredSpace } from './catalog.js';
+import { describeShiftedField } from './field-positions.js';
 import { isUnicodeCi, type IndexPart } from './order.js';
 import { PrivilegeMissingError, type SelectSession } from './session.js';
 
@@ -32,7 +33,7 @@ export async function openTable(
 
   if (stored === null || !stored.isReadable)
     return `does not exist, or ${user} cannot read it: correct its name, or run ${formatGrantRead(user, space.name)}`;
-  return matchDeclaration(space, stored);
+  return describeShiftedField(space, stored.format) ?? matchDeclaration(space, stored);
 }
 
 /** Returns the table, or a message if the stored primary index does not fit the declaration. */

@@ -5,6 +5,7 @@
  */
 import { bucketSpaceName, type BucketPlacement } from '../../select-only/buckets.js';
 import type { StoredIndex } from '../../select-only/catalog.js';
+import { findStoredPosition } from '../../select-only/field-positions.js';
 import { isUnicodeCi } from '../../select-only/order.js';
 import { findBucketFieldPosition } from '../../select-only/sharded-table.js';
 import { formatGrantRead, describeHashProblem, findUnhashableField } from '../../select-only/table.js';
@@ -178,7 +179,9 @@ function chooseFieldNames(space: SurveyedSpace): readonly string[] {
   for (let position = 0; position < fieldCount; position++) {
     const preferredName = toIdentifier(suggestFieldName(space, position));
     const candidates = [preferredName, `${preferredName}_value`];
-    const validName = candidates.find((candidate) => areValidFieldNames([...names, candidate]));
+    const validName = candidates
+      .filter((candidate) => findStoredPosition(candidate, position, space.format) === position)
+      .find((candidate) => areValidFieldNames([...names, candidate]));
     names.push(validName ?? `field${position + 1}`);
   }
   return names;

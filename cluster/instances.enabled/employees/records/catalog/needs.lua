@@ -59,11 +59,32 @@ local function conflict_in_key(space, primary)
     return ('its primary index needs key: [%s], of type %s'):format(table.concat(names, ', '), table.concat(types, ', '))
 end
 
+local function simplify_name(name)
+    return (name:lower():gsub('_value$', ''):gsub('[^a-z0-9]', ''))
+end
+
+-- Returns the position of the stored field that has this name. That is `declared_number` if no other field has it.
+-- src/select-only/field-positions.ts has the same test, with the reasons.
+local function find_stored_number(name, declared_number, format)
+    local simple_name = simplify_name(name)
+    local similar_number
+    for number, entry in ipairs(format) do
+        if entry.name == name then
+            return number
+        elseif simplify_name(entry.name) == simple_name and similar_number ~= declared_number then
+            similar_number = number
+        end
+    end
+    local number_in_name = tonumber(name:match('^field(%d+)$')) or 0
+    return similar_number or math.max(number_in_name, declared_number)
+end
+
 -- A field may be declared with another name, but not with that of another field.
 local function conflict_in_field(field, format)
-    for number, other in ipairs(format) do
-        if other.name == field.name and number ~= field.number then
-            return ('the space has %s as fields[%d]; declare the fields in its order'):format(field.name, number - 1)
+    for _, name in ipairs({field.name, field.renamed_from}) do
+        local number = find_stored_number(name, field.number, format)
+        if number ~= field.number then
+            return ('the space has %s as fields[%d]; declare the fields in its order'):format(name, number - 1)
         end
     end
     local stored = (format[field.number] or {}).type or 'any'
