@@ -19,8 +19,18 @@ require_node_js() {
   ' 2>/dev/null || fail 'Install Node.js 20.19+, 22.12+ or 24+ as /usr/bin/node'
 }
 
+# True if $1, the first line of `tarantool --version`, names a version that is safe in a failover.
+is_safe_tarantool() {
+  case $1 in
+    *' '3.[0124].* | *' '3.3.[0-4]-* | *' '3.5.[01]-* | *' '3.6.[0-2]-*) return 1 ;;
+    Tarantool*' '3.*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
 require_tarantool() {
-  /usr/bin/tarantool --version 2>/dev/null | grep -q '^Tarantool.* 3\.' || fail 'Install Tarantool 3 as /usr/bin/tarantool'
+  is_safe_tarantool "$(/usr/bin/tarantool --version 2>/dev/null | head -n 1)" ||
+    fail 'Install Tarantool 3 as /usr/bin/tarantool: 3.7 or later, or at least the patch 3.3.5, 3.5.2 or 3.6.3'
   id tarantool >/dev/null 2>&1 || useradd --system --user-group --no-create-home --shell /usr/sbin/nologin tarantool
 }
 
@@ -42,7 +52,6 @@ install_project() {
 }
 
 install_node() {
-  require_tarantool
   mkdir -p "$application"
   install -d -o tarantool -g tarantool -m 700 "$application/var"
   # Restored files belong to root.
@@ -75,6 +84,7 @@ control() {
 }
 
 require_node_js
+case $* in *employee-node@* | *employee-archive*) require_tarantool ;; esac
 install_project
 for unit in "$@"; do
   case $unit in
@@ -83,7 +93,6 @@ for unit in "$@"; do
       unit=employee-node@
       ;;
     employee-proxy) install_proxy ;;
-    employee-archive) require_tarantool ;;
   esac
   cp "$files/$unit.service" /etc/systemd/system/
 done

@@ -96,7 +96,7 @@ export function decideMaxConnections(settings: Settings): number {
   return decideAccessMode(settings) === 'loopback-only' ? 0 : defaultMaxConnections;
 }
 
-/** The users of the default config.yaml and of docs/sharding.md, with their public passwords. */
+/** The users of the default config.yaml and of docs/sharding.md, with their public passwords. replicaset/exposure.lua has them too. */
 export const defaultCredentials: ReadonlyMap<string, string> = new Map([
   ['admin', 'admin'],
   ['replicator', 'topsecret'],
@@ -121,6 +121,12 @@ export function findUsersWithDefaultPassword(
   return [...passwordsByUser]
     .filter(([user, password]) => password !== null && isDefaultPassword(user, password))
     .map(([user]) => user);
+}
+
+/** Returns a host at which other machines can reach a node; undefined if all nodes are on loopback. */
+export function findExposedNodeHost({ nodes }: Pick<ClusterDefinition, 'nodes'>): string | undefined {
+  const addresses = nodes.flatMap((node) => [node, ...node.listen]);
+  return addresses.map(({ host }) => host).find((host) => !isLoopbackHost(host));
 }
 
 /**

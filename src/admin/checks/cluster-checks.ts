@@ -1,6 +1,7 @@
 import { groupBy } from '../../base/group-by.js';
+import { findExposedNodeHost } from '../../config/access-mode.js';
 import { joinItemNames } from '../../config/instances.js';
-import { findRequiredUpgrade } from '../../config/options/versions.js';
+import { findSafeUpgrade, firstSafeReleases } from '../../config/options/versions.js';
 import { computeQuorum } from '../../replicaset/leadership.js';
 import { explainUnlistedMembers, getMembership } from '../../replicaset/members.js';
 import type { PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
@@ -19,12 +20,6 @@ import { nodesCheck } from './nodes-check.js';
 
 /** The tolerated replication lag. A node that lags more serves stale reads, and cannot take over the leadership. */
 const maxLagSeconds = 5;
-
-/**
- * The first release of each Tarantool series in which a new leader does not become writable too early (gh-12333).
- * No release of 3.4 has that fix; all releases from 3.7 on have it.
- */
-const minVersions = ['3.3.5', '3.5.2', '3.6.3'];
 
 /** A background fiber recovers from a failure by itself. So a failure within this time is an error, and an older one a warning. */
 const recentFailureSeconds = 60;
@@ -51,7 +46,7 @@ export const clusterChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
     run: checkReplication,
   },
   version: {
-    rule: `All nodes run the same version of Tarantool: at least ${minVersions.join(', ')} in its series, or 3.7.`,
+    rule: `All nodes run the same version of Tarantool: at least ${firstSafeReleases.join(', ')} in its series, or 3.7.`,
     run: checkNodeVersions,
   },
   fibers: {
@@ -211,7 +206,8 @@ function checkNodeVersions(facts: ClusterFacts): readonly CheckVerdict[] {
   const nodesByVersion = groupBy(listReachableNodes(facts), ({ status }) =>
     removeBuildSuffix(status.version),
   );
-  const findings = [...nodesByVersion.keys()].map(checkVersion);
+  const exposedHost = findExposedNodeHost(facts.cluster);
+  const findings = [...nodesByVersion.keys()].map((version) => checkVersion(version, exposedHost));
   if (nodesByVersion.size <= 1) return findings;
 
   const versions = [...nodesByVersion].map(([version, nodes]) => `${version} on ${joinItemNames(nodes)}`);
@@ -222,17 +218,20 @@ function checkNodeVersions(facts: ClusterFacts): readonly CheckVerdict[] {
 /** Turns `3.7.1-0-gabc123` into `3.7.1`. */
 const removeBuildSuffix = (version: string): string => version.replace(/-.*$/, '');
 
-/** Warns about a version of Tarantool that is not fit for production. */
-export function checkVersion(version: string): CheckVerdict {
-  if (version.startsWith('2.'))
-    return warning(`Tarantool ${version} is for development only`, 'use Tarantool 3 in production');
+/** Reports a version of Tarantool that is not fit for production. `exposedHost` is where other machines can reach a node. */
+export function checkVersion(version: string, exposedHost?: string): CheckVerdict {
+  if (version.startsWith('2.')) {
+    const text = `Tarantool ${version} is for development only`;
+    if (exposedHost === undefined) return warning(text, 'use Tarantool 3 in production');
+    return error(
+      `${text}, and other machines can reach ${exposedHost}`,
+      'use Tarantool 3, or let the nodes listen on 127.0.0.1',
+    );
+  }
 
-  const upgrade = findRequiredUpgrade(version, minVersions);
+  const upgrade = findSafeUpgrade(version);
   if (upgrade === undefined) return ok(`Tarantool ${version}`);
-  return warning(
-    `Tarantool ${version} has defects in elections`,
-    `upgrade to ${upgrade}, or to 3.7 or later`,
-  );
+  return error(`Tarantool ${version} has defects in elections`, `upgrade to ${upgrade}, or to 3.7 or later`);
 }
 
 function checkFibers(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {

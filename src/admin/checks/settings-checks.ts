@@ -9,11 +9,13 @@ import {
   isDefaultPassword,
   decideMaxConnections,
   decideRateLimit,
+  findExposedNodeHost,
   findUsersWithDefaultPassword,
   decideWebFeatures,
   servesVisitors,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
+import { readConfiguredPassword } from '../../config/login.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { silentLog } from '../../observability/log.js';
@@ -28,6 +30,8 @@ interface SettingsFacts extends Configuration, Pick<IssuerFacts, 'jwks'> {
   /** The accepted signature algorithms of tokens; empty if tokens are not used. */
   readonly algorithms: readonly Algorithm[];
   readonly files: readonly SettingFile[];
+  /** The password of each Tarantool user, also from a file or a variable. Null if this process cannot read it. */
+  readonly passwords: ReadonlyMap<string, string | null>;
   /** True if the project has a route that needs no token. */
   readonly hasPublicRoutes?: boolean;
 }
@@ -61,7 +65,15 @@ export async function gatherSettingsFacts(configuration: Configuration): Promise
   }
 
   const files = await inspectFiles(configuration, algorithms);
-  return { ...configuration, warnings, algorithms, jwks, files };
+  const passwords = await readPasswords(configuration);
+  return { ...configuration, warnings, algorithms, jwks, files, passwords };
+}
+
+async function readPasswords({ cluster }: Configuration): Promise<SettingsFacts['passwords']> {
+  const passwords = new Map<string, string | null>();
+  for (const user of cluster.users.keys())
+    passwords.set(user, await readConfiguredPassword(user, { cluster, environment: process.env }));
+  return passwords;
 }
 
 /** Resolves to the files that the gateway uses, with their modes. */
@@ -139,12 +151,11 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   rules: rulesCheck,
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
-    run: ({ cluster, login }) => {
-      const users = findUsersWithDefaultPassword(cluster, login).join(', ');
+    run: ({ cluster, login, passwords }) => {
+      const users = findUsersWithDefaultPassword({ users: passwords }, login).join(', ');
       if (users === '') return ok('no default passwords');
 
-      const addresses = cluster.nodes.flatMap((node) => [node, ...node.listen]);
-      const exposedHost = addresses.map(({ host }) => host).find((host) => !isLoopbackHost(host));
+      const exposedHost = findExposedNodeHost(cluster);
       return exposedHost === undefined
         ? ok(`${users} have default passwords, and only this machine can reach the nodes`)
         : error(

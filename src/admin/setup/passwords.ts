@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { ConfigError } from '../../base/errors.js';
+import { defaultCredentials, isDefaultPassword } from '../../config/access-mode.js';
+import { cleanVariableValue } from '../../config/environment.js';
 
 /** 192 bits. As hexadecimal digits, they need no quotes in any kind of environment file. */
 const passwordBytes = 24;
@@ -42,6 +44,18 @@ export function assertPortablePasswords(path: string, text: string): void {
     if (entry === null) return [];
     if (line.startsWith(`${entry.name}=`) && portablePassword.test(entry.value)) return [];
     return [`write ${entry.name}=value without spaces and quotes, in letters, digits and _.,:+/=@%^~!*?-`];
+  });
+  if (problems.length > 0) throw new ConfigError(`Invalid ${path}`, problems);
+}
+
+/** @throws ConfigError if one of the variables has the default password of any user */
+export function assertSecretPasswords(path: string, text: string, variables: readonly string[]): void {
+  const entries = text.split('\n').map(parseLine);
+  const problems = variables.flatMap((variable) => {
+    const password = cleanVariableValue(entries.findLast((entry) => entry?.name === variable)?.value ?? '');
+    const isDefault = [...defaultCredentials.keys()].some((user) => isDefaultPassword(user, password));
+    if (!isDefault) return [];
+    return `${variable} is a default password, and other machines can reach the nodes: change it (docs/operations.md#passwords)`;
   });
   if (problems.length > 0) throw new ConfigError(`Invalid ${path}`, problems);
 }

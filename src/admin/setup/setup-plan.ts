@@ -1,7 +1,8 @@
 /* Decides all files that `employee-gateway setup` writes. Nothing is written here, so invalid input leaves the project as it was. */
 import { dirname } from 'node:path';
 import { ConfigError } from '../../base/errors.js';
-import { parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
+import { findExposedNodeHost } from '../../config/access-mode.js';
+import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
 import { findNearestProject } from '../../config/project-config.js';
 import { readProjectName } from '../../config/project-name.js';
 import {
@@ -13,7 +14,7 @@ import {
 } from './exposure.js';
 import { buildGatewaySettings, choosesAuthentication, completeTrustedProxies } from './gateway-settings.js';
 import type { HostChoices } from './hosts.js';
-import { assertPortablePasswords, completePasswords } from './passwords.js';
+import { assertPortablePasswords, assertSecretPasswords, completePasswords } from './passwords.js';
 import { type Deployment, deploymentPlanners } from './platforms.js';
 import { generatedConfigMark, ProductionConfig } from './production-config.js';
 import { type GeneratedFile, ProjectFiles, readShippedFile } from './project-files.js';
@@ -71,11 +72,13 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
     },
   });
   const config = { path: deployment.configPath, text: productionConfig.toString() };
-  assertSameDeclaration(config, source.declarationHash);
+  const cluster = parseProductionConfig(config, source.declarationHash);
 
   const mustExist = hasRunFor(platform, previous) && !choices.allowsNewPasswords;
   const variables = productionConfig.listPasswordVariables();
   const passwords = await planPasswords(project, { platform, variables, mustExist });
+  if (findExposedNodeHost(cluster) !== undefined)
+    assertSecretPasswords(passwords.path, passwords.text, variables);
 
   const { declarationHash } = source;
   const lacksAuthentication = !choosesAuthentication(gatewaySettings);
@@ -138,13 +141,14 @@ async function preferExisting(project: ProjectFiles, file: GeneratedFile): Promi
   return { path: file.path, text: (await project.read(file.path)) ?? file.text };
 }
 
-/** Also rejects a file that the overrides have made invalid. */
-function assertSameDeclaration({ path, text }: GeneratedFile, declarationHash: string): void {
+/** @throws ConfigError if the overrides have made the file invalid, or have changed its declaration */
+function parseProductionConfig({ path, text }: GeneratedFile, declarationHash: string): ClusterDefinition {
   const cluster = parseClusterConfig(`${path} (config.yaml with deploy/overrides.yaml)`, text);
   if (cluster.declaration.hash !== declarationHash)
     throw new ConfigError('deploy/overrides.yaml changes spaces or access', [
       'declare both only in the config.yaml of the project',
     ]);
+  return cluster;
 }
 
 interface PasswordOptions {

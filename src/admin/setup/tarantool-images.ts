@@ -1,4 +1,6 @@
 /* Keeps the Tarantool of an existing deployment. An upgrade of Tarantool has its own steps, so it must not come with that of the package. */
+import { ConfigError } from '../../base/errors.js';
+import { findSafeUpgrade } from '../../config/options/versions.js';
 import { computeChecksum, type GeneratedFile } from './project-files.js';
 
 export const dockerfilePath = 'deploy/Dockerfile';
@@ -17,7 +19,10 @@ export interface ExistingDockerfile {
   readonly lastChecksum: string | undefined;
 }
 
-/** Returns the Dockerfile to generate, and a line for the user if the project stays behind the image of a new deployment. */
+/**
+ * Returns the Dockerfile to generate, and a line for the user if the project stays behind the image of a new deployment.
+ * @throws ConfigError if the project's image is unsafe
+ */
 export function keepTarantoolImage(
   shipped: GeneratedFile,
   existing: ExistingDockerfile,
@@ -25,6 +30,7 @@ export function keepTarantoolImage(
   const withImage = (image: string) => shipped.text.replace(tarantoolImage, () => image);
   const shippedImage = findNodeImage(shipped.text);
   const usedImage = findNodeImage(existing.text ?? '');
+  if (usedImage !== undefined) assertSafeImage(usedImage);
 
   // If the rest of the file is as in the previous run, the same text is generated again: the user's edits then cause no conflict.
   const knownTexts = [shipped.text, ...formerImages.map(withImage)];
@@ -35,6 +41,18 @@ export function keepTarantoolImage(
   const isBehind = keptImage !== undefined && formerImages.includes(keptImage);
   const note = `${dockerfilePath} keeps ${keptImage}, and a new deployment gets ${shippedImage}: see "Upgrade Tarantool" in docs/upgrading.md`;
   return { file: { path: shipped.path, text }, notes: isBehind ? [note] : [] };
+}
+
+/** Captures the version in the tag of an official image. A tag without a patch stands for the latest release of its series. */
+const taggedVersion = /tarantool\/tarantool:(?<series>\d+\.\d+)(?:\.(?<patch>\d+))?/;
+
+function assertSafeImage(image: string): void {
+  const { series, patch = '999' } = taggedVersion.exec(image)?.groups ?? {};
+  const upgrade = series === undefined ? undefined : findSafeUpgrade(`${series}.${patch}`);
+  if (upgrade === undefined) return;
+  throw new ConfigError(`Invalid ${dockerfilePath}`, [
+    `${image} is unsafe in a failover: use ${upgrade}, or 3.7 or later ("Upgrade Tarantool" in docs/upgrading.md)`,
+  ]);
 }
 
 /** The stage of the nodes is the last. */

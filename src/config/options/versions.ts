@@ -24,6 +24,16 @@ export function findRequiredUpgrade(
   return compareVersions(version, nearest) < 0 ? nearest : undefined;
 }
 
+/**
+ * The first release of each Tarantool series in which a new leader does not become writable too early (gh-12333).
+ * No release of 3.4 has that fix; all releases from 3.7 on have it. deploy/systemd/install.sh has the same list.
+ */
+export const firstSafeReleases = ['3.3.5', '3.5.2', '3.6.3'];
+
+/** Returns the nearest release that is safe in a failover; undefined if `version` is safe. */
+export const findSafeUpgrade = (version: string): string | undefined =>
+  findRequiredUpgrade(version, firstSafeReleases);
+
 /** Captures the operands and the operator of a comparison such as `3.3.5>=3.2.0`. */
 const comparisonPattern = /([\d.]+)([<>]=?|[=!]=)([\d.]+)/g;
 

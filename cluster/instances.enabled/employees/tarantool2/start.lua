@@ -20,6 +20,7 @@ local bootstrap = require('replicaset.bootstrap')
 local config = require('tarantool2.config')
 local credentials = require('tarantool2.credentials')
 local election = require('tarantool2.election')
+local exposure = require('replicaset.exposure')
 local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local leadership = require('replicaset.leadership')
@@ -267,7 +268,12 @@ local function start(name, path)
         memory_limit.load_data(settings, configuration.snapshot_dir)
     else
         local saved = term_store.load(fio.pathjoin(configuration.wal_dir, 'election.json'))
-        start_empty(configuration, list, settings, saved.term > 0)
+        -- A member whose rows have diverged restarts without them, and must come back.
+        local has_been_member = saved.term > 0
+        if not has_been_member then
+            exposure.assert_private({{uri = configuration.listen}}, configuration.users)
+        end
+        start_empty(configuration, list, settings, has_been_member)
         if box.info.id == 1 and box.space.election_terms == nil then
             box.cfg({read_only = false})
             create_election_schema(configuration)

@@ -521,9 +521,9 @@ describe('the checks of the cluster', () => {
   ])('advise for Tarantool %s the upgrade to %s', (versions, needed) => {
     for (const version of versions.split(' ')) {
       const same = { status: { version: `${version}-0-gabc` } };
-      const warning = `version: warning: Tarantool ${version} has defects in elections: upgrade to ${needed}, or to 3.7 or later`;
+      const problem = `version: error: Tarantool ${version} has defects in elections: upgrade to ${needed}, or to 3.7 or later`;
       expect(problemsOf(facts({ [first]: same, [second]: same, [third]: same }))).toEqual(
-        needed === null ? [] : [warning],
+        needed === null ? [] : [problem],
       );
     }
   });

@@ -89,8 +89,8 @@ local function start_empty(node_start)
     stop_watching()
 end
 
--- Replaces the first box.cfg().
-local function start(options)
+-- Replaces the first box.cfg(). `configuration` is that of this node, which config:get() returns only later.
+local function start(options, configuration)
     local founding_permit = require('replicaset.founding_permit')
     local memory_limit = require('replicaset.memory_limit')
     -- Otherwise the leader would take a starting node for one of an older version.
@@ -102,6 +102,7 @@ local function start(options)
         directories = {snapshots = directory, logs = resolve_directory(options, options.wal_dir)},
     }
     if #require('replicaset.files').find(directory, '*.snap') == 0 then
+        require('replicaset.exposure').assert_private(configuration:get('iproto.listen') or {}, configuration:get('credentials.users') or {})
         start_empty(node_start)
     elseif require('replicaset.joins.unfinished_join').is_marked(directory, options.instance_name) then
         require('replicaset.joins.learner').resume(node_start)
@@ -127,7 +128,7 @@ function extras.initialize(config)
     box.cfg = function(options)
         box.cfg = cfg
         local stop_broadcasting = require('replicaset.load_progress').broadcast()
-        start(options)
+        start(options, config._configdata)
         stop_broadcasting()
     end
     require('replicaset.process').has_start_hook = true
