@@ -60,7 +60,12 @@ beforeAll(async () => {
   for (const { options, text } of guide) {
     if (options['file'] !== undefined) writeFileSync(join(dirname(path), options['file']), text);
   }
-  const settings = { RATE_LIMIT: '0', STOP_TIMEOUT_MS: '100', TRUSTED_PROXIES: '127.0.0.1' };
+  const settings = {
+    RATE_LIMIT: '0',
+    STOP_TIMEOUT_MS: '100',
+    TRUSTED_PROXIES: '127.0.0.1',
+    DANGEROUSLY_ALLOW_UNAUTHENTICATED: 'true',
+  };
   gateway = await startGateway(cluster(), settings);
   otherGateway = await startGateway(cluster(), settings);
 });

@@ -58,6 +58,8 @@ describe('settings', () => {
       jwtJwksUrl: null,
       jwtKeyFile: null,
       jwtIssuer: [],
+      jwtSharedKeys: false,
+      jwtSharedSubjects: false,
       jwtAudience: [],
       jwtAlgorithms: ['RS256', 'ES256', 'EdDSA'],
       jwtClockToleranceMs: 5_000,

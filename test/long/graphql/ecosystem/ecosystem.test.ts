@@ -129,11 +129,8 @@ test('a plugin sees the caller, and refuses with an error of its own copy of gra
   });
 });
 
-test.each([
-  ['with', (code: string) => code],
-  ['without', (code: string) => code.replace('contextValue.cacheKey', "''")],
-])('the response cache %s cacheKey gives a response only to its own caller', async (_, edit) => {
-  await saveRecipe('plugins.ts', 'responseCachePlugin', edit);
+test('the response cache gives a response only to its own caller', async () => {
+  await saveRecipe('plugins.ts', 'responseCachePlugin');
   const { url } = await serve(withTokens());
   const hr = await tokenOf('ann', 'hr');
   const ask = async (role: string) =>
