@@ -9,12 +9,13 @@ import {
   isDefaultPassword,
   decideMaxConnections,
   decideRateLimit,
+  findExposedNodeHost,
   findUsersWithDefaultPassword,
   decideWebFeatures,
-  servesOnlyThisMachine,
   servesVisitors,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
+import { readConfiguredPassword } from '../../config/login.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { silentLog } from '../../observability/log.js';
@@ -25,10 +26,12 @@ import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
 import { rulesCheck } from './rules-check.js';
 
 /** The configuration, and facts about the files that it names. */
-interface SettingsFacts extends Configuration, IssuerFacts {
+interface SettingsFacts extends Configuration, Pick<IssuerFacts, 'jwks'> {
   /** The accepted signature algorithms of tokens; empty if tokens are not used. */
   readonly algorithms: readonly Algorithm[];
   readonly files: readonly SettingFile[];
+  /** The password of each Tarantool user, also from a file or a variable. Null if this process cannot read it. */
+  readonly passwords: ReadonlyMap<string, string | null>;
   /** True if the project has a route that needs no token. */
   readonly hasPublicRoutes?: boolean;
 }
@@ -62,7 +65,15 @@ export async function gatherSettingsFacts(configuration: Configuration): Promise
   }
 
   const files = await inspectFiles(configuration, algorithms);
-  return { ...configuration, warnings, algorithms, jwks, files };
+  const passwords = await readPasswords(configuration);
+  return { ...configuration, warnings, algorithms, jwks, files, passwords };
+}
+
+async function readPasswords({ cluster }: Configuration): Promise<SettingsFacts['passwords']> {
+  const passwords = new Map<string, string | null>();
+  for (const user of cluster.users.keys())
+    passwords.set(user, await readConfiguredPassword(user, { cluster, environment: process.env }));
+  return passwords;
 }
 
 /** Resolves to the files that the gateway uses, with their modes. */
@@ -113,6 +124,11 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
           mode === 'token-required' ? 'clients without a token are visitors' : 'all clients are visitors',
         );
       if (mode === 'token-required') return ok('clients need a token');
+      if (mode === 'visitors-only')
+        return error(
+          'with TRUSTED_PROXIES no client is local, so only public routes are served',
+          'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS. DANGEROUSLY_ALLOW_UNAUTHENTICATED=true gives every client all permissions',
+        );
       return mode === 'loopback-only'
         ? ok(`no token needed, and only this machine can connect to ${settings.host}`)
         : error(
@@ -135,12 +151,11 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   rules: rulesCheck,
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
-    run: ({ cluster, login }) => {
-      const users = findUsersWithDefaultPassword(cluster, login).join(', ');
+    run: ({ cluster, login, passwords }) => {
+      const users = findUsersWithDefaultPassword({ users: passwords }, login).join(', ');
       if (users === '') return ok('no default passwords');
 
-      const addresses = cluster.nodes.flatMap((node) => [node, ...node.listen]);
-      const exposedHost = addresses.map(({ host }) => host).find((host) => !isLoopbackHost(host));
+      const exposedHost = findExposedNodeHost(cluster);
       return exposedHost === undefined
         ? ok(`${users} have default passwords, and only this machine can reach the nodes`)
         : error(
@@ -159,8 +174,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
       // Nodes without our role have no user `gateway`. A first look at them from this machine needs no change of the nodes.
       const fix =
         'before you serve other machines, create a user that can only read the declared spaces, and set TARANTOOL_USER to its name';
-      const isLocal = decideAccessMode(settings) === 'loopback-only' && servesOnlyThisMachine(settings);
-      return isLocal ? warning(text, fix) : error(text, fix);
+      return isLocalOnly(settings) ? warning(text, fix) : error(text, fix);
     },
   },
   'password-source': {
