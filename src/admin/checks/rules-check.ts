@@ -52,7 +52,7 @@ export const rulesCheck: DeploymentCheck<RuleFacts> = {
 
 function warnOfBypassedRules({ settings, cluster }: Configuration): readonly CheckVerdict[] {
   const mode = decideAccessMode(settings);
-  if (mode === 'token-required' || servesVisitors(settings, cluster)) return [];
+  if (mode === 'token-required' || mode === 'visitors-only' || servesVisitors(settings, cluster)) return [];
   const restrictedSpaces = listDeclaredSpaces(cluster.spaces).filter(
     ({ hasRules, rules }) => hasRules && [...rules.values()].some((rule) => rule !== true),
   );

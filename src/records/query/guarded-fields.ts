@@ -28,8 +28,11 @@ export function listGivenPresets(step: WriteStep, kind: StepKind): readonly Spac
   if (space.fields.every(({ preset }) => preset === null)) return [];
 
   const presets = listGivenFields(step).filter((field) => takesOnlyItsClaim(space, field));
-  if (step.kind !== 'upsert' || kind === 'add') return presets;
-  return presets.filter(({ name }) => name in step.changes);
+  if (!('values' in step)) return presets;
+  if (step.kind === 'upsert' && kind === 'update') return presets.filter(({ name }) => name in step.changes);
+  // In a new row, null stands for the claim.
+  const givenValues = step.given ?? step.values;
+  return presets.filter((field) => givenValues[field.index] != null || comesFromParent(step, field));
 }
 
 /** Returns the time at which a step lets a stored row expire, if an earlier time needs the right to remove the row. Otherwise null. */

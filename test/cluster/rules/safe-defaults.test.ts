@@ -166,6 +166,7 @@ describe('a preset', () => {
     expect(await mutate(bob, 'upsertPost', 'id: 90, author: "ann"')).toEqual(['POST_FORBIDDEN']);
     expect(await mutate(bob, 'addPost', 'team: "green"')).toEqual(['POST_FORBIDDEN']);
     expect(await mutate(getVisitor(), 'addPost', 'author: "ann"')).toEqual(['POST_FORBIDDEN']);
+    expect(await mutate(bob, 'upsertPost', 'id: 91, signature: null')).toEqual([]);
     expect(await mutate(bob, 'addPost', 'author: "bob", team: "blue", alias: "ann"')).toEqual([]);
   });
 

@@ -112,7 +112,6 @@ test('rows that cannot be removed stop no other, and check names them until they
   expect(output).toMatch(
     /warning +expiry +the expired rows 10, 20, 30, 200, 201 and 202 of holds cannot be removed; the first because a row of bills refers/,
   );
-  expect(output).toMatch(/warning +expires-field +clients can write holds.until/);
 
   await lua('box.space.holds:on_replace(nil, keep) box.space.visits:truncate() box.space.bills:truncate()');
   await lua(removeDue);

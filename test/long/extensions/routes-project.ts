@@ -14,7 +14,7 @@ export const operations = `
 import { route, t, task } from 'employee-gateway';
 ${probeSource}
 
-export const notify = task({ args: { account: t.id } }, (args, _db, run) => probe('notify', args, run));
+export const notify = task({ as: 'task', args: { account: t.id } }, (args, _db, run) => probe('notify', args, run));
 
 // The probe decides the status, and can delay the handler.
 export const deposit = route(

@@ -311,9 +311,7 @@ const declareSeenAt = (keys: object) => () =>
   });
 
 test('an unsafe declaration is reported once, with the line to write', async () => {
-  expect(await outputAfter(launched, declareSeenAt({}))).toContain(
-    '- { name: seen_at, type: datetime, default: now, write: false }',
-  );
+  expect(await outputAfter(launched, declareSeenAt({}))).toContain('give the field `write: false`');
   expect(await outputAfter(launched, declareSeenAt({}))).not.toContain('Warning');
   expect(await outputAfter(launched, declareSeenAt({ write: false }))).toMatch(
     /rules of visits do not apply.*\n.*ANONYMOUS_PERMISSIONS=none/,

@@ -62,12 +62,16 @@ test.each([
   ],
   [notes({}, { owner: { default: { claim: 'sub' } } }), 'notes.owner: it loses its write rule'],
   [notes({}, { owner: { write: false } }), 'notes.owner: new rows no longer get the claim sub in it'],
+  [
+    notes({}, { text: { read: own, write: true } }),
+    'notes.text: its write rule can let users change it who cannot read it',
+  ],
   [notes({ read: undefined }), 'notes: its rules can let more rows be read'],
   [
     notes({ read: undefined, write: undefined }),
     'notes: it loses its rules, so all rows can be read, added, updated, removed',
   ],
-  [notes({ write: undefined, add: own }), 'notes: its rules can let more rows be updated, removed'],
+  [notes({ write: true, add: own }), 'notes: its rules can let more rows be updated, removed'],
   [
     notes({ read: { or: [own, { state: { in: ['PUBLIC', 'NEW'] } }] } }),
     'notes: its rules can let more rows be read',
@@ -127,7 +131,7 @@ test('a refused removal names the referring space only to a caller that may read
   await send('mutation { addFolder(input: { id: 1 }) { __typename } }');
   await lua(`box.space.notes:insert({1, 'ann', 'NEW', 'a@b', 'text', 1})`);
   const tokens = await startWithTokens(cluster(), {
-    JWT_ROLE_PERMISSIONS: 'keeper=folders:write;reader=notes:read',
+    JWT_ROLE_PERMISSIONS: 'keeper=folders:read,folders:write;reader=notes:read',
   });
   const removeAs = async (...roles: readonly string[]) => {
     const caller = await tokens.as({}, ...roles);

@@ -34,6 +34,7 @@ test('no request fails during a release with a first rule, a renamed field and a
   const memos = {
     fields: fieldsOf('id:unsigned author:string title:string?', { author: { renamed_from: 'owner' } }),
     read: { author: { claim: 'sub' } },
+    write: true,
   };
   const errors = await collectErrorsDuring({ memos }, [
     '{ memos(filter: { owner: { eq: "ann" } }) { nodes { owner } } }',
@@ -50,7 +51,7 @@ test('the nodes get a first rule only when a gateway whose file is late has it',
   onTestFinished(async () => {
     await late.end('SIGKILL');
   });
-  await save({ notes: { fields, read } });
+  await save({ notes: { fields, read, write: true } });
   const command = launch(['release'], { CLUSTER_CONFIG: path });
   await command.waitForOutput(/Waiting for the gateways/);
   const { errors } = await callerOf(late.url).post('{ notes { totalCount } }');

@@ -32,6 +32,7 @@ withRules.channels.rules = { moderated: { workspace: 'owned' } };
 withRules.messages.rules = { reviewable: { channel: 'moderated' } };
 withRules.messages.fields[1].update = 'reviewable';
 withRules.reactions.read = { message: 'reviewable' };
+withRules.reactions.write = true;
 
 function subscribe(caller: Caller, document: string) {
   const subscription = caller.subscribe(document);

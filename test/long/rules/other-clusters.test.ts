@@ -88,7 +88,12 @@ test('a rule with a relation to another shard holds after a bucket has moved, an
     ],
   };
   const team = { name: 'team_id', type: 'unsigned', references: 'teams' };
-  const ruled = { sharding_key: ['id'], read: { team: { tenant: { claim: 'tenant' } } }, fields: [id, team] };
+  const ruled = {
+    sharding_key: ['id'],
+    read: { team: { tenant: { claim: 'tenant' } } },
+    write: true,
+    fields: [id, team],
+  };
   const cluster = await ShardedCluster.prepare({ spaces: { teams, notes: ruled } });
   onTestFinished(() => cluster.nodes.stop());
   await cluster.start();

@@ -119,7 +119,7 @@ test('an import over HTTP stores the caller, and skips the column', async () => 
 test.each(['upsert&dry-run', 'upsert'])(
   'an import says how many empty cells get the claim of the caller: %s',
   async (options) => {
-    expect(await upload(eve, `notes.csv?${options}`, 'id,owner\n2,\n21,\n22,bob\n23,')).toMatchObject({
+    expect(await upload(eve, `notes.csv?${options}`, 'id,owner\n2,\n21,\n22,eve\n23,')).toMatchObject({
       warnings: [expect.stringContaining('owner is empty in 2 of the new rows')],
     });
   },

@@ -28,8 +28,8 @@ async function startFor(authenticator: Authenticator): Promise<void> {
 
 const expectedEmail = (email: string) =>
   `mutation { updateEmployee(input: {id: 1, name: "A", expected: {email: ${email}}}) { bookmark } }`;
-const changedMentor = (id: number | null) =>
-  `mutation { updateEmployee(input: {id: 2, mentorId: ${id}, idempotencyKey: "key"}) { bookmark } }`;
+const addWithMentor = (id: number | null) =>
+  `mutation { addEmployee(input: {id: 9, name: "A", salary: 1, departmentId: 1, mentorId: ${id}, idempotencyKey: "key"}) { bookmark } }`;
 const listsOfDepartment = (list: string) => `{ departments { nodes { employees${list} { totalCount } } } }`;
 
 test.each([
@@ -123,10 +123,10 @@ test('a private value cannot be found out by repeating the mutation of another c
         ? identityWith(...listAllPermissions(spaces))
         : identityWith('employees:write', 'emails:read', 'salaries:read'),
   });
-  const first = await gateway.post(changedMentor(1), {}, { authorization: 'admin' });
+  const first = await gateway.post(addWithMentor(1), {}, { authorization: 'admin' });
   expect(first.body.errors).toBeUndefined();
   for (const mentorId of [1, 2, null]) {
-    const { body } = await gateway.post(changedMentor(mentorId));
+    const { body } = await gateway.post(addWithMentor(mentorId));
     expect(body).toMatchObject({ errors: [{ extensions: { code: 'IDEMPOTENCY_KEY_REUSED' } }] });
   }
 });

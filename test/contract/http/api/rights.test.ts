@@ -64,7 +64,10 @@ describe('an operation is rejected as a whole', () => {
     expect(body).not.toHaveProperty('data');
     expect(gateway.replicaSet.calls).toEqual([]);
 
-    await using open = await startGateway({ rows, authenticator: withPermissions(permission) });
+    await using open = await startGateway({
+      rows,
+      authenticator: withPermissions(permission, 'employees:read'),
+    });
     const { body: allowed } = await open.post(query);
     expect(JSON.stringify(allowed)).not.toContain('FORBIDDEN');
   });
@@ -227,12 +230,12 @@ describe('the salary of an employee', () => {
     expect(JSON.stringify(body)).not.toMatch(/5000|4000/);
   });
 
-  test('can be written with employees:write, and is null in the result', async () => {
-    await startFor(withPermissions('employees:write'));
+  test('can be given to a new row without its permission, and is null in each result', async () => {
+    await startFor(withPermissions('employees:read', 'employees:write'));
     const { body } = await gateway.post(
       `mutation {
         addEmployee(input: {id: 3, name: "A", position: "B", salary: 6000}) { employee { id name salary } }
-        updateEmployee(input: {id: 1, salary: 5500}) { employee { position salary } }
+        updateEmployee(input: {id: 1, name: "C"}) { employee { position salary } }
         removeEmployee(input: {id: 2}) { employee { name salary } }
       }`,
     );
@@ -252,7 +255,7 @@ describe('the salary of an employee', () => {
       }),
     );
     expect([...gateway.replicaSet.employees.rows.values()].map(([id, , , salary]) => [id, salary])).toEqual([
-      [1, 5500],
+      [1, 5000],
       [3, 6000],
     ]);
   });

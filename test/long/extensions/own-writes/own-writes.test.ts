@@ -49,7 +49,7 @@ const spaces = {
     ],
   },
   clubs: { fields: [key, { name: 'secret', type: 'string', is_nullable: true, read: isMember }] },
-  memberships: { key: ['club_id', 'login'], fields: [clubId, login] },
+  memberships: { key: ['club_id', 'login'], write: true, add: true, fields: [clubId, login] },
   posts: { read: { club: isMember }, write: true, fields: [{ name: 'id', type: 'uuid' }, clubId] },
   cards: {
     read: { club: isMember },

@@ -188,7 +188,7 @@ const ask = (body: object, headers = caller.headers) =>
 
 test('the denials treat a hidden row as missing, and refuse invalid requests', async () => {
   const response = await ask({ space: 'tickets', ids: ['2', '4', '5'] });
-  expect(await response.json()).toEqual({ 2: ['update', 'read note'] });
+  expect(await response.json()).toEqual({ 2: ['update', 'read note', 'write note'] });
 
   const refusals = await Promise.all([
     ask({ space: 'tickets', ids: ['x'] }),
