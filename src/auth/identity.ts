@@ -22,8 +22,10 @@ export type Grantee =
 
 /** The result of authentication: which client has sent a request, and what it may do. */
 export interface Identity {
-  /** The subject (`sub`) of the token, or a name derived from the client's address. Limits count per subject. */
+  /** The subject (`sub`) of the token, or a name derived from the client's address. */
   readonly subject: string;
+  /** Set if a user of another issuer can have the same subject: see `getLimitKey`. */
+  readonly limitKey?: string;
   /**
    * The granted permissions, such as `employees:read`. An authenticator grants only those of the settings, because a
    * cached identity outlives a release. AccessPolicy adds those of config.yaml.
@@ -48,6 +50,9 @@ export interface Identity {
 export const isSameCaller = (a: Identity, b: Identity): boolean =>
   a.subject === b.subject && a.claims?.['iss'] === b.claims?.['iss'];
 
+/** Returns the key under which the limits of rate and connections count a client. */
+export const getLimitKey = ({ limitKey, subject }: Identity): string => limitKey ?? subject;
+
 /** The parts of a request that authentication reads. */
 export interface Credentials {
   /** The header `Authorization`, or the field of that name in a WebSocket's `connection_init`; null if absent. */
@@ -61,7 +66,7 @@ export interface Credentials {
 /** Returns the entries of a comma-separated header to which each proxy appends. Empty if the header is missing. */
 export function readForwardedHeader(
   { headers }: Credentials,
-  name: 'x-forwarded-for' | 'x-forwarded-host' | 'x-forwarded-proto',
+  name: 'x-forwarded-for' | 'x-forwarded-proto',
 ): string[] {
   const value = headers?.[name]?.toString();
   if (value === undefined) return [];
