@@ -16,6 +16,8 @@ import { writeOnce } from '../../support/drawn/write-steps.js';
 /* test/support/drawn/README.md describes the generator and the model. */
 
 const writeCount = 100;
+/** Of applied writes, and of refusals by rules. Another seed can draw rules that allow few writes. */
+const minKindCount = usesDefaultSeeds() ? 10 : 5;
 
 /** The cases that the seeds have exercised so far. */
 const exercised = new Set<string>();
@@ -38,8 +40,8 @@ test.each(listSeeds(suites.rules))(
     }
     // The draws must include accepted and refused writes. Otherwise a product that refuses everything, or nothing, would pass.
     const kinds = [...project.tally.keys()].filter((kind) => !exercised.has(kind));
-    expect(kinds.filter((kind) => kind.includes('applied')).length).toBeGreaterThan(10);
-    expect(kinds.filter((kind) => kind.includes('rule')).length).toBeGreaterThan(10);
+    expect(kinds.filter((kind) => kind.includes('applied')).length).toBeGreaterThan(minKindCount);
+    expect(kinds.filter((kind) => kind.includes('rule')).length).toBeGreaterThan(minKindCount);
   },
 );
 

@@ -166,7 +166,7 @@ export class Sight {
     return this.hasPermission(space, 'read');
   }
 
-  #hasFieldPermission(field: Field): boolean {
+  hasFieldPermission(field: Field): boolean {
     const { permission } = getFieldAccess(field);
     if (permission === undefined || this.actor.isCode === true) return true;
     return this.actor.user.permissions.some((each) => each === permission);
@@ -176,7 +176,7 @@ export class Sight {
   canSelect(space: Space, field: Field): boolean {
     if (this.actor.isCode === true) return true;
     if (field.formula === undefined)
-      return this.#hasFieldPermission(field) && this.judge(space, getFieldAccess(field).rule, null) !== false;
+      return this.hasFieldPermission(field) && this.judge(space, getFieldAccess(field).rule, null) !== false;
 
     const { kind, relation } = field.formula;
     const target = getSpace(this.declaration, relation.target);
@@ -187,7 +187,7 @@ export class Sight {
   /** True if the caller may filter by a field, or compare it in a write. That needs access to the field in every row. */
   canCompare(space: Space, field: Field): boolean {
     if (field.formula !== undefined) return this.canSelect(space, field);
-    return this.#hasFieldPermission(field) && this.judge(space, getFieldAccess(field).rule, null) === true;
+    return this.hasFieldPermission(field) && this.judge(space, getFieldAccess(field).rule, null) === true;
   }
 
   /** Returns the field of a relation, after the space that has this field. */

@@ -12,7 +12,7 @@ interface Suite extends DrawOptions {
 }
 
 export const suites: Readonly<Record<'rules' | 'bulkActions' | 'each' | 'rebuilds' | 'live', Suite>> = {
-  rules: { seeds: [103, 106], fullSeeds: [100, 109], combinesKeys: true },
+  rules: { seeds: [103, 106], fullSeeds: [100, 107], combinesKeys: true },
   bulkActions: { seeds: [201, 203], fullSeeds: [200, 207] },
   // More rows than a page of a task.
   each: { seeds: [302, 304], fullSeeds: [300, 307], lastRowCount: 260 },

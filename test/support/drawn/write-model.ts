@@ -217,10 +217,12 @@ class WriteModel {
     const { kind } = this.#write;
     if (!sight.hasPermission(space, 'write')) this.#refuse('request', 'FORBIDDEN', 'no permission');
     if (kind !== 'add' && !sight.canRead(space)) this.#refuse('request', 'FORBIDDEN', 'no read permission');
-    const isUnreadable = (field: Field) => field.write === undefined && !sight.canSelect(space, field);
-    // Like the rule `update` of the space, this also refuses an upsert that would add its row.
-    const canUpdate = kind === 'update' || kind === 'upsert';
-    if (canUpdate && this.#listGivenFields().some(isUnreadable))
+    // The `permission` of a field also refuses an upsert that would add its row.
+    const mayOverwrite = (field: Field) =>
+      kind === 'upsert'
+        ? sight.hasFieldPermission(field)
+        : kind !== 'update' || sight.canSelect(space, field);
+    if (this.#listGivenFields().some((field) => field.write === undefined && !mayOverwrite(field)))
       this.#refuse('request', 'FORBIDDEN', guardCauses.privateField);
 
     const ownRules = kind === 'upsert' ? [space.add, space.update] : [space[kind]];
@@ -299,8 +301,12 @@ class WriteModel {
     return this.#listGivenFields().filter(({ write }) => write === undefined);
   }
 
-  #hasClaimedValue({ name, preset }: Field, row: Row): boolean {
-    return preset === undefined || this.#sight.allows(this.#space, { [name]: { claim: preset } }, row);
+  #hasClaimedValue(field: Field, row: Row): boolean {
+    const { name, preset } = field;
+    if (preset === undefined) return true;
+    if (field.collation !== undefined)
+      return this.#sight.readClaim(preset, field).includes(row[name] ?? null);
+    return this.#sight.allows(this.#space, { [name]: { claim: preset } }, row);
   }
 
   #checkGuardsOfNewRow(row: Row): void {
@@ -322,7 +328,9 @@ class WriteModel {
       if (!sight.canSelect(space, field)) this.#refuse('rule', 'FORBIDDEN', guardCauses.privateField);
       else if (!isShown(stored) || !isShown(row)) this.#refuse('rule', 'FORBIDDEN', guardCauses.hiddenField);
       if (!this.#hasClaimedValue(field, row)) this.#refuse('rule', 'FORBIDDEN', guardCauses.givenPreset);
-      if (stored[field.name] !== null && !this.#hasClaimedValue(field, stored))
+      // A claim is never compared with a stored value that has a collation.
+      const isCollatedPreset = field.preset !== undefined && field.collation !== undefined;
+      if (isCollatedPreset || (stored[field.name] !== null && !this.#hasClaimedValue(field, stored)))
         this.#refuse('rule', 'FORBIDDEN', guardCauses.storedPreset);
     }
   }
