@@ -14,8 +14,8 @@ import {
   SubscriptionMovedError,
 } from '../query/position.js';
 import { haveRulesChanged } from '../query/rule-stamps.js';
-import { followOnceAdmitted } from '../store/changes/admission.js';
 import type { RowChange } from '../store/changes/row-change.js';
+import { followOnceAdmitted } from './admission.js';
 import {
   buildSpaceDeprecation,
   defineRootField,

@@ -60,6 +60,7 @@ function prepare(query: string, served = schema) {
     };
     const contextValue = {
       spaces,
+      identity: { permissions: new Set() },
       readModes: new Map(),
       store: { read, ruleOf: () => everyRow, maskOrder: (_space: unknown, order: unknown) => order },
     };

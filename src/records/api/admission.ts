@@ -1,5 +1,5 @@
-import { createGenerator, iteratorDone, type ClosableGenerator } from '../../../base/closable-generator.js';
-import type { ProgressListener } from '../../query/position.js';
+import { createGenerator, iteratorDone, type ClosableGenerator } from '../../base/closable-generator.js';
+import type { ProgressListener } from '../query/position.js';
 
 interface Admission {
   /** Resolves when the subscriber may get events and cursors. The signal aborts when the subscriber has left. */
