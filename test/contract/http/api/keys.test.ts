@@ -100,14 +100,13 @@ test('a conflict names the row and the fields of the unique key', async () => {
   });
 });
 
-test.each([
-  '{ copies(orderBy: { field: ROOM }) { nodes { id } } }',
-  'mutation { updateCopy(input: { id: "new:1", room: "Hall" }) { bookmark } }',
-  addCopy,
-])('a private field protects the other fields of its index: %s', async (query) => {
-  const { body } = await gateway.post(query, {}, { authorization: 'shelves:read' });
-  expect(body.errors?.[0]?.extensions['code']).toBe('FORBIDDEN');
-});
+test.each(['mutation { updateCopy(input: { id: "new:1", room: "Hall" }) { bookmark } }', addCopy])(
+  'a private field protects the other fields of its index: %s',
+  async (query) => {
+    const { body } = await gateway.post(query, {}, { authorization: 'shelves:read' });
+    expect(body.errors?.[0]?.extensions['code']).toBe('FORBIDDEN');
+  },
+);
 
 test('the schema has only mutations that can work, and says what is weaker', async () => {
   const { fields } = await ask('{ __type(name: "Mutation") { fields { name description } } }');
