@@ -21,11 +21,14 @@ export interface RouteDeclaration<Path extends string, Written extends SpaceName
   readonly method: Method | readonly Method[];
   /** The path below `/routes`. A segment such as `:id` matches any value, which the handler gets in `params`. */
   readonly path: Path;
-  /** True if the route needs no token. The gateway then ignores `Authorization`, and the caller has no permissions or claims. */
+  /** True if the route needs no token. The gateway then does not verify `Authorization`, and the caller has no permissions or claims. */
   readonly public?: boolean;
   /** For a public route: its HTML can submit a form, and it accepts requests from the pages of any origin. */
   readonly forms?: boolean;
-  /** The headers by which the handler identifies its caller, such as `x-api-key`. A retry with other values is refused. */
+  /**
+   * Further headers by which the handler identifies its caller, such as `x-shop`. A retry with other values is refused. A public route
+   * always compares `Authorization`, `Cookie`, and the headers whose names end in `key`, `token`, `secret`, `password` or `auth`.
+   */
   readonly callerHeaders?: readonly string[];
   /**
    * The permissions that the client needs, all of them. By default, it needs the permissions to read every space and

@@ -92,15 +92,26 @@ const storedResponseSchema = z.object({
   /** Random, so that two runs with equal responses can be told apart. */
   runId: z.string(),
   status: z.number(),
+  /** A hash of the signatures of the request to a public route. */
+  signatures: z.string().optional(),
   /** Absent if the response was too large. */
   content: z.object({ headers: z.array(z.tuple([z.string(), z.string()])), body: z.string() }).optional(),
 });
 
 /** Encodes a response as text. Of a response above `maxStoredBytes`, only the status is kept. */
-export function encodeStoredResponse({ status, headers, body }: RouteResponse, runId: string): string {
+export function encodeStoredResponse(
+  { status, headers, body }: RouteResponse,
+  run: { readonly runId: string; readonly signatures?: string | undefined },
+): string {
   const bytes = headers.flat().join('').length + body.length;
-  if (bytes > maxStoredBytes) return JSON.stringify({ runId, status });
-  return JSON.stringify({ runId, status, content: { headers, body: body.toString('base64') } });
+  if (bytes > maxStoredBytes) return JSON.stringify({ ...run, status });
+  return JSON.stringify({ ...run, status, content: { headers, body: body.toString('base64') } });
+}
+
+/** True if a stored response is that of a request with other signatures. */
+export function hasOtherSignatures(text: string, signatures: string | undefined): boolean {
+  const stored = storedResponseSchema.parse(JSON.parse(text));
+  return stored.signatures !== undefined && stored.signatures !== signatures;
 }
 
 /** @throws StoreError if the response was too large to be stored */

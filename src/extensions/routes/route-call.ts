@@ -12,9 +12,16 @@ import {
 import { OperationError } from '../api.js';
 import { commitCall, type Attempt } from '../commit.js';
 import { UnitOfWork } from '../database/database.js';
-import { encodeStoredResponse, parseStoredResponse, readResponse, type RouteResponse } from './responses.js';
+import {
+  encodeStoredResponse,
+  hasOtherSignatures,
+  parseStoredResponse,
+  readResponse,
+  type RouteResponse,
+} from './responses.js';
 import type { RouteMatch } from './route-table.js';
 import { isSafeMethod } from './route.js';
+import { hashCredentials, hashSignatures } from './senders.js';
 
 /*
  * Calls the handler of a route, and commits its writes as those of a custom mutation. The leader stores the response with the outcome,
@@ -50,6 +57,9 @@ const isTemporaryFailure = (status: number): boolean => status === 429 || status
 /** True for a status by which a handler refuses the sender. */
 const isRefusal = (status: number): boolean => status === 401 || status === 403;
 
+/** True for a status by which a handler can refuse a signature. A conflict is about rows, such as those of the first request. */
+const canRefuseSignature = (status: number): boolean => status >= 400 && status !== 409;
+
 const hash = (data: Buffer | string): string => createHash('sha256').update(data).digest('base64');
 
 /** Resolves to the response once the writes have committed. Rejects with the errors of a custom mutation. */
@@ -81,7 +91,7 @@ export async function callRoute(
   );
 }
 
-/** Returns what a retry must have in common with the first request. Other headers can differ, because senders sign each delivery anew. */
+/** Returns what a retry must have in common with the first request. For the other headers of a public route, see senders.ts. */
 function describeRequest({ route, request, context }: RouteCall): Input {
   const { method, url, headers, body } = request;
   const callerValues = route.callerHeaders.map((name) => headers.get(name));
@@ -141,10 +151,13 @@ async function applyAttempt(
   const canBeRetry = !isRefusal(status) && request.headers.has('idempotency-key');
   if (!canBeRetry && isEmpty(write)) return unwrap(result);
 
-  const ownResponse = response === null ? undefined : encodeStoredResponse(response, randomUUID());
+  const signatures = route.isPublic ? hashSignatures(request.headers, idempotencyKey) : undefined;
+  const run = { runId: randomUUID(), signatures };
+  const ownResponse = response === null ? undefined : encodeStoredResponse(response, run);
   const fullWrite: Write = {
     ...write,
     replay: { kind: 'response', encoded: ownResponse, isPublic: route.isPublic },
+    ...(route.isPublic && { issuer: hashCredentials(request.headers, idempotencyKey) }),
     // A temporary failure is not stored, so that a retry can succeed.
     mode: isRefusal(status) || isTemporaryFailure(status) ? 'probe' : 'code',
   };
@@ -160,6 +173,7 @@ async function applyAttempt(
   if (storedResponse === ownResponse) return unwrap(result);
   // The first request has thrown an error, and this request has not. As with a mutation, the client needs a new key.
   if (storedResponse === undefined) throw new FirstAttemptFailedError(idempotencyKey);
+  if (canRefuseSignature(status) && hasOtherSignatures(storedResponse, signatures)) return unwrap(result);
   return parseStoredResponse(storedResponse);
 }
 

@@ -89,7 +89,7 @@ export const listPresetErrorCodes = (spaces: readonly Space[]): readonly string[
 
 /** A node stores only a hash of the first request, so it cannot tell these causes apart. */
 const keyReusedMessage =
-  'This idempotency key was used for another request, or before a release changed the mutation or its rules. If this is a retry, its first attempt may have been applied: check that before you use a new key';
+  'This idempotency key was used for another request, by another caller, or before a release changed the mutation. If this is a retry, its first attempt may have been applied: check that before you use a new key';
 
 /** The idempotency key was already used with another fingerprint. Nothing was applied now. */
 export class IdempotencyKeyReusedError extends StoreError {

@@ -60,7 +60,7 @@ export interface StepFinding {
 /** The sender and the idempotency key of a write. */
 export interface WriteAttempt {
   readonly idempotencyKey: string;
-  /** The only subject that may retry the write; others get IDEMPOTENCY_KEY_REUSED. Null allows all subjects. */
+  /** The only subject that may retry the write; others get IDEMPOTENCY_KEY_REUSED. See store/key-owner.ts. */
   readonly repeatableBy: string | null;
   /** The permissions of the caller. An error reveals only data that the caller may read. */
   readonly permissions: Permissions;

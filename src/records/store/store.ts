@@ -21,7 +21,6 @@ import { leaderMode, type ReadMode } from '../query/read-mode.js';
 import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import type { RuleStamp } from '../query/rule-stamps.js';
 import {
-  getReplay,
   lastProbeMs,
   type ProbeWrite,
   type WriteStep,
@@ -36,6 +35,7 @@ import { feedTimeoutMs } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
 import { followWithSleep, type FeedSubscription } from './changes/sleeping-feed.js';
+import { findKeyOwner } from './key-owner.js';
 import { type ExternalRead, LiveQuery, type LiveRequest } from './live/live-query.js';
 import {
   FieldMask,
@@ -380,25 +380,12 @@ export class Store {
   write(requested: Write, idempotencyKey: string, operation: string): Promise<MaskedWritten>;
   write(requested: Write, idempotencyKey: string, operation: string): Promise<CommittedWrite> {
     const { subject, permissions, skipsTasks } = this.#caller;
-    const { writer, privatePermissions } = this.#services;
     const write = this.#access?.restrictWrite(requested) ?? requested;
-
-    // A caller who reuses the idempotency key of another caller would get the rows of that write, and learn whether the two
-    // inputs are equal. So if anything can be hidden from a caller, that caller may retry only its own writes.
-    const replay = getReplay(write);
-    const isPersonal = replay?.kind === 'result' && this.#caller.claims !== null;
-    const isCallerSpecific = isPersonal || this.#access?.isCallerSpecific(write) === true;
-    const seesEverything = !isCallerSpecific && privatePermissions.every((name) => permissions.has(name));
-    const route = replay?.kind === 'response' ? replay : undefined;
-    const repeatableBy = seesEverything || route?.isPublic === true ? null : subject;
-
-    // Two issuers can give the same subject to different users. A route that needs a token compares the subject by itself.
-    const issuer = this.#caller.claims?.['iss'];
-    const comparesSubject = repeatableBy !== null || route?.isPublic === false;
-    const sent = comparesSubject && typeof issuer === 'string' ? { ...write, issuer } : write;
+    const { subject: repeatableBy, issuer } = findKeyOwner(this.#caller, write);
+    const sent = issuer === undefined ? write : Object.assign({ issuer }, write);
 
     const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation, skipsTasks } };
-    const writing = writer(sent, attempt, this.#operation);
+    const writing = this.#services.writer(sent, attempt, this.#operation);
     return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
   }
 

@@ -88,7 +88,9 @@ test('two paths have the same shape if and only if they match the same requests'
 const maxStoredBytes = 16 * 1024;
 
 function replay(status: number, body: Buffer, headers: [string, string][] = []) {
-  return parseStoredResponse(encodeStoredResponse({ status, headers, body, isReplayed: false }, 'run'));
+  return parseStoredResponse(
+    encodeStoredResponse({ status, headers, body, isReplayed: false }, { runId: 'run' }),
+  );
 }
 
 test('a retry gets a response of up to 16 KiB, including its headers', () => {

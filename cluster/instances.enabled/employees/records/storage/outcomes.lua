@@ -306,8 +306,11 @@ function outcomes.reply_about(row, space)
     return row.fingerprint ~= '' and (row[7] == nil or row[7] == space) and outcomes.reply_of(row) or nil
 end
 
--- In the open transaction. The reply has no rows.
+-- In the open transaction. The reply has no rows. The outcome keeps its sender (write/senders.lua).
 function outcomes.replace_reply(row, reply)
+    local issuer = row.reply.presets and row.reply.presets['$issuer']
+    reply.sender = row.reply.sender
+    reply.presets = reply.presets or issuer and {['$issuer'] = issuer}
     local requests = space_for(row.bucket_id)
     for i = 1, row.reply.parts or 0 do
         requests:delete(key_of(part_id(row.id, i), row.bucket_id))

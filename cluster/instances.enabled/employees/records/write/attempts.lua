@@ -7,7 +7,6 @@ local leadership = require('replicaset.leadership')
 local long_writes = require('records.storage.long_writes')
 local memory_limit = require('replicaset.memory_limit')
 local outcomes = require('records.storage.outcomes')
-local presets = require('records.write.presets')
 local recorder = require('records.changes.recorder')
 local senders = require('records.write.senders')
 local steps = require('records.write.steps')
@@ -64,9 +63,7 @@ function attempts.find_stored_reply(write)
         return nil
     elseif not leadership.confirm_reads() then
         return unconfirmed('The stored outcome is not confirmed yet')
-    end
-    local is_retry = stored.fingerprint == write.fingerprint or senders.is_own_retry(write, stored)
-    if not is_retry or presets.differ(stored.reply.presets, write.presets) then
+    elseif not senders.is_retry(write, stored) then
         return {status = 'rejected', code = 'IDEMPOTENCY_KEY_REUSED'}
     end
     return outcomes.reply_of(stored)
@@ -75,7 +72,7 @@ end
 -- Applies the write and stores its outcome, in the open transaction. A rejection changes no rows, but is stored too.
 local function apply(write, applied_at)
     local before = box.savepoint()
-    local reply = write.apply()
+    local reply = senders.to_outcome(write, write.apply())
     if reply.status ~= 'ok' then
         box.rollback_to_savepoint(before)
     end
@@ -83,7 +80,7 @@ local function apply(write, applied_at)
     if not outcomes.store(write, reply, write.time_left) then
         box.rollback_to_savepoint(before)
         reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES, applied_at = applied_at}
-        outcomes.store(write, reply, write.time_left)
+        outcomes.store(write, senders.to_outcome(write, reply), write.time_left)
     end
     return reply
 end

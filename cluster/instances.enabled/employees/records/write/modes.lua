@@ -3,7 +3,6 @@ local attempts = require('records.write.attempts')
 local dry_runs = require('records.write.dry_runs')
 local given_ids = require('records.write.given_ids')
 local repeated_reads = require('records.write.repeated_reads')
-local senders = require('records.write.senders')
 local steps = require('records.write.steps')
 local tasks_in_write = require('records.tasks.in_write')
 local transactions = require('records.write.transactions')
@@ -14,8 +13,6 @@ local modes = {}
 ---@class Write: SentWrite
 ---@field step table The parsed request (write/steps.lua).
 ---@field extras table What older nodes ignore.
----@field fingerprint string?
----@field presets table<string, string>?
 ---@field expires_at number On the monotonic clock.
 ---@field is_vinyl boolean
 ---@field given_ids table write/given_ids.lua.
@@ -42,15 +39,8 @@ local function new_read_verifier(write)
     return repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write), write.extras.used_fields or {})
 end
 
--- Adds what a retry is compared with, besides the fingerprint. Returns `reply`.
-local function to_outcome(write, reply)
-    reply.presets = write.presets
-    reply.sender = senders.mark(write)
-    return reply
-end
-
 local function apply_client_write(write)
-    return to_outcome(write, authorize(write) or steps.apply(write.step, {}))
+    return authorize(write) or steps.apply(write.step, {})
 end
 
 local function apply_code_write(write)
@@ -62,7 +52,7 @@ local function apply_code_write(write)
         rejection, new_tasks = tasks_in_write.apply(write.request.tasks, write.bucket)
     end
     if rejection then
-        return to_outcome(write, rejection)
+        return rejection
     end
 
     local reply
@@ -80,7 +70,7 @@ local function apply_code_write(write)
         reply.response = write.request.response
         tasks_in_write.store_starts(new_tasks or {}, write.extras.task_starts or {})
     end
-    return to_outcome(write, reply)
+    return reply
 end
 
 -- Runs only if no outcome is stored. Verifies the reads, and raises its reply, so that the reply is not stored.
@@ -106,7 +96,7 @@ local function apply_import(write)
             given_ids.advance_sequences(write.given_ids)
         end
     end
-    return to_outcome(write, reply)
+    return reply
 end
 
 local function apply_trial(write)

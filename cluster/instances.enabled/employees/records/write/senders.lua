@@ -1,19 +1,29 @@
--- A fingerprint has the subject of its sender only if something is hidden from that sender. A release or a new token can change that
--- between two attempts. The sender must still get the first outcome, and no restricted user may get the outcome of another user.
+-- Decides whether a write is a retry by the sender of a stored outcome. A gateway names the sender in `repeatable_by`, which is part of
+-- the fingerprint, and in the preset `$issuer`: src/records/store/key-owner.ts.
+--
+-- A gateway of version 0.10.0 gives `repeatable_by` only if something is hidden from the sender, and has a visitor's address there. So an
+-- outcome without it gets a mark of its author, and the two attempts of one sender can have different fingerprints.
 local digest = require('digest')
 local digests = require('records.values.digests')
 local fingerprint_of = require('records.write.fingerprints')
+local presets = require('records.write.presets')
 
 local senders = {}
 
--- 48 bits in Base64. Most outcomes have a mark, so it is short.
+-- 48 bits in Base64. Many outcomes have a mark, so it is short.
 local MARK_LENGTH = 8
+-- Begins the subject of each visitor, and stands for all of them.
+local ALL_VISITORS = 'visitor:'
 
 ---@class SentWrite
 ---@field id string The idempotency key.
 ---@field request table The request of records.write.
 ---@field step {catalog: table}
+---@field fingerprint string?
+---@field presets table<string, string>?
 ---@field author string[]? Begins with the subject. Older gateways send no author.
+
+---@alias StoredOutcome {fingerprint: string, reply: {sender: string?, presets: table<string, string>?}}
 
 ---@param write SentWrite
 ---@return string?
@@ -22,6 +32,12 @@ local function find_subject(write)
         return write.author[1]
     end
     return nil
+end
+
+---@param subject string
+---@return string
+local function to_owner(subject)
+    return subject:startswith(ALL_VISITORS) and ALL_VISITORS or subject
 end
 
 -- The subject itself is not stored, because an erasure of personal data would miss it.
@@ -41,29 +57,46 @@ local function compute_fingerprint(write, repeatable_by)
     return fingerprint_of(request, write.step.catalog)
 end
 
---- Returns the mark by which an outcome knows its sender, or nil if the fingerprint has the sender.
+-- True if an outcome is from the same request and subject, although the two attempts differ in `repeatable_by`.
 ---@param write SentWrite
----@return string?
-function senders.mark(write)
-    local subject = find_subject(write)
-    if subject == nil or write.request.repeatable_by ~= nil then
-        return nil
-    end
-    return hash_subject(write, subject)
-end
-
---- True if an outcome is from the same request and sender, and only one of the two attempts has `repeatable_by`.
----@param write SentWrite
----@param stored {fingerprint: string, reply: {sender: string?}}
+---@param stored StoredOutcome
 ---@return boolean
-function senders.is_own_retry(write, stored)
+local function is_from_other_version(write, stored)
     local subject = find_subject(write)
     if subject == nil then
         return false
-    elseif write.request.repeatable_by == nil then
-        return stored.fingerprint == compute_fingerprint(write, subject)
     end
-    return stored.reply.sender == hash_subject(write, subject) and stored.fingerprint == compute_fingerprint(write, nil)
+    local owner = to_owner(subject)
+    if stored.fingerprint == compute_fingerprint(write, nil) then
+        -- Nodes of version 0.10.0 do not mark the refusals of write/placement.lua, or erased outcomes.
+        local mark = stored.reply.sender
+        return mark == nil or mark == hash_subject(write, owner) or mark == hash_subject(write, subject)
+    end
+    return stored.fingerprint == compute_fingerprint(write, owner) or stored.fingerprint == compute_fingerprint(write, subject)
+end
+
+--- Adds to a reply what a retry is compared with, besides the fingerprint. Returns `reply`.
+---@param write SentWrite
+---@param reply table
+---@return table
+function senders.to_outcome(write, reply)
+    local subject = find_subject(write)
+    if subject ~= nil and write.request.repeatable_by == nil then
+        reply.sender = hash_subject(write, to_owner(subject))
+    end
+    reply.presets = write.presets
+    return reply
+end
+
+--- True if an outcome is from the same request and sender.
+---@param write SentWrite
+---@param stored StoredOutcome
+---@return boolean
+function senders.is_retry(write, stored)
+    if presets.differ(stored.reply.presets, write.presets) then
+        return false
+    end
+    return stored.fingerprint == write.fingerprint or is_from_other_version(write, stored)
 end
 
 return senders

@@ -9,6 +9,7 @@ local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local outcomes = require('records.storage.outcomes')
 local internal_spaces = require('records.storage.internal_spaces')
+local senders = require('records.write.senders')
 local sweeper = require('records.storage.sweeper')
 local write_gate = require('records.storage.write_gate')
 
@@ -63,14 +64,14 @@ local function commit_rows(journal, write)
     if reply.status == 'ok' and #msgpack.encode(reply.result or reply.rows) > outcomes.MAX_BYTES then
         reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES}
     end
-    local entry = {write.id, write.fingerprint, reply, write.time_left, write.bucket}
+    local entry = {write.id, write.fingerprint, senders.to_outcome(write, reply), write.time_left, write.bucket}
     if reply.status ~= 'ok' then
         box.rollback()
         return entry
     end
     if not insert_entry(journal, entry) then
         box.rollback()
-        entry[3] = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = box.cfg.vinyl_max_tuple_size}
+        entry[3] = senders.to_outcome(write, {status = 'rejected', code = 'REPLY_TOO_LARGE', max = box.cfg.vinyl_max_tuple_size})
         return entry
     end
     write.stage = 'commit'
