@@ -25,6 +25,8 @@ export const nodeFeatures = {
   planOfChanges: '0.9.0',
   /** Lets `check` compare its system spaces too. */
   schemaComparison: '0.10.0',
+  /** Finds the rows of a cascade in tasks and stored results. */
+  cascadedErasure: '0.11.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;

@@ -43,6 +43,8 @@ interface ErasureRequest {
   readonly hash: string | undefined;
   readonly space: string;
   readonly ids: readonly Id[];
+  /** Ids that another row has by now. Their later changes stay. */
+  readonly reused_ids?: readonly { readonly id: Id; readonly until_ms: number }[];
 }
 
 interface UndoRequest {
@@ -137,6 +139,11 @@ export const stepTable = {
   /** Returns the buckets of the shard, as ranges such as `1-1500,1502`. */
   'erasure.buckets': { arguments: takesNothing, result: z.string() },
   /** Returns the numbers of erased changes, of erased results that were stored for idempotency keys, and of tasks that had the rows. */
+  /** Returns the parts of the id of each row of `referrer.space` that has a copy which refers to one of the rows. */
+  'erasure.find_referrers': {
+    arguments: takes<ErasureRequest & { referrer: { space: string; field: string } }>(),
+    result: z.array(z.array(z.string())),
+  },
   'erasure.erase': {
     arguments: takes<ErasureRequest>(),
     result: z.object({ changes: z.number(), results: z.number(), tasks: z.number().default(0) }),
@@ -164,6 +171,7 @@ export const featuresByStep: Readonly<Partial<Record<NodeStepName, NodeFeature>>
   'archive.mark': 'archive',
   'archive.retire': 'archive',
   'undo.check': 'undoCheck',
+  'erasure.find_referrers': 'cascadedErasure',
 };
 /** The argument of a step as a list for a rest parameter: empty if the step takes nothing. */
 export type NodeStepArguments<Name extends NodeStepName> = z.output<(typeof stepTable)[Name]['arguments']>;

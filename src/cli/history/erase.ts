@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
-import { readChanges, ignoreMissingLog, readLoggedValue } from '../../admin/history/selection.js';
+import {
+  CascadedRows,
+  findExistingIds,
+  parseErasedId,
+  type ErasedRow,
+} from '../../admin/history/cascaded-rows.js';
 import { OperatorError } from '../../base/errors.js';
 import { formatPlainQuantity } from '../../base/quantities.js';
 import type { FileJob } from '../../import-export/file-job.js';
-import { formatId, parseId, type Id } from '../../records/model/ids.js';
-import { findSpace } from '../../records/model/space.js';
-import { leaderMode } from '../../records/query/read-mode.js';
-import { createRowRead } from '../../records/query/read.js';
+import { formatId } from '../../records/model/ids.js';
+import type { Space } from '../../records/model/space.js';
 import type { OperatorSession } from '../cluster-command.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
@@ -16,15 +19,24 @@ import { quoteUnlessPlain } from './change-text.js';
 
 /**
  * `employee-gateway erase`: after a row is removed, the nodes still have copies of it in the change log, in tasks, and in the results
- * that they store for retries of writes. This command erases these copies. `job` has the space, and unrestricted access to its rows.
+ * that they store for retries of writes. This command erases these copies, and those of the rows that a cascade has removed
+ * with the row. `job` has the space, and unrestricted access to its rows.
  */
 export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
   return runOnSpaceAsOperator(args, signal, async (job, session) => {
     const { terminal } = session;
-    const ids = args.operands.slice(1).map((text) => parseId(job.space, text, 'ID'));
+    const ids = args.operands.slice(1).map((text) => formatId(parseErasedId(job.space, text)));
     await assertRemoved(ids, job);
 
-    const { changes, results, tasks, isRepeated } = await eraseCopies(ids, job, session);
+    const erased = new CascadedRows(job, session.nodes);
+    async function findAndErase() {
+      await erased.collect(ids);
+      return eraseCopies(erased, session);
+    }
+    const { changes, results, tasks, isRepeated } = await terminal.showProgress(
+      'Erasing',
+      whileBucketsStay(findAndErase, session),
+    );
     terminal.say(
       `Erased ${formatPlainQuantity(changes, 'change')} and ${formatPlainQuantity(results, 'stored result')}`,
     );
@@ -39,7 +51,8 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
     else if (changes + results + tasks === 0)
       terminal.say('No copy was found. If these rows were not erased before, check the space and the ids');
 
-    for (const warning of await warnOfRemovedReferrers(ids, job))
+    for (const line of describeCascade(erased, ids)) terminal.say(line);
+    for (const warning of await warnOfRemainingRows(erased, ids))
       terminal.say(terminal.paint('yellow', warning));
     terminal.say('The files of the nodes and backups keep their copies for longer: docs/erasure.md');
     return exitCodes.success;
@@ -47,21 +60,19 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
 }
 
 /** Rejects with OperatorError if one of the rows still exists. */
-async function assertRemoved(ids: readonly Id[], job: FileJob): Promise<void> {
-  const { space } = job;
-  const store = await job.beginBatch();
-  const rows = await Promise.all(ids.map((id) => store.read(createRowRead(space, id, leaderMode))));
-
-  const existingIds = ids.filter((_id, index) => rows[index] !== null);
-  const problems = existingIds.map(
-    (id) => `${space.name} ${quoteUnlessPlain(formatId(id))} exists: remove it first`,
-  );
+async function assertRemoved(ids: readonly string[], job: FileJob): Promise<void> {
+  const existingIds = await findExistingIds(job.space, ids, job);
+  const problems = ids
+    .filter((id) => existingIds.has(id))
+    .map((id) => `${job.space.name} ${quoteUnlessPlain(id)} exists: remove it first`);
   if (problems.length > 0) throw new OperatorError('Nothing was erased', problems);
 }
 
-/** Erases on the leader of each shard. Resolves to the numbers of erased changes, stored results and tasks. */
-async function eraseCopies(ids: readonly Id[], { space }: FileJob, { nodes, terminal }: OperatorSession) {
-  const request = { hash: space.declarationHash, space: space.name, ids };
+/** Rejects with OperatorError if a bucket has moved during the work. It could carry a copy to a shard that has already finished. */
+async function whileBucketsStay<Result>(
+  work: () => Promise<Result>,
+  { nodes }: OperatorSession,
+): Promise<Result> {
   async function readBuckets(): Promise<readonly string[]> {
     const replies = await Promise.all(
       nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'erasure.buckets')),
@@ -69,50 +80,63 @@ async function eraseCopies(ids: readonly Id[], { space }: FileJob, { nodes, term
     return replies.map(({ result }) => result);
   }
 
-  // A bucket that moves during the erasure could carry a copy to a shard that has already finished, so the buckets of all shards are
-  // compared before and after.
   const bucketsBefore = await readBuckets();
-  const erasures = nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'erasure.erase', request));
-  const replies = await terminal.showProgress('Erasing', Promise.all(erasures));
-  const countsByShard = replies.map(({ result }) => result);
-  const bucketsAfter = await readBuckets();
-  if (!isDeepStrictEqual(bucketsAfter, bucketsBefore))
+  const result = await work();
+  if (!isDeepStrictEqual(await readBuckets(), bucketsBefore))
     throw new OperatorError('A bucket has moved meanwhile, and can still have a copy', [
       'repeat the command',
     ]);
+  return result;
+}
 
+function buildRequest(space: Space, rows: readonly ErasedRow[]) {
+  const parsed = rows.map(({ id, until }) => ({ id: parseErasedId(space, id), until }));
   return {
-    changes: countsByShard.reduce((sum, { changes }) => sum + changes, 0),
-    results: countsByShard.reduce((sum, { results }) => sum + results, 0),
-    tasks: countsByShard.reduce((sum, { tasks }) => sum + tasks, 0),
-    isRepeated: replies.some(({ isRepeated }) => isRepeated),
+    hash: space.declarationHash,
+    space: space.name,
+    ids: parsed.filter(({ until }) => until === undefined).map(({ id }) => id),
+    reused_ids: parsed.flatMap(({ id, until }) => (until === undefined ? [] : [{ id, until_ms: until }])),
   };
 }
 
-/**
- * Names the removed rows that referred to the erased rows, such as the rows of a cascading removal. Only the operator knows
- * whether they must be erased too.
- */
-async function warnOfRemovedReferrers(ids: readonly Id[], job: FileJob): Promise<readonly string[]> {
-  const erasedIds = new Set(ids.map(formatId));
-  const warnings = new Set<string>();
-  for (const { space: spaceName, field } of job.space.referrers) {
-    const space = findSpace(spaceName, job.context.spaces);
-    // A renamed space is listed a second time, as an alias with its former name and the same rows.
-    const isFormerName = space.renamedTo !== null;
-    if (isFormerName) continue;
-
-    const log = await readChanges(job, { space, filter: {}, kind: 'REMOVED' }).catch(ignoreMissingLog);
-    const removals = log?.changes ?? [];
-    const referrers = removals.filter(({ previous }) =>
-      erasedIds.has(formatId(readLoggedValue(previous, field))),
-    );
-    if (referrers.length === 0) continue;
-
-    const referrerIds = new Set(referrers.map(({ id }) => quoteUnlessPlain(id)));
-    warnings.add(
-      `These removed ${spaceName} referred to an erased row, and must be erased separately: ${[...referrerIds].join(' ')}`,
-    );
+/** Erases on the leader of each shard. Resolves to the numbers of erased changes, stored results and tasks. */
+async function eraseCopies(erased: CascadedRows, { nodes }: OperatorSession) {
+  const total = { changes: 0, results: 0, tasks: 0, isRepeated: false };
+  // The farthest rows come first. If the command is interrupted, its repetition finds the rest through the nearer rows.
+  for (const { space, rows } of erased.bySpace.toReversed()) {
+    const request = buildRequest(space, rows);
+    const erasures = nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'erasure.erase', request));
+    for (const { result, isRepeated } of await Promise.all(erasures)) {
+      total.changes += result.changes;
+      total.results += result.results;
+      total.tasks += result.tasks;
+      total.isRepeated ||= isRepeated;
+    }
   }
-  return [...warnings];
+  return total;
+}
+
+function describeCascade(erased: CascadedRows, givenIds: readonly string[]): readonly string[] {
+  return erased.bySpace.flatMap(({ space, rows }, index) => {
+    const count = index === 0 ? rows.length - new Set(givenIds).size : rows.length;
+    return count > 0
+      ? [`This includes ${formatPlainQuantity(count, 'row')} of ${space.name}, by a cascade`]
+      : [];
+  });
+}
+
+/** Names the removed rows that referred to an erased row without a cascade. Only the operator knows whether they must be erased too. */
+async function warnOfRemainingRows(
+  erased: CascadedRows,
+  givenIds: readonly string[],
+): Promise<readonly string[]> {
+  const ofReferrers = Array.from(await erased.listOtherReferrers(), ([{ name }, ids]) => {
+    const list = Array.from(ids, quoteUnlessPlain).join(' ');
+    return `These removed ${name} referred to an erased row, and must be erased separately: ${list}`;
+  });
+  const ofLostLinks = (await erased.listUncertainSpaces(givenIds)).map(
+    ({ name }) =>
+      `The change log no longer tells which removed ${name} went with these rows: see history ${name} --kind removed`,
+  );
+  return [...ofReferrers, ...ofLostLinks];
 }

@@ -29,6 +29,7 @@ const helperModules = [
   'limit_plan',
   'plan',
   'plan_warnings',
+  'removed_referrers',
   'space_plan',
   'steps',
   'undo_rows',
@@ -133,6 +134,8 @@ function testSteps(version: 'current' | '0.5.0'): void {
       results: 0,
       tasks: 0,
     });
+    const search = { hash, space: 'books', ids: [1], referrer: { space: 'books', field: 'id' } };
+    if (isCurrent) expect(await run('erasure.find_referrers', search)).toEqual([]);
     const movedRow = { space: 'books', first: null, last: 1, finding: undefined };
     expect(await run('undo.apply', { hash, rows: [movedRow] })).toEqual([{ code: 'MOVED', field: [] }]);
     if (isCurrent)

@@ -86,9 +86,10 @@ test.each(['authorization', 'x-api-key', 'x-auth-token', 'cookie'])(
   },
 );
 
+const deliver = (signature: string, headers = {}) =>
+  callRoute(gateway, 'signed', { 'x-signature': signature, ...headers });
+
 test('a signature that the handler refuses gets no stored response, whatever the status', async () => {
-  const deliver = (signature: string, headers = {}) =>
-    callRoute(gateway, 'signed', { 'x-signature': signature, ...headers });
   const replayed = { ...(await deliver('first')), isReplayed: true };
 
   for (const status of [400, 404, 500])

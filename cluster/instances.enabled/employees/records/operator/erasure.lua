@@ -1,26 +1,30 @@
 -- The steps of `employee-gateway erase`: removes the copies of removed rows from the change log, stored outcomes and tasks.
--- An outcome is the reply to a write, kept so that a retry gets the same reply. In all functions, `is_erased` is the set of the rows
--- to erase, keyed by history.encode_id().
+-- An outcome is the reply to a write, kept so that a retry gets the same reply. In all functions, `erased_until` has the rows to
+-- erase, keyed by history.encode_id(). Its values are times in milliseconds: later changes are those of another row with the same id.
 --
 -- Waiting is no substitute for an erasure: outcomes do not age while all nodes are down.
 local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
 local carried_rows = require('records.tasks.carried_rows')
+local fun = require('fun')
 local history = require('records.changes.history')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
 local quoted_rows = require('records.write.quoted_rows')
+local removed_referrers = require('records.operator.removed_referrers')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.operator.steps')
 local vinyl_writes = require('records.write.vinyl_writes')
 
 local erasure = {}
 
+-- The field of a log entry that has its time, in microseconds.
+local ENTRY_AT = 3
 -- The field of a log entry that has its kind. Only the kind 'change' stands for a changed row.
 local ENTRY_KIND = 4
 
 -- Erases the logged changes of the rows. Returns the number of erased changes.
-local function erase_changes(space, is_erased)
+local function erase_changes(space, erased_until)
     local log_index = log.index()
     if not log_index then
         return 0
@@ -33,7 +37,8 @@ local function erase_changes(space, is_erased)
         -- A large change is stored in parts. If the log has dropped some parts, `change` is nil, and its row is unknown. The
         -- remaining parts are then erased, to be safe.
         local change = log.joined(entry)
-        if change == nil or is_erased[history.encode_changed_key(space, change)] then
+        local until_ms = change ~= nil and erased_until[history.encode_changed_key(space, change)]
+        if change == nil or (until_ms and math.floor(tonumber(entry[ENTRY_AT]) / 1000) <= until_ms) then
             log.erase(entry)
             return true
         end
@@ -44,13 +49,13 @@ local function erase_changes(space, is_erased)
 end
 
 -- True if `list`, or a list at any depth in it, is an erased row. A reply encodes a row as a list of values, and can nest lists of rows.
-local function contains_erased_row(space, list, is_erased)
+local function contains_erased_row(space, list, erased_until)
     local id = quoted_rows.extract_id(space, list)
-    if is_erased[history.encode_id(space, id)] then
+    if erased_until[history.encode_id(space, id)] then
         return true
     end
     for _, item in ipairs(list) do
-        if type(item) == 'table' and contains_erased_row(space, item, is_erased) then
+        if type(item) == 'table' and contains_erased_row(space, item, erased_until) then
             return true
         end
     end
@@ -59,23 +64,23 @@ end
 
 -- True if the rows of a stored reply include an erased row. An outcome of version 0.5 does not say which space each row is from, so
 -- its rows are matched by id alone.
-local function has_erased_row(space, outcome, rows, is_erased)
+local function has_erased_row(space, outcome, rows, erased_until)
     local row_spaces = outcomes.row_spaces(outcome)
     if row_spaces ~= nil then
         rows = outcomes.collect_rows(rows, row_spaces, space.name, {})
     end
-    return contains_erased_row(space, rows, is_erased)
+    return contains_erased_row(space, rows, erased_until)
 end
 
 -- Replaces the stored replies that have an erased row, and removes an erased id from other replies. Returns the number of the
 -- replies that were changed in either way.
-local function erase_outcomes(space, is_erased)
-    local quotes_erased_row = quoted_rows.new_matcher(space, is_erased)
+local function erase_outcomes(space, erased_until)
+    local quotes_erased_row = quoted_rows.new_matcher(space, erased_until)
     local function erase_outcome(outcome)
         local reply = outcomes.reply_about(outcome, space.name) or {}
-        if quotes_erased_row(reply) or (reply.rows ~= nil and has_erased_row(space, outcome, reply.rows, is_erased)) then
+        if quotes_erased_row(reply) or (reply.rows ~= nil and has_erased_row(space, outcome, reply.rows, erased_until)) then
             return outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
-        elseif reply.id ~= nil and is_erased[history.encode_id(space, reply.id)] then
+        elseif reply.id ~= nil and erased_until[history.encode_id(space, reply.id)] then
             reply.id = nil
             return outcomes.replace_reply(outcome, reply)
         end
@@ -106,26 +111,50 @@ erasure.buckets = steps.on_leader(function()
     return readable.text
 end)
 
--- Erases the copies of rows, and returns how many were erased in the log (`changes`), in outcomes (`results`) and in `tasks`.
--- `request` is {hash, space, ids}, where `hash` selects the version of config.yaml that the command has. Idempotent.
-erasure.erase = steps.writing_on_leader(function(request)
-    local catalog = spaces.catalog(request.hash)
-    local stored_name = catalog.stored_names[request.space]
+local function find_space(hash, name)
+    local catalog = spaces.catalog(hash)
+    local stored_name = catalog.stored_names[name]
     -- Only one shard serves a space without a sharding key, but the other shards can have outcomes with its rows.
-    local space = catalog.served[stored_name] or catalog.declared[stored_name]
+    return catalog.served[stored_name] or catalog.declared[stored_name]
+end
 
-    local is_erased = {}
-    for _, id in ipairs(request.ids) do
+-- Returns `erased_until` for a request.
+local function parse_rows(space, request)
+    local erased_until = {}
+    local function add(id, until_ms)
         local key = history.encode_id(space, id)
         if not key then
             error(('no row can have the id %s'):format(id), 0)
         end
-        is_erased[key] = true
+        erased_until[key] = until_ms
     end
 
-    local changes = erase_changes(space, is_erased)
-    local results = erase_outcomes(space, is_erased)
-    local tasks = carried_rows.erase_rows(space, is_erased)
+    for _, id in ipairs(request.ids) do
+        add(id, math.huge)
+    end
+    for _, reused in ipairs(request.reused_ids or {}) do
+        add(reused.id, reused.until_ms)
+    end
+    return erased_until
+end
+
+-- Returns the rows of `request.referrer` that have a copy which refers to one of the rows: operator/removed_referrers.lua.
+erasure.find_referrers = steps.writing_on_leader(function(request)
+    local target = find_space(request.hash, request.space)
+    local space = find_space(request.hash, request.referrer.space)
+    local field = assert(fun.iter(space.listed):grep(function(each) return each.name == request.referrer.field end):nth(1))
+    vinyl_writes.sweep()
+    return removed_referrers.find({space = space, field = field, target = target, is_target = parse_rows(target, request)})
+end)
+
+-- Erases the copies of rows, and returns how many were erased in the log (`changes`), in outcomes (`results`) and in `tasks`.
+-- `request` is {hash, space, ids, reused_ids}, where `hash` selects the version of config.yaml that the command has. Idempotent.
+erasure.erase = steps.writing_on_leader(function(request)
+    local space = find_space(request.hash, request.space)
+    local erased_until = parse_rows(space, request)
+    local changes = erase_changes(space, erased_until)
+    local results = erase_outcomes(space, erased_until)
+    local tasks = carried_rows.erase_rows(space, erased_until)
     return {changes = changes, results = results, tasks = tasks}
 end)
 

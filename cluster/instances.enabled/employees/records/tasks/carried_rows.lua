@@ -48,12 +48,12 @@ end
 
 --- Leaves only the primary key of these rows in all tasks. Returns the number of the changed tasks.
 ---@param space BoundSpace
----@param keys table<string, boolean> The set of the rows, keyed by history.encode_id().
+---@param erased_until table<string, number> By the result of history.encode_id(): the time of the last change to erase, in milliseconds.
 ---@return integer
-function carried_rows.erase_rows(space, keys)
-    local is_erased_lane = {}
-    for key in pairs(keys) do
-        is_erased_lane[change_tasks.get_lane(space.name, key)] = true
+function carried_rows.erase_rows(space, erased_until)
+    local until_by_lane = {}
+    for key, until_ms in pairs(erased_until) do
+        until_by_lane[change_tasks.get_lane(space.name, key)] = until_ms
     end
     local is_key = {}
     for _, field in ipairs(space.key) do
@@ -61,8 +61,9 @@ function carried_rows.erase_rows(space, keys)
     end
 
     return change_each_task(function(task)
-        local payload = is_erased_lane[task.lane] and task.payload
-        if not payload or payload.change == nil then
+        local until_ms = until_by_lane[task.lane]
+        local payload = until_ms and task.payload
+        if not payload or payload.change == nil or tonumber(payload.change.at) > until_ms then
             return false
         end
         -- An attempt that was running during an earlier erasure can have failed with the values since.
@@ -78,6 +79,21 @@ function carried_rows.erase_rows(space, keys)
         store_erased(task, payload)
         -- The tasks of a bucket that has left stay here for a minute, and the next shard counts them.
         return storage.has_bucket(task.bucket_id)
+    end)
+end
+
+--- Calls `visit` for each row of a space that a task carries.
+---@param space BoundSpace
+---@param visit fun(row: table)
+function carried_rows.visit_rows(space, visit)
+    local lane_prefix = change_tasks.get_lane(space.name, '')
+    change_each_task(function(task)
+        local change = task.lane:startswith(lane_prefix) and task.payload.change or {}
+        for _, side in ipairs({'before', 'after'}) do
+            if change[side] ~= nil then
+                visit(change[side])
+            end
+        end
     end)
 end
 
