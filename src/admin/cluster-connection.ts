@@ -8,11 +8,12 @@ import type { ClusterDefinition, Login } from '../config/cluster-config.js';
 import { ConfigWatcher } from '../config/config-watcher.js';
 import type { Configuration } from '../config/configuration.js';
 import { type Log, silentLog } from '../observability/log.js';
-import { buildPollArguments } from '../records/protocol/declaration.js';
+import { buildPollArguments, commandGreeting } from '../records/protocol/declaration.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import { createNodeOpener } from '../select-only/select-only-node.js';
 import { getUsedMemory, waitForViews } from '../shards/observed-shards.js';
 import { OpenShards } from '../shards/open-shards.js';
+import type { NodePhase } from '../tarantool/node.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
 import { connectToNodeOnce } from './checks/cluster-facts.js';
@@ -31,6 +32,25 @@ export interface ClusterConnectionOptions {
 /** The limit of a call, unless the node has much data. The slowest calls read all rows, to plan a release or to write a snapshot. */
 const evaluationTimeoutMs = 600_000;
 
+/** Opens connections whose calls the nodes serve even if a release has replaced the rules of the command's file. */
+function createCommandOpener(cluster: ClusterDefinition): ReturnType<typeof createNodeOpener> {
+  const openNode = createNodeOpener(cluster);
+  if (cluster.isSelectOnly) return openNode;
+
+  return (options) => {
+    function onPhase(phase: NodePhase): void {
+      // If this call fails, so does the connection, and the next one begins anew.
+      if (phase.phase === 'ready')
+        node
+          .call('replicaset.status', commandGreeting, systemClock.now() + evaluationTimeoutMs)
+          .catch(() => {});
+      options.onPhase?.(phase);
+    }
+    const node = openNode({ ...options, onPhase });
+    return node;
+  };
+}
+
 /** The connections of a command to all nodes of config.yaml, as the gateway's Tarantool user. The constructor does not connect. */
 export class ClusterConnection {
   readonly configuration: Configuration;
@@ -46,7 +66,7 @@ export class ClusterConnection {
       ...settings,
       ...login,
       cluster,
-      createNodeOpener: () => createNodeOpener(cluster),
+      createNodeOpener: () => createCommandOpener(cluster),
       pollArguments: (node) =>
         accessesRows ? buildPollArguments(cluster.spaces, { ...node, isCommand: true }) : [],
       clock: systemClock,

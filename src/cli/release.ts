@@ -86,7 +86,11 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
 
     const remainingWork = describeRemainingWork(release, outcome, nodes);
     const locate = await readMessageLocator(connection.configuration.cluster);
-    for (const line of [...outcome.problems.map(locate), ...remainingWork])
+    for (const line of [
+      ...outcome.problems.map(locate),
+      ...describeUnseenGateways(outcome),
+      ...remainingWork,
+    ])
       terminal.say(terminal.paint('yellow', line));
     if (remainingWork.length > 0) {
       terminal.say(
@@ -102,12 +106,31 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
 }
 
 /** Says what of a complete release is not as config.yaml declares it. Null if everything is. */
-function describeReservation({ warnings }: ReleasePlan, { problems }: ReleaseOutcome): string | null {
+function describeReservation(
+  { warnings }: ReleasePlan,
+  { problems, silentGateways }: ReleaseOutcome,
+): string | null {
   if (problems.length > 0)
     return 'the spaces do not match the file: employee-gateway check fails until the problems above are solved';
   // Only a plan tests the stored rows against checks, limits and patterns. A warning has no kind, so it is recognized by its words.
   const hasViolations = warnings.some((warning) => warning.includes(' is violated by '));
-  return hasViolations ? 'stored rows violate a constraint: see the warnings of the plan' : null;
+  if (hasViolations) return 'stored rows violate a constraint: see the warnings of the plan';
+  return silentGateways.length > 0 ? 'a gateway has missed it' : null;
+}
+
+/** A release does not wait for a gateway that has stopped calling the nodes. */
+function describeUnseenGateways({
+  silentGateways,
+  refusesOutdatedGateways,
+}: ReleaseOutcome): readonly string[] {
+  if (!refusesOutdatedGateways)
+    return [
+      'A gateway that is frozen or cut off keeps its former rules, because not all nodes have version 0.11.0',
+    ];
+  return silentGateways.map(({ host, hash, isRefused }) => {
+    const state = isRefused ? 'The nodes refuse it' : 'It serves the former schema, with the same rules,';
+    return `A gateway on ${host} does not respond, and has the declaration ${hash}. ${state} until it loads the new files`;
+  });
 }
 
 /** Returns a line for each node, older declaration and step that keeps the release from being complete. */

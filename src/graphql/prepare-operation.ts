@@ -30,6 +30,7 @@ import { createRateLimitError, type RateLimiter } from './limits/rate-limiter.js
 import { checkVariableDepth } from './limits/variable-depth.js';
 import { createLiveInspector, type LiveOperation } from './live/live-operation.js';
 import { PersistedQueries } from './persisted-queries.js';
+import { areRulesReplaced, createReplacedRulesError } from './replaced-rules.js';
 import { beginTransaction } from './transactions.js';
 import { checkOperationType } from './transport.js';
 import type { TrustedDocuments } from './trusted-documents.js';
@@ -173,6 +174,8 @@ export function createOperationPreparer(
     const rateLimiter = context.isResumed ? null : options.rateLimiter;
     const waitMs = rateLimiter?.take(identity.subject) ?? 0;
     if (waitMs > 0) return [createRateLimitError(waitMs)];
+
+    if (areRulesReplaced(context.shards, context.spaces)) return [createReplacedRulesError()];
 
     const depthError = checkVariableDepth(request.variables);
     if (depthError !== null) return [depthError];

@@ -15,6 +15,8 @@ interface HealthOptions {
   readonly shards: ObservedShards;
   readonly clock: Clock;
   readonly isStopping: () => boolean;
+  /** True if the nodes refuse this gateway, because it has missed a release. */
+  readonly isOutdated: () => boolean;
   /** How long a request waits for a leader. */
   readonly requestTimeoutMs: number;
   /** True if the client may see details of the cluster, such as the leader and the election term. */
@@ -28,14 +30,14 @@ interface HealthOptions {
  * | --- | --- |
  * | `/livez` | the process responds |
  * | `/startupz` | the state of every node is known, which takes 1 s at most |
- * | `/readyz` | there is a writable leader, in every shard that has buckets |
- * | `/readyz/accepting` | always, unless the gateway is starting, stopping, or cut off from all shards for `requestTimeoutMs` or longer |
+ * | `/readyz` | there is a writable leader, in every shard that has buckets, and the gateway is not outdated |
+ * | `/readyz/accepting` | always, unless the gateway is starting, stopping, outdated, or cut off from all shards for `requestTimeoutMs` or longer |
  *
  * Load balancers must use `/readyz/accepting`. Without a leader no gateway is ready, so a balancer that checks `/readyz`
  * would reject requests that a gateway would have queued, read from a replica, or failed with a typed error.
  */
 export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): void {
-  const { shards, isStopping, seesCluster } = options;
+  const { shards, isStopping, isOutdated, seesCluster } = options;
 
   app.get('/livez', async () => ({ status: 'alive' }));
 
@@ -48,7 +50,7 @@ export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): v
     if (isStopping()) return reply.code(503).send({ status: 'stopping' });
 
     const maySeeDetails = await seesCluster(request);
-    const status = decideReadiness(shards);
+    const status = isOutdated() ? 'outdated' : decideReadiness(shards);
     const details = maySeeDetails ? describeCluster(shards) : {};
     return reply.code(status === 'ready' ? 200 : 503).send({ status, ...details });
   });
@@ -88,9 +90,10 @@ function describeLeadership({ leader, term, declarationProblems }: ReplicaSetVie
 }
 
 /** Returns `accepting`, or the reason why a load balancer should prefer another gateway. */
-function decideAcceptance(options: HealthOptions): 'accepting' | 'starting' | LeadershipState {
+function decideAcceptance(options: HealthOptions): 'accepting' | 'starting' | 'outdated' | LeadershipState {
   const { shards, clock, requestTimeoutMs } = options;
   if (isStarting(shards)) return 'starting';
+  if (options.isOutdated()) return 'outdated';
 
   // If only some shards are unreachable, they are probably down for every gateway. Failing this check would then take all
   // gateways out of the load balancer, although they can still serve the other shards.

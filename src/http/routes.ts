@@ -2,6 +2,7 @@ import type { FastifyInstance } from 'fastify';
 import type { DevelopmentTokens } from '../auth/development-tokens.js';
 import type { PipelineOptions } from '../graphql/pipeline.js';
 import type { ExpensiveOperations } from '../observability/expensive-operations.js';
+import { areRulesReplaced } from '../graphql/replaced-rules.js';
 import { createApp } from './app.js';
 import { addAuthentication, addRateLimit, hasPermission } from './authentication.js';
 import { addCompression } from './compression.js';
@@ -74,6 +75,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   limitHttpConnections(app, { unreadTimeoutMs, limiter });
   addHealthRoutes(app, {
     ...options,
+    isOutdated: () => areRulesReplaced(options.shards, api.current.spaces),
     seesCluster: (request) => hasPermission(request, 'cluster:read', { authenticator, api }),
   });
 

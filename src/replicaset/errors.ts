@@ -42,6 +42,16 @@ export class ClusterUnavailableError extends Error {
   }
 }
 
+export const replacedRulesSummary =
+  'A release has replaced the rules or permissions that this gateway has for the request';
+
+/** The nodes refuse the declaration of a request. A retry succeeds on a gateway that has the released files. Nothing was applied. */
+export class RulesReplacedError extends ClusterUnavailableError {
+  constructor({ term, leader }: Pick<ReplicaSetView, 'term' | 'leader'>, cause: unknown) {
+    super({ summary: replacedRulesSummary, term, lastLeader: leader, waitedMs: 0, cause });
+  }
+}
+
 /** Creates the error for a request that does not wait for a leader. */
 export const createNoLeaderError = (
   view: Pick<ReplicaSetView, 'term' | 'previousLeader' | 'nodes'>,

@@ -9,6 +9,7 @@ import {
   CancelledError,
   ClusterUnavailableError,
   NodeOutdatedError,
+  RulesReplacedError,
   StoppingError,
   toOutcomeUnknownError,
   type FailedAttempts,
@@ -229,6 +230,7 @@ export function createUnavailableError(
 
 /** Returns the error that a caller gets if retries have not helped. A node that still lacks a feature is reported as outdated. */
 export function toFinalError(error: NodeError, { args }: RoutedRequest, view: ReplicaSetView): Error {
+  if (error.code === 'RULES_REPLACED') return new RulesReplacedError(view, error);
   // UNSUPPORTED: the node does not know a part of the request. NOT_READY: it lacks the stored function or its grant.
   if (error.code !== 'UNSUPPORTED' && error.code !== 'NOT_READY') return error;
 

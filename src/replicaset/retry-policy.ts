@@ -63,6 +63,7 @@ const retryRules = {
   DEADLINE_PASSED: 'retry',
   // Another node may be newer or healthy. But if all nodes fail in the same way, the client should not wait until its deadline.
   UNSUPPORTED: 'retry a few times',
+  RULES_REPLACED: 'retry a few times',
   BAD_REPLY: 'retry a few times',
   NODE_FAILURE: 'retry a few times',
 } as const satisfies Record<NodeErrorCode, string>;

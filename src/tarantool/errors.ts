@@ -41,6 +41,8 @@ const nodeErrorCodes = [
    * config.yaml declares.
    */
   'UNSUPPORTED',
+  /** A complete release has replaced the rules or permissions of the declaration that the request names. */
+  'RULES_REPLACED',
   /** Any other error: a defect of the gateway or of the node. */
   'NODE_FAILURE',
 ] as const;

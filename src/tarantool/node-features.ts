@@ -27,6 +27,8 @@ export const nodeFeatures = {
   schemaComparison: '0.10.0',
   /** Finds the rows of a cascade in tasks and stored results. */
   cascadedErasure: '0.11.0',
+  /** Refuses a gateway whose rules a complete release has replaced. */
+  retiredDeclarations: '0.11.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;

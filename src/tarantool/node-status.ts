@@ -115,6 +115,8 @@ export interface DeclarationStatus {
   } | null;
   /** True if the node does not know the declaration of the gateway that polls it, and asks for a summary (the outline). */
   readonly needsOutline: boolean;
+  /** The variant with which this gateway has polled, if a complete release has replaced its rules or permissions. */
+  readonly refused?: string | undefined;
 }
 
 /** A new node whose attempts to join have failed: each time it finished copying the data, another program had a write in flight. */
@@ -252,6 +254,7 @@ const declarationSchema = z
       .optional(),
     release: orNull(z.object({ id: text, hash: text, variant: text.optional() })),
     needs_outline: z.boolean().default(false),
+    refused: text.optional(),
   })
   .transform(
     ({

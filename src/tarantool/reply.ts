@@ -22,6 +22,9 @@ export type Reply =
  */
 export function parseReply(value: unknown, node: string): Reply {
   if (!isObject(value)) throw createBadReplyError(node, `${describeType(value)} instead of a map`);
+  // The status and the code of this reply are meant for gateways of version 0.10.0.
+  if (value['is_replaced'] === true)
+    throw createReportedError({ ...value, code: 'RULES_REPLACED' }, { node, outcome: 'not-applied' });
   if (isOkOrRejected(value)) return value;
   switch (value['status']) {
     case 'rejected':

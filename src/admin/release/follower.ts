@@ -3,6 +3,7 @@ import type { Log } from '../../observability/log.js';
 import { type DeclarationId, isSameDeclaration } from '../../records/declaration/variant.js';
 import type { ReplicaSetView } from '../../replicaset/view.js';
 import { findLeaderStatus } from '../../shards/observed-shards.js';
+import type { DeclarationStatus } from '../../tarantool/node-status.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { ConfigWatcher } from '../../config/config-watcher.js';
 
@@ -16,7 +17,7 @@ interface ReleaseFollowerOptions {
 /**
  * Reloads a running gateway when `employee-gateway release` announces a release in the status of the leader. An announcement has a unique
  * id, and the hash of a declaration. If the file on this host has another hash, the gateway reloads only when the announced file has
- * arrived.
+ * arrived. A gateway that the nodes refuse also reloads without an announcement, as after a restart of the nodes with another file.
  */
 export class ReleaseFollower {
   readonly #options: ReleaseFollowerOptions;
@@ -28,6 +29,10 @@ export class ReleaseFollower {
   #fileCheckedForId: string | null = null;
   /** The id of the last release for which a reload was started. */
   #reloadedForId: string | null = null;
+  /** The last variant whose refusal was logged. */
+  #refusedVariant: string | undefined;
+  /** The last file that was loaded because of a refusal. */
+  #reloadedForRefusal: ClusterDefinition | null = null;
   /** The end of the queue of reloads, which run one at a time. */
   #lastReload: Promise<void> = Promise.resolve();
 
@@ -44,6 +49,7 @@ export class ReleaseFollower {
     const leaderDeclaration = findLeaderStatus(view)?.declaration;
     if (leaderDeclaration === undefined) return;
 
+    this.#followRefusal(leaderDeclaration);
     const { release } = leaderDeclaration;
     if (this.#idAtStart === undefined) this.#idAtStart = release?.id ?? null;
     if (release === null || release.id === this.#reloadedForId) return;
@@ -65,6 +71,25 @@ export class ReleaseFollower {
       this.#reloadedForId = release.id;
       void this.reload();
     }
+  }
+
+  #followRefusal(leaderDeclaration: DeclarationStatus): void {
+    const { refused, hash, release } = leaderDeclaration;
+    if (refused === undefined || refused !== this.#served.variant) return;
+
+    const { watcher, log } = this.#options;
+    const { cluster } = watcher;
+    if (refused !== this.#refusedVariant) {
+      this.#refusedVariant = refused;
+      const message = `A release has replaced the rules or permissions of this gateway. It is not ready until ${cluster.path} has the declaration ${hash}`;
+      log.error({ declaration: this.#served.hash }, message);
+    }
+
+    const isAnnounced = release !== null && isSameDeclaration(release, leaderDeclaration);
+    const hasFile = isSameDeclaration(cluster.declaration, leaderDeclaration);
+    if (isAnnounced || !hasFile || cluster === this.#reloadedForRefusal) return;
+    this.#reloadedForRefusal = cluster;
+    void this.reload();
   }
 
   /** Queues a reload of the project's files. Never rejects: a failure is logged, and the gateway keeps serving the last version. */

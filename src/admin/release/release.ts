@@ -3,6 +3,7 @@ import { OperatorError } from '../../base/errors.js';
 import type { ReportProgress } from '../../base/terminal.js';
 import type { DeclarationId } from '../../records/declaration/variant.js';
 import { getUsedMemory, listAllNodes } from '../../shards/observed-shards.js';
+import { hasFeature } from '../../tarantool/node-features.js';
 import type { NodeSteps } from '../node-steps.js';
 import { type CommandWait, describeTimeout, WaitTracker } from '../waits.js';
 import { ConfigRollout, type OutdatedCallers } from './config-rollout.js';
@@ -42,11 +43,22 @@ interface ReleaseOptions extends DeclarationId {
   readonly beforeReload?: () => Promise<void>;
 }
 
+/** A gateway that is connected to a leader with another file, and has stopped calling. */
+export interface SilentGateway {
+  readonly host: string;
+  readonly hash: string;
+  /** True if the nodes refuse the gateway until it loads the released file. */
+  readonly isRefused: boolean;
+}
+
 /** What is not done at the end of a release. */
 interface ReleaseRemainder extends OutdatedCallers {
   /** The descriptions of the steps that have not run. */
   readonly waiting: readonly string[];
   readonly problems: readonly string[];
+  readonly silentGateways: readonly SilentGateway[];
+  /** False if a node is too old to refuse a gateway that has missed the release. */
+  readonly refusesOutdatedGateways: boolean;
 }
 
 /**
@@ -81,20 +93,27 @@ export class Release {
     this.#onProgress = onProgress;
     const { obstacles } = this.#options.plan;
     if (obstacles.length > 0) throw new OperatorError('This declaration cannot be released', obstacles);
-    if (!this.#mustSwitchGatewaysFirst) await this.#prepareNodes();
+    // The nodes can still refuse this file from an earlier release. The announcement ends that before any gateway has the file.
+    if (this.#mustSwitchGatewaysFirst) await this.#announce();
+    else await this.#prepareNodes();
   }
 
-  /** Announces the release on the leaders. Gateways see the announcement there, and reload. */
+  /** Makes the gateways reload. */
   async switchGateways(onProgress?: ReportProgress): Promise<void> {
     this.#onProgress = onProgress;
-    const { nodes, hash, variant } = this.#options;
-    const announcement = { id: randomUUID(), hash, variant };
-    for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'release.announce', announcement);
-
     if (this.#mustSwitchGatewaysFirst) {
       await this.#waitForGateways();
       await this.#prepareNodes();
+    } else {
+      await this.#announce();
     }
+  }
+
+  /** Announces the release on the leaders. Gateways see the announcement there, and reload. */
+  async #announce(): Promise<void> {
+    const { nodes, hash, variant } = this.#options;
+    const announcement = { id: randomUUID(), hash, variant };
+    for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'release.announce', announcement);
   }
 
   /** Waits for the steps of the last stage. Resolves to what is not done, and why. */
@@ -105,12 +124,43 @@ export class Release {
     );
     await this.#waitForStragglers();
 
+    const outdatedCallers = this.#rollout.listOutdatedCallers();
+    const refusesOutdatedGateways = listAllNodes(this.#options.nodes.shards).every(
+      ({ status }) => status === null || hasFeature(status, 'retiredDeclarations'),
+    );
+    const silentGateways = refusesOutdatedGateways ? await this.#retireOthers(leaders, outdatedCallers) : [];
+
     const remainingSteps = leaders.flatMap(({ remaining }) => remaining);
     return {
       waiting: removeDuplicates(remainingSteps.map(({ text }) => text)),
       problems: removeDuplicates(leaders.flatMap(({ problems }) => problems)),
-      ...this.#rollout.listOutdatedCallers(),
+      silentGateways,
+      refusesOutdatedGateways,
+      ...outdatedCallers,
     };
+  }
+
+  /**
+   * Makes the nodes refuse the replaced rules, except for those of the gateways that still call. A leader does that by itself only when
+   * no command has the former file either. Resolves to the gateways that have missed the release.
+   */
+  async #retireOthers(
+    leaders: readonly LeaderProgress[],
+    { gateways }: OutdatedCallers,
+  ): Promise<readonly SilentGateway[]> {
+    const { nodes, variant } = this.#options;
+    const silentGateways = new Map<string, SilentGateway>();
+    for (const progress of leaders) {
+      const request = { variant, in_use: gateways };
+      const { result } = await nodes.runOnLeader(progress.shard, 'release.retire_others', request);
+      if (result === null) continue;
+
+      // Gateways also read from followers. One that still lags after this wait has no row from after the release.
+      await this.#findLaggingNodes({ ...progress, position: result.position });
+      for (const { host, hash, is_refused: isRefused } of result.silent_gateways)
+        silentGateways.set(`${host} ${hash}`, { host, hash, isRefused });
+    }
+    return [...silentGateways.values()];
   }
 
   #isComplete(progress: LeaderProgress): boolean {

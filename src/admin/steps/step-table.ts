@@ -105,6 +105,16 @@ export const stepTable = {
     arguments: takes<{ id: string; hash: string; variant?: string | undefined }>(),
     result: success,
   },
+  /** Returns null if the leader does not run this variant. */
+  'release.retire_others': {
+    arguments: takes<{ variant: string | undefined; in_use: readonly string[] }>(),
+    result: z
+      .object({
+        silent_gateways: z.array(z.object({ host: z.string(), hash: z.string(), is_refused: z.boolean() })),
+        position: walPositionSchema,
+      })
+      .nullable(),
+  },
   'release.wait_for_schema': { arguments: takesNothing, result: walPositionSchema },
   'release.wait_for_position': { arguments: takes<WalPosition>(), result: z.null() },
 
@@ -167,6 +177,7 @@ export const featuresByStep: Readonly<Partial<Record<NodeStepName, NodeFeature>>
   'release.plan_changes': 'planOfChanges',
   'release.read_values': 'detailedPlans',
   'release.erasures': 'detailedPlans',
+  'release.retire_others': 'retiredDeclarations',
   'archive.identify': 'archive',
   'archive.mark': 'archive',
   'archive.retire': 'archive',

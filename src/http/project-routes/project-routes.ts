@@ -10,6 +10,7 @@ import type { GatewayContext } from '../../graphql/context.js';
 import { formatError } from '../../graphql/errors/format-error.js';
 import { createRateLimitError, type RateLimiter } from '../../graphql/limits/rate-limiter.js';
 import type { Pipeline } from '../../graphql/pipeline.js';
+import { areRulesReplaced, createReplacedRulesError } from '../../graphql/replaced-rules.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { CancelledError } from '../../replicaset/errors.js';
 import { buildErrorBody, buildOperationSource } from '../operation-request.js';
@@ -156,8 +157,10 @@ function sendNoRoute(
   return reply.code(405).header('allow', allowed).send(body);
 }
 
-/** Checks the permissions and the idempotency key. Throws if either check fails. */
-function admit(route: Route, method: string, { identity, idempotencyKeys, tracker }: GatewayContext): void {
+/** Checks the permissions and the idempotency key. Throws if a check fails. */
+function admit(route: Route, method: string, context: GatewayContext): void {
+  const { identity, idempotencyKeys, tracker } = context;
+  if (areRulesReplaced(context.shards, context.spaces)) throw createReplacedRulesError();
   checkPermissions(route, identity);
   if (!isSafeMethod(method)) {
     idempotencyKeys.begin(null, []);

@@ -5,6 +5,7 @@ import type { Clock } from '../../base/clock.js';
 import {
   ClusterUnavailableError,
   NodeOutdatedError,
+  RulesReplacedError,
   NotAvailableError,
   OverloadedError,
 } from '../../replicaset/errors.js';
@@ -86,6 +87,8 @@ export interface ChangeLogLocation {
   /** True if subscribers follow link entries to other shards. Otherwise a link counts as a gap in the log. */
   readonly isShard?: boolean;
   readonly signal: AbortSignal;
+  /** Resolves to true once the gateway serves a newer declaration. */
+  readonly isReplaced?: (() => Promise<boolean>) | undefined;
 }
 
 /**
@@ -94,6 +97,8 @@ export interface ChangeLogLocation {
  */
 const callTimeoutMs = 5_000;
 const retryDelayMs = 100;
+/** How long a gateway that has missed a release gets to load the new files. Its subscriptions then end, so that clients try another one. */
+const reloadTimeMs = 3_000;
 /** Estimated memory of one log entry, not counting its values. */
 const entryOverheadBytes = 500;
 
@@ -256,7 +261,7 @@ export async function testTextsOnce(
  * `ReplicaSet.read`.
  */
 async function readLogWithRetries(
-  { space, replicaSet, clock, isShard, signal }: ChangeLogLocation,
+  { space, replicaSet, clock, isShard, signal, isReplaced }: ChangeLogLocation,
   changes: ChangesRequest['changes'],
 ): Promise<Reply> {
   const request: ChangesRequest = {
@@ -264,6 +269,7 @@ async function readLogWithRetries(
     changes,
     ...(isShard && { buckets: true }),
   };
+  let refusedAt: number | undefined;
   for (;;) {
     try {
       return await replicaSet.read('records.get', buildCallArguments(space, request), {
@@ -275,6 +281,10 @@ async function readLogWithRetries(
     } catch (error) {
       const isTemporary = error instanceof ClusterUnavailableError || error instanceof OverloadedError;
       if (!isTemporary) throw error;
+      if (error instanceof RulesReplacedError) {
+        refusedAt ??= clock.now();
+        if ((await isReplaced?.()) === true || clock.now() - refusedAt >= reloadTimeMs) throw error;
+      }
       await delay(retryDelayMs, undefined, { signal });
     }
   }

@@ -39,6 +39,9 @@ export function buildPollArguments(
   return [{ ...poll, outline }];
 }
 
+/** The arguments of the status poll with which a command begins each connection: releases/refusals.lua. */
+export const commandGreeting: readonly unknown[] = [null, null, null, true];
+
 const outlineSpace = (space: Space) => ({
   ...encodeNames(space),
   singular: space.names.code.toLowerCase(),

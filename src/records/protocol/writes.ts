@@ -64,7 +64,8 @@ export interface WriteAttempt {
   readonly repeatableBy: string | null;
   /** The permissions of the caller. An error reveals only data that the caller may read. */
   readonly permissions: Permissions;
-  readonly author: Author;
+  /** `declarationHash` is needed for a write without spaces, such as one that only enqueues a task. */
+  readonly author: Author & { readonly declarationHash?: string | undefined };
 }
 
 export interface WriteRequest extends EncodedWrite {
@@ -172,11 +173,11 @@ const skippedDepth = -1;
 export function buildWriteArguments(
   write: Write,
   request: WriteRequest,
-  { subject, operation, skipsTasks }: Author,
+  { subject, operation, skipsTasks, declarationHash: hashOfAuthor }: WriteAttempt['author'],
 ): readonly unknown[] {
   // All spaces have the same hash of the declaration, so any space will do. If the write changes no space, a read supplies one.
   const anySpace = write.spaces[0] ?? getReads(write)[0]?.read.space;
-  const declarationHash = anySpace?.declarationHash ?? null;
+  const declarationHash = anySpace?.declarationHash ?? hashOfAuthor ?? null;
   // `ReplicaSet` replaces this argument with the deadline on the node's clock.
   const options = null;
   const author: unknown[] = [subject.slice(0, maxSubjectLength), operation];

@@ -384,7 +384,13 @@ export class Store {
     const { subject: repeatableBy, issuer } = findKeyOwner(this.#caller, write);
     const sent = issuer === undefined ? write : Object.assign({ issuer }, write);
 
-    const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation, skipsTasks } };
+    const author = {
+      subject,
+      operation,
+      skipsTasks,
+      declarationHash: this.#services.spaces[0]?.declarationHash,
+    };
+    const attempt = { idempotencyKey, repeatableBy, permissions, author };
     const writing = this.#services.writer(sent, attempt, this.#operation);
     return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
   }

@@ -148,6 +148,9 @@ function testSteps(version: 'current' | '0.5.0'): void {
       expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
 
       const variant = String(await lua(`return require('records.releases.own_file').variant`));
+      expect(await run('release.retire_others', { variant, in_use: [] })).toMatchObject({
+        silent_gateways: [],
+      });
       const changes = { spaces: { shelves: file.spaces.books }, access: null, unchanged_names: ['books'] };
       const planOfChanges = await run('release.plan_changes', { ...changes, running_variant: variant });
       expect(planOfChanges).toMatchObject({

@@ -33,6 +33,7 @@ async function probe(path: string, all: readonly FakeShard[]) {
     clock: systemClock,
     requestTimeoutMs,
     isStopping: () => false,
+    isOutdated: () => false,
     seesCluster: async () => true,
   });
   const response = await app.inject(path);

@@ -8,6 +8,7 @@ local former_fields = require('records.catalog.former_fields')
 local gateways = require('records.releases.gateways')
 local own_file = require('records.releases.own_file')
 local preparation = require('records.schema.preparation')
+local refusals = require('records.releases.refusals')
 local shard = require('records.sharding.shard')
 local slices = require('records.storage.slices')
 local stored = require('records.releases.stored')
@@ -131,6 +132,7 @@ local function declaration(caller, comparison)
         age = fiber.clock() - own_file.loaded_at,
         is_preparing = preparation.is_advancing() or nil,
         needs_outline = needs_outline,
+        refused = refusals.note_poll(caller),
         of_gateways = gateways.others(),
         of_commands = gateways.of_commands(),
         has_gateways = gateways.any_agrees(),
@@ -160,7 +162,11 @@ end
 -- A gateway says which declaration it has: releases/gateways.lua.
 -- Tunnels have no function of their own, because an existing config.yaml would not grant it.
 -- A gateway without a leader gives `hold_seconds`. The reply then waits for that long, unless this node becomes the leader.
-local function status(caller, tunnel_request, hold_seconds)
+-- A command gives `is_command` in the first call of each connection: releases/refusals.lua.
+local function status(caller, tunnel_request, hold_seconds, is_command)
+    if is_command == true then
+        refusals.note_command()
+    end
     if type(tunnel_request) == 'table' then
         return tunnel(tunnel_request)
     end

@@ -30,6 +30,7 @@ local process = require('replicaset.process')
 local read_changes = require('records.read.changes')
 local rebuild = require('records.rebuild.rebuild')
 local recorded_spaces = require('records.changes.recorded_spaces')
+local refusals = require('records.releases.refusals')
 local retention = require('records.changes.retention')
 local row_versions = require('records.storage.row_versions')
 local safe_snapshots = require('replicaset.safe_snapshots')
@@ -78,6 +79,13 @@ local function pages(requests, ...)
     return (batches.is_batch(requests) and batches.serve or single_reads.pages)(requests, ...)
 end
 
+-- Wraps a function that reads rows, so that it refuses a gateway with replaced rules.
+local function unless_replaced(read)
+    return function(request, options, declaration_hash, ...)
+        return refusals.check_read(declaration_hash) or read(request, options, declaration_hash, ...)
+    end
+end
+
 -- Tarantool gives each call a new Lua stack of 45 slots, which LuaJIT would double twice during a write. Adding as many slots at once
 -- saves a tenth of the garbage of an update.
 local WRITE_STACK_SLOTS = 150
@@ -88,14 +96,18 @@ local function reserve_stack(slot_count)
     unpack(NO_VALUES, 1, slot_count)
 end
 
-local function write_or_serve_queue(request, ...)
+local function write_or_serve_queue(request, options, declaration_hash, ...)
     reserve_stack(WRITE_STACK_SLOTS)
-    if task_calls.is_queue_request(request) then
+    local is_about_tasks = task_calls.is_queue_request(request)
+    local refusal = refusals.check_write(is_about_tasks and entries.table_of(request.arguments).hash or declaration_hash)
+    if refusal ~= nil then
+        return refusal
+    elseif is_about_tasks then
         return task_calls.serve(request)
     elseif failed_keys.is_request(request) then
         return failed_keys.serve(request)
     end
-    return pending_reasons.complete(lua_memory.admit(write.write, request, ...))
+    return pending_reasons.complete(lua_memory.admit(write.write, request, options, declaration_hash, ...))
 end
 
 -- The comparison of nodes has no function of its own, because an existing config.yaml would not grant it.
@@ -117,9 +129,9 @@ end
 -- config.yaml grants them by name.
 local API = {
     ['replicaset.status'] = status,
-    ['records.get'] = get,
-    ['records.pages'] = pages,
-    ['records.count'] = single_reads.count,
+    ['records.get'] = unless_replaced(get),
+    ['records.pages'] = unless_replaced(pages),
+    ['records.count'] = unless_replaced(single_reads.count),
     ['records.write'] = write_or_serve_queue,
     ['records.diagnosis'] = diagnose_or_compare,
     ['replicaset.transfer_leadership'] = transfer.transfer_leadership,

@@ -1,5 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterUnavailableError, NodeOutdatedError, OverloadedError } from '../../../replicaset/errors.js';
+import {
+  ClusterUnavailableError,
+  NodeOutdatedError,
+  OverloadedError,
+  RulesReplacedError,
+} from '../../../replicaset/errors.js';
 import type { Space } from '../../model/space.js';
 import { CursorExpiredError, unknownLogEnd, type ChangeLogPosition } from '../../query/position.js';
 import type { ChangeFeed } from '../changes/feed.js';
@@ -211,7 +216,10 @@ export class FollowedSpace {
   #failListeners(error: unknown): void {
     for (const listener of this.listeners) {
       const toleratesOutdatedNode = this.#isReady || listener.waitsForNodes;
-      if (!isTemporaryOutage(error, { toleratesOutdatedNode })) listener.fail(error);
+      // The feed has already given the gateway time to load the released files.
+      const isFinal =
+        error instanceof RulesReplacedError || !isTemporaryOutage(error, { toleratesOutdatedNode });
+      if (isFinal) listener.fail(error);
     }
   }
 

@@ -7,6 +7,7 @@ const table = {
   NOT_CONNECTED: 'retry',
   CONNECTION_LOST: 'retry',
   TIMEOUT: 'expired',
+  RULES_REPLACED: 'retry',
   BAD_REPLY: 'retry',
   ACCESS_DENIED: 'retry',
   NOT_READY: 'retry',

@@ -9,6 +9,7 @@ local entries = require('records.declaration.entries')
 local expiry_plan = require('records.operator.expiry_plan')
 local failures = require('records.rebuild.failures')
 local fun = require('fun')
+local gateways = require('records.releases.gateways')
 local layout = require('records.catalog.layout')
 local make_plan = require('records.operator.plan')
 local own_file = require('records.releases.own_file')
@@ -17,6 +18,8 @@ local preparation = require('records.schema.preparation')
 local problems = require('records.declaration.problems')
 local rebuild = require('records.rebuild.rebuild')
 local rebuild_progress = require('records.rebuild.progress')
+local refusals = require('records.releases.refusals')
+local retired = require('records.releases.retired')
 local row_progress = require('records.storage.row_progress')
 local schema = require('records.schema.schema')
 local space_drops = require('records.schema.space_drops')
@@ -178,8 +181,19 @@ end)
 
 -- Stores {id, hash} of a release. Gateways see the announcement in the status of the leader, and reload.
 release.announce = steps.on_leader(function(announcement)
+    retired.reinstate(announcement)
     stored.announce(announcement)
     return true
+end)
+
+-- Ends the release of `request.variant`: the nodes refuse the earlier rules from now on, except for those of `request.in_use`. Returns
+-- the gateways that have missed the release, as far as they are still connected; or nil if this leader has another file.
+release.retire_others = steps.writing_on_leader(function(request)
+    if request.variant ~= own_file.variant or not preparation.is_done() then
+        return nil
+    end
+    retired.add_others(request.in_use)
+    return {silent_gateways = refusals.list_silent_gateways(gateways.QUIET_SECONDS), position = get_wal_position()}
 end)
 
 -- Waits until the declared spaces are ready, and returns the WAL position of this leader. `employee-gateway/testing` calls it.

@@ -6,10 +6,11 @@ local own_file = require('records.releases.own_file')
 local own_version = require('records.releases.version')
 local stored = require('records.releases.stored')
 
-local gateways = {}
-
 -- A declaration is no longer in use after this time without a call. Even an idle gateway polls every second.
 local QUIET_SECONDS = 2
+
+local gateways = {QUIET_SECONDS = QUIET_SECONDS}
+
 local MAX_DECLARATIONS = 20
 -- Enough to tell an operator where to look.
 local MAX_OTHER_VERSION_HOSTS = 20

@@ -35,6 +35,7 @@ local decoded_list = {}
 ---@class StoredEntry
 ---@field hash string
 ---@field variant string?
+---@field former_variants string[]? The variants that `variant` has replaced, the newest first.
 ---@field names string[] The names of the spaces.
 
 --- Returns an entry for each stored declaration, oldest first. The result must not be changed.
@@ -108,7 +109,7 @@ local function store_filtered_list(list, should_keep)
 end
 
 -- Replaces another variant that is stored under the hash of this node. Both have the same names of spaces, and the same `access`.
-local function update_variant()
+local function update_variant(former_variant)
     local list = table.deepcopy(stored.list())
     box.begin({is_sync = true})
     for name, space in pairs(hash.extract_essence(own_file.given)) do
@@ -117,6 +118,9 @@ local function update_variant()
     for _, entry in ipairs(list) do
         if entry.hash == own_file.hash then
             entry.variant = own_file.variant
+            entry.former_variants = entry.former_variants or {}
+            table.insert(entry.former_variants, 1, former_variant)
+            entry.former_variants[MAX_DECLARATIONS] = nil
         end
     end
     box.space._schema:replace({LIST_KEY, list})
@@ -130,7 +134,7 @@ function stored.add_own()
         -- A leader before version 0.8.0 has stored no variant.
         local stored_variant = existing.variant or variant.compute(stored.read(existing.hash), existing.hash)
         if stored_variant ~= own_file.variant then
-            update_variant()
+            update_variant(stored_variant)
         end
         return
     end

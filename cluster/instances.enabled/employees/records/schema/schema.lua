@@ -20,12 +20,14 @@ local members = require('replicaset.members')
 local migrations = require('records.schema.migrations')
 local orders = require('records.rebuild.orders')
 local outcomes = require('records.storage.outcomes')
+local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local public_role = require('records.schema.public_role')
 local readiness = require('replicaset.readiness')
 local rebuild = require('records.rebuild.rebuild')
 local recorder = require('records.changes.recorder')
+local retired = require('records.releases.retired')
 local shard = require('records.sharding.shard')
 local space_drops = require('records.schema.space_drops')
 local space_schema = require('records.schema.space_schema')
@@ -305,6 +307,10 @@ local function ensure_spaces(on_served, found, ensure_again)
     -- After the initial rows: otherwise a waiting client could write first, and take their ids.
     on_served()
     local left, stage, has_changed = restrict(own, found, unfinished)
+    -- Not earlier: a single node that has started with an outdated file must not bring back its rules.
+    if stage >= agreement.NODES_AGREE and parsed == spaces.parsed then
+        retired.reinstate(own_file)
+    end
     local checked = {}
     for declared in each_with_pause(own) do
         local space = bind(declared)
@@ -327,6 +333,9 @@ local function ensure_spaces(on_served, found, ensure_again)
     end
     local is_released = is_complete and stage == agreement.ALL_AGREE and not has_changed
     local removals = space_drops.find_pending()
+    if is_released and #stored.list() > 1 then
+        retired.add_others({})
+    end
     -- An earlier declaration can be the only record that a removed space belongs to another program.
     if is_released and #stored.list() > 1 and not changes_meanings() and #removals.obstacles == 0 then
         local changed_spaces = spaces.find_changing()
@@ -345,7 +354,8 @@ local function ensure_spaces(on_served, found, ensure_again)
     conditional_duplicates.check_rows(spaces.declared(), found)
     remaining = left
     -- If no step waits, the next pass has work only when the earlier declarations can be removed.
-    local handled_stage = #left == 0 and math.max(stage, agreement.NODES_AGREE) or stage
+    local has_earlier_work = #left > 0 or retired.has(own_file)
+    local handled_stage = has_earlier_work and stage or math.max(stage, agreement.NODES_AGREE)
     agreement.watch(schema.is_changing() and ensure_again or nil, handled_stage)
     return is_complete and not has_changed, has_changed
 end
@@ -424,7 +434,7 @@ end
 
 -- True from the first step of a release to the last.
 function schema.is_changing()
-    return #stored.list() > 1 or #remaining > 0
+    return #stored.list() > 1 or #remaining > 0 or retired.has(own_file)
 end
 
 -- True while another shard can have other positions or values. A gateway with another declaration alone does not matter for that.

@@ -1,0 +1,144 @@
+-- Refuses the calls of a gateway whose rules or permissions a complete release has replaced (releases/retired.lua). Commands are never
+-- refused, because no rule applies to them. A command begins each of its connections with a status poll, which says that it is one.
+local fiber = require('fiber')
+local own_file = require('records.releases.own_file')
+local retired = require('records.releases.retired')
+
+local refusals = {}
+
+---@class PolledConnection
+---@field hash string
+---@field variant string?
+---@field host string
+---@field polled_at number
+
+local MESSAGE = 'A release has replaced the rules or permissions that this gateway has. Put the released files on its host'
+-- Gateways of version 0.10.0 do not know `is_replaced`. They must not take the refusal of a write as final, because an earlier attempt
+-- can have been applied. But they would repeat a read of the change log for good, even after they have loaded the new file.
+local READ_REFUSAL = {status = 'rejected', code = 'NOT_AVAILABLE', is_replaced = true, message = MESSAGE}
+local WRITE_REFUSAL = {status = 'not_applied', code = 'TRY_AGAIN', is_replaced = true, message = MESSAGE}
+local UNDECIDED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The nodes are returning to an earlier declaration'}
+-- After a node has loaded a refused declaration, its callers wait for this long. The leader reinstates it once all nodes have it.
+local REINSTATEMENT_SECONDS = 5
+
+-- Both are keyed by the id of a session. A gateway polls over one connection, and calls over another.
+---@type table<integer, PolledConnection>
+local connections = {}
+---@type table<integer, true>
+local is_of_command = {}
+
+-- The set of the refused hashes and variants, and the result of retired.list() from which it was made.
+local is_refused = {}
+local followed_list
+
+local function follow_list()
+    local list = retired.list()
+    if list == followed_list then
+        return
+    end
+    followed_list = list
+    is_refused = {}
+    for _, entry in ipairs(list) do
+        is_refused[entry.name] = entry.state == 'refused'
+    end
+end
+
+---@param name string? A hash or a variant.
+local function may_be_reinstated(name)
+    local is_own = name == own_file.hash or name == own_file.variant
+    return is_own and fiber.clock() < own_file.loaded_at + REINSTATEMENT_SECONDS
+end
+
+---@param hash string?
+---@param refusal table
+---@return table?
+local function check(hash, refusal)
+    -- The usual call ends here. For it, the polls keep `is_refused` current.
+    if hash == nil or (hash == own_file.hash and not is_refused[hash]) then
+        return nil
+    end
+    follow_list()
+    if not is_refused[hash] or is_of_command[box.session.id()] then
+        return nil
+    end
+    return may_be_reinstated(hash) and UNDECIDED or refusal
+end
+
+---@param connection PolledConnection
+---@return string? name The hash or the variant by which the caller is refused.
+local function find_refused_name(connection)
+    if is_refused[connection.hash] then
+        return connection.hash
+    end
+    return is_refused[connection.variant] and connection.variant or nil
+end
+
+--- Returns the refusal of a read with the hash of a declaration, or nil.
+---@param hash string?
+function refusals.check_read(hash)
+    return check(hash, READ_REFUSAL)
+end
+
+--- Returns the refusal of a call of records.write, or nil.
+---@param hash string?
+function refusals.check_write(hash)
+    return check(hash, WRITE_REFUSAL)
+end
+
+local function forget_closed(by_session)
+    for id in pairs(by_session) do
+        if not box.session.exists(id) then
+            by_session[id] = nil
+        end
+    end
+end
+
+--- Exempts the later calls of this connection.
+function refusals.note_command()
+    forget_closed(is_of_command)
+    is_of_command[box.session.id()] = true
+end
+
+--- Records a status poll (releases/gateways.lua). Returns the variant of the caller if it is refused, or else nil.
+---@param poll any
+---@return string?
+function refusals.note_poll(poll)
+    follow_list()
+    if type(poll) ~= 'table' or type(poll.hash) ~= 'string' or poll.is_command == true then
+        return nil
+    end
+    local id = box.session.id()
+    if connections[id] == nil then
+        forget_closed(connections)
+        connections[id] = {host = ((box.session.peer() or 'an unknown host'):gsub(':%d+$', ''))}
+    end
+    local connection = connections[id]
+    connection.hash = poll.hash
+    connection.variant = poll.variant
+    connection.polled_at = fiber.clock()
+
+    local name = find_refused_name(connection)
+    if name == nil or may_be_reinstated(name) then
+        return nil
+    end
+    return poll.variant
+end
+
+--- Returns the gateways that are connected with another declaration than that of this node, and have not polled for `seconds`.
+---@param seconds number
+---@return {host: string, hash: string, is_refused: boolean}[]
+function refusals.list_silent_gateways(seconds)
+    follow_list()
+    forget_closed(connections)
+    local silent = setmetatable({}, {__serialize = 'seq'})
+    for _, connection in pairs(connections) do
+        local name = connection.variant or connection.hash
+        local is_outdated = name ~= own_file.variant and name ~= own_file.hash
+        if is_outdated and fiber.clock() >= connection.polled_at + seconds then
+            table.insert(silent, {host = connection.host, hash = connection.hash, is_refused = find_refused_name(connection) ~= nil})
+        end
+    end
+    return silent
+end
+
+return refusals
