@@ -20,7 +20,7 @@ import { Router } from './router.js';
 import { chooseNode } from './selection.js';
 import { ReplicaSetTracker } from './tracker.js';
 import { LeadershipTransfer } from './leadership-transfer.js';
-import type { ReplicaSetView } from './view.js';
+import { findRefusedVariant, type ReplicaSetView } from './view.js';
 
 interface ReplicaSetOptions extends NodeConnectionsOptions {
   readonly log: Log;
@@ -112,6 +112,9 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
     },
     get cutOffSince() {
       return tracker.cutOffSince;
+    },
+    get refusedVariant() {
+      return findRefusedVariant(tracker.view);
     },
     get pendingRequests() {
       return router.pendingRequests;

@@ -93,6 +93,8 @@ export interface ReplicaSetObserver {
   readonly history: readonly LeadershipEvent[];
   /** The monotonic time since which the gateway has reached no node, or only followers of an unreachable leader; else null. */
   readonly cutOffSince: number | null;
+  /** The variant of this gateway's declaration, if the nodes refuse it because a release has replaced its rules. */
+  readonly refusedVariant?: string | undefined;
   /** Notifies of each new view. Returns a function that removes the listener. A listener that throws is logged. */
   onView(listener: (view: ReplicaSetView) => void, options?: ListenOptions): () => void;
   /** Notifies of each change of leadership, in order. Returns a function that removes the listener. */

@@ -196,3 +196,12 @@ export function hasLeaderFeature({ nodes, leader }: ReplicaSetView, feature: Nod
   const status = nodes.find(({ name }) => name === leader)?.status ?? null;
   return hasFeature(status, feature);
 }
+
+/** The leader decides, because a follower can lag. While there is no leader, the last status of any node counts. */
+export function findRefusedVariant({ leader, nodes }: ReplicaSetView): string | undefined {
+  for (const { name, status } of nodes) {
+    const refused = status?.declaration?.refused;
+    if (refused !== undefined && (leader === null || name === leader)) return refused;
+  }
+  return undefined;
+}

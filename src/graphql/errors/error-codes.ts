@@ -194,7 +194,7 @@ export const errorCodeGroups = {
   cluster: {
     CLUSTER_UNAVAILABLE: {
       cause:
-        'The leader or the requested node was not available in time, the gateway is stopping, or the write needs [an index that is not built yet](releases.md#constraints-that-wait-for-their-index).',
+        'The leader or the requested node was not available in time, the gateway is stopping or has [missed a release](releases.md#what-release-does), or the write needs [an index that is not built yet](releases.md#constraints-that-wait-for-their-index).',
       remedy: 'Retry. If the error persists, check `topology`.',
       retryable: true,
     },

@@ -380,18 +380,19 @@ export class Store {
   write(requested: Write, idempotencyKey: string, operation: string): Promise<MaskedWritten>;
   write(requested: Write, idempotencyKey: string, operation: string): Promise<CommittedWrite> {
     const { subject, permissions, skipsTasks } = this.#caller;
+    const { writer, privatePermissions, spaces } = this.#services;
     const write = this.#access?.restrictWrite(requested) ?? requested;
-    const { subject: repeatableBy, issuer } = findKeyOwner(this.#caller, write);
+    const { subject: repeatableBy, issuer } = findKeyOwner(this.#caller, write, privatePermissions);
     const sent = issuer === undefined ? write : Object.assign({ issuer }, write);
 
     const author = {
       subject,
       operation,
       skipsTasks,
-      declarationHash: this.#services.spaces[0]?.declarationHash,
+      declarationHash: spaces[0]?.declarationHash,
     };
     const attempt = { idempotencyKey, repeatableBy, permissions, author };
-    const writing = this.#services.writer(sent, attempt, this.#operation);
+    const writing = writer(sent, attempt, this.#operation);
     return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
   }
 

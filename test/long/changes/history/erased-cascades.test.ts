@@ -89,13 +89,15 @@ test('the rows of a cascade are erased at each depth, and no others', async () =
   for (const id of [1, 2]) await addCustomer(id);
   await write('addInvoice', 'id: 1, customerId: 1, text: "Kept"');
   await write('addAddress', 'id: 100, customerId: 1, text: "Moved"');
+  await write('addInvoice', 'id: 2, customerId: 1, text: "Removed"');
+  await write('removeInvoice', 'id: 2');
   await write('updateAddress', 'id: 100, customerId: 2');
   await write('removeCustomers', 'customers: [{ id: 1 }, { id: 2 }]');
   await waitForTask('SECRET-1');
 
   const { code, output } = await command('erase customers 1');
   expect(output).toContain(
-    '1 row of addresses, by a cascade\nThis includes 2 rows of notes, by a cascade\nThe files',
+    '1 row of addresses, by a cascade\nThis includes 2 rows of notes, by a cascade\nThese removed invoices referred to an erased row, and must be erased separately: 2\n',
   );
   expect(code).toBe(0);
   expect(await findCopies('SECRET-1')).toEqual([]);

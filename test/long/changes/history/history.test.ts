@@ -232,7 +232,7 @@ test('erase leaves no copy in a space of any node: a retry adds nothing, and onl
   await waitFor('the subscriber is current', () => current.events.length === 3, patience);
 
   expect((await command('erase customers 30')).output).toMatch(
-    /Erased 3 changes and 2 stored results\nThese removed orders .*: 39\n/,
+    /Erased 5 changes and 3 stored results\nThis includes 1 row of orders, by a cascade\n/,
   );
   expect((await command('erase files Forget')).output).toContain('Erased 0 changes and 3 stored results');
   const isClean = `return box.space._space:pairs(512, 'GE'):all(function(space)

@@ -13,8 +13,6 @@ local access_changes = {}
 local SPACE_KEYS = {'read', 'write', 'add', 'update', 'remove', 'rules', 'read_only', 'mutations', 'expires'}
 -- Rules follow references.
 local FIELD_KEYS = {'read', 'write', 'update', 'permission', 'immutable', 'references', 'same'}
--- These keys decide access if their value is a claim.
-local CLAIM_KEYS = {'default', 'on_update'}
 
 local function differ_in(keys, earlier, later)
     for _, key in ipairs(keys) do
@@ -26,12 +24,12 @@ local function differ_in(keys, earlier, later)
 end
 
 local function differ_in_claims(earlier, later)
-    for _, key in ipairs(CLAIM_KEYS) do
-        if entries.table_of(earlier[key]).claim ~= entries.table_of(later[key]).claim then
-            return true
-        end
+    if entries.table_of(earlier.default).claim ~= entries.table_of(later.default).claim then
+        return true
     end
-    return false
+    -- The nodes clear the author of an update through a gateway that does not know its claim.
+    local author_claim = entries.table_of(earlier.on_update).claim
+    return author_claim ~= nil and author_claim ~= entries.table_of(later.on_update).claim
 end
 
 -- Returns the entries of a map or a list by their names, and also by their former names.
