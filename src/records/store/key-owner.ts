@@ -16,18 +16,12 @@ interface KeyOwner {
   readonly issuer?: string | undefined;
 }
 
-/** `privatePermissions` are those that protect single fields. */
-export function findKeyOwner(
-  { subject, claims, permissions }: StoreCaller,
-  write: Write,
-  privatePermissions: readonly string[],
-): KeyOwner {
+export function findKeyOwner({ subject, claims }: StoreCaller, write: Write): KeyOwner {
   const replay = getReplay(write);
   const isPublicRoute = replay?.kind === 'response' && replay.isPublic;
-  const isUnrestricted = claims === null && privatePermissions.every((name) => permissions.has(name));
-  if (isPublicRoute || isUnrestricted) return { subject: null };
+  if (isPublicRoute || claims === null) return { subject: null };
   if (subject.startsWith(allVisitors)) return { subject: allVisitors };
 
-  const issuer = claims?.['iss'];
+  const issuer = claims['iss'];
   return { subject, issuer: typeof issuer === 'string' ? issuer : '' };
 }

@@ -1,7 +1,6 @@
 import { hash } from 'node:crypto';
 import { memoize } from '../../base/memoize.js';
 import { attachToShards } from '../../shards/shards.js';
-import { listPermissionsToReveal } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
 import type { RowReadable } from '../query/read.js';
 import { ChangeFeed, type LogSource } from './changes/feed.js';
@@ -41,8 +40,6 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly permissions: readonly string[];
   /** Returns a short value that is equal for callers with the same permissions. */
   readonly summarizePermissions: (given: Pick<ReadonlySet<string>, 'has'>) => readonly string[] | string;
-  /** The permissions that protect single fields. */
-  readonly privatePermissions: readonly string[];
 }
 
 export interface StoreOptions extends Pick<LogSource, 'isReplaced'> {
@@ -99,7 +96,6 @@ export function createStoreServices(
     spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
     permissions,
     summarizePermissions: memoize((given) => shortenList(permissions.filter((name) => given.has(name)))),
-    privatePermissions: spaces.flatMap(({ fields }) => listPermissionsToReveal(fields)),
   };
 }
 

@@ -380,9 +380,9 @@ export class Store {
   write(requested: Write, idempotencyKey: string, operation: string): Promise<MaskedWritten>;
   write(requested: Write, idempotencyKey: string, operation: string): Promise<CommittedWrite> {
     const { subject, permissions, skipsTasks } = this.#caller;
-    const { writer, privatePermissions, spaces } = this.#services;
+    const { writer, spaces } = this.#services;
     const write = this.#access?.restrictWrite(requested) ?? requested;
-    const { subject: repeatableBy, issuer } = findKeyOwner(this.#caller, write, privatePermissions);
+    const { subject: repeatableBy, issuer } = findKeyOwner(this.#caller, write);
     const sent = issuer === undefined ? write : Object.assign({ issuer }, write);
 
     const author = {

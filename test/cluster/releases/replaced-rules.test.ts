@@ -7,7 +7,11 @@ import { fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway } from '../../support/gateway.js';
 
 const own = { owner: { claim: 'sub' } };
-const declare = (keys: object = {}, fields: object = {}, lines = 'id:unsigned owner:string') => ({
+const declare = (
+  keys: object = {},
+  fields: Record<string, object> = {},
+  lines = 'id:unsigned owner:string',
+) => ({
   spaces: { notes: { fields: fieldsOf(lines, fields), read: own, write: true, ...keys } },
 });
 const cluster = useCluster({ names: ['a1'], adjust: withSettings(declare({ read: true })) });

@@ -120,7 +120,7 @@ test('a private value cannot be found out by repeating the mutation of another c
   await startFor({
     identify: ({ authorization }) =>
       authorization === 'admin'
-        ? identityWith(...listAllPermissions(spaces))
+        ? { ...identityWith(...listAllPermissions(spaces)), subject: 'admin' }
         : identityWith('employees:write', 'emails:read', 'salaries:read'),
   });
   const first = await gateway.post(changedMentor(1), {}, { authorization: 'admin' });

@@ -278,7 +278,9 @@ describe('the salary of an employee', () => {
   test('cannot be found out by repeating another client’s mutation with salaries that it may have had', async () => {
     await startFor({
       identify: ({ authorization }) =>
-        authorization === 'boss' ? identityWith(...permissions) : identityWith('employees:write'),
+        authorization === 'boss'
+          ? { ...identityWith(...permissions), subject: 'boss' }
+          : identityWith('employees:write'),
     });
     const boss = { authorization: 'boss' };
     const first = await gateway.post(addPaid(6000), {}, boss);
