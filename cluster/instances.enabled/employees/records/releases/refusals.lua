@@ -110,12 +110,11 @@ function refusals.note_poll(poll)
     local id = box.session.id()
     if connections[id] == nil then
         forget_closed(connections)
-        connections[id] = {host = ((box.session.peer() or 'an unknown host'):gsub(':%d+$', ''))}
     end
-    local connection = connections[id]
-    connection.hash = poll.hash
-    connection.variant = poll.variant
-    connection.polled_at = fiber.clock()
+    local address = box.session.peer() or 'an unknown host'
+    local host = address:gsub(':%d+$', '')
+    local connection = {hash = poll.hash, variant = poll.variant, host = host, polled_at = fiber.clock()}
+    connections[id] = connection
 
     local name = find_refused_name(connection)
     if name == nil or may_be_reinstated(name) then
