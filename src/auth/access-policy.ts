@@ -49,11 +49,6 @@ export class AccessPolicy {
     this.#ofRoles = new Map(roles.map(([role, permissions]) => [role, this.#expand(permissions)]));
   }
 
-  /** True if the entry of a role has a permission, whether or not all users have that permission too. */
-  isListedForRole(role: string, permission: string): boolean {
-    return this.#ofRoles.get(role)?.has(permission) === true;
-  }
-
   get roles(): readonly string[] {
     return [...this.#ofRoles.keys()];
   }

@@ -198,11 +198,11 @@ export interface CodeWrite extends WriteSteps, StepLocator {
   readonly presets?: ReadonlyMap<string, StoredValue>;
 }
 
-/** What the node stores for retries, and who may get it. Code that has thrown an error has no `encoded` value. */
+/** What the node stores for retries. Code that has thrown an error has no `encoded` value. */
 export type Replay =
-  /** The result of a mutation, in place of its rows. No other subject may retry the write, whatever its permissions. */
+  /** The result of a mutation, in place of its rows. */
   | { readonly kind: 'result'; readonly encoded: string | undefined }
-  /** The response of a route. The callers of a public route are known only by their address, so any of them may retry. */
+  /** The response of a route. */
   | { readonly kind: 'response'; readonly encoded: string | undefined; readonly isPublic: boolean };
 
 /** Applies nothing, and fetches the outcome of an earlier attempt. Without an outcome, checks the reads, and fails with KeyUnusedError. */
@@ -257,7 +257,7 @@ interface CallerParts {
   readonly authors?: readonly AuthorValue[];
   /** Set if a written or referenced space has rules. */
   readonly access?: WriteAccess;
-  /** The issuer of the caller's token. A retry with a token of another issuer is refused. */
+  /** The issuer of the caller's token; for a public route, a hash of the request's credentials. A retry with another value is refused. */
   readonly issuer?: string;
 }
 

@@ -45,7 +45,6 @@ import { buildRuleFilter, listRuleClaims, readClaimInputs } from '../query/rule-
 import { createRuleStamp, type RuleStamp } from '../query/rule-stamps.js';
 import {
   listGivenFields,
-  isComputed,
   getNewValue,
   listRuleKinds,
   listWriteRulePaths,
@@ -333,22 +332,6 @@ export class Access implements Viewpoint {
   listStepFilters(step: WriteStep): readonly RowFilter[] {
     const caseFilters = this.#getUpdateCases(step).flatMap(({ before, after }) => [before, after]);
     return [this.getReadFilter(step.space), ...this.#buildWriteFilters(step), ...caseFilters];
-  }
-
-  /**
-   * True if the result of a write can depend on its caller. Looks only at the origin and the spaces of the write, because
-   * its steps can differ in a retry.
-   */
-  isCallerSpecific({ origin, spaces }: Write): boolean {
-    if (this.#caller.claims === null) return false;
-    // Custom code can compute its steps from the caller's claims, or from rows that only this caller sees.
-    if (isComputed(origin)) return true;
-
-    const dependsOnCaller = ({ preset, references }: SpaceField): boolean => {
-      if (preset !== null) return true;
-      return references !== null && findSpace(references, this.spaces).hasRules;
-    };
-    return spaces.some(({ hasRules, fields }) => hasRules || fields.some(dependsOnCaller));
   }
 
   /** Lists the spaces to which the values written by a step refer. */

@@ -53,12 +53,13 @@ test('rules of fields need no rule of their space, and a space with only a key n
   expect(listMistakes(`likes: { add: true, remove: false, fields: [${id}] }`)).toEqual([]);
 });
 
+const declareChain = (commentKeys = '', likeKeys = '') =>
+  declarePosts(`read: ${own}, write: ${own}`) +
+  declareChild('comments', 'post', commentKeys) +
+  declareChild('likes', 'comment', likeKeys);
+
 test('a whole chain of children of hidden rows is listed at once, and its safe lines end the list', () => {
-  const declare = (commentKeys = '', likeKeys = '') =>
-    declarePosts(`read: ${own}, write: ${own}`) +
-    declareChild('comments', 'post', commentKeys) +
-    declareChild('likes', 'comment', likeKeys);
-  const lines = listLines(declare());
+  const lines = listLines(declareChain());
   expect(lines).toEqual({
     'spaces.comments.read': ['read: { post: readable }', 'read: true'],
     'spaces.comments.write': ['write: { post: writable }', 'write: true'],
@@ -68,8 +69,8 @@ test('a whole chain of children of hidden rows is listed at once, and its safe l
 
   const joinSafeLines = (name: string) =>
     ['read', 'write'].map((kind) => lines[`spaces.${name}.${kind}`][0]).join();
-  expect(listMistakes(declare(joinSafeLines('comments'), joinSafeLines('likes')))).toEqual([]);
-  expect(listMistakes(declare('read: true, write: true'))).toEqual([]);
+  expect(listMistakes(declareChain(joinSafeLines('comments'), joinSafeLines('likes')))).toEqual([]);
+  expect(listMistakes(declareChain('read: true, write: true'))).toEqual([]);
 });
 
 test('a missing read stays open under a nullable reference, and under a space that hides nothing', () => {

@@ -41,7 +41,10 @@ export function findWidenings(matches: DeclarationMatches): readonly string[] {
     for (const fieldMatch of match.fields) {
       if (isUnchangedAndOpen(fieldMatch)) continue;
       const subject = `${space.name}.${fieldMatch.field.name}`;
-      if (before !== null) report(subject, compareField(fieldMatch, { space, before, formulas }));
+      if (before !== null) {
+        report(subject, compareField(fieldMatch, { space, before, formulas }));
+        report(subject, compareImpliedRules(fieldMatch, { space, before, formulas }));
+      }
       if (match.isStored) report(subject, compareOnRemove(fieldMatch, space));
     }
   }
@@ -178,10 +181,6 @@ function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePai
     before.updateRule,
     before.preset,
   ];
-  const guardsExpiry = (space: Space, each: SpaceField) =>
-    each === space.expires && findExpiryRulePath(space) !== null;
-  if (guardsExpiry(spaces.before, before) && field === spaces.space.expires && field.writeRule !== null)
-    yield 'its write rule can let rows expire that their writer may not remove';
   if (!before.isSetOnUpdate && restrictions.every((restriction) => restriction === null)) return;
 
   const { formulas } = spaces;
@@ -203,21 +202,33 @@ function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePai
     yield field.updateRule === null
       ? 'it loses its update rule'
       : 'its update rule can let more users change it';
-  if (before.writeRule === null && field.writeRule !== null && !implies(newUpdaters, formerReaders))
-    yield 'its write rule can let users change it who cannot read it';
 
   // With `on_update`, the leader sets the field at each update. A preset fills it in a new row, from a claim of the token.
   if (before.isSetOnUpdate && !field.isSetOnUpdate) yield 'clients can set it, without on_update';
   if (before.preset !== null && field.preset !== before.preset)
     yield `new rows no longer get the claim ${before.preset} in it`;
-  else if (takesOnlyItsClaim(spaces.before, before) && !takesOnlyItsClaim(spaces.space, field)) {
-    const setters = formulas.build(
-      spaces.space,
-      field.isKey ? findRulePath(spaces.space, 'add') : field.writeRule,
-    );
-    if (!implies(setters, formulas.buildFromRule(spaces.before, createPresetRule(before))))
-      yield `it can get other values than the claim ${before.preset}`;
+}
+
+/** Reports a new rule that replaces an implied rule (model/implied-rules.ts), and can allow more. */
+function* compareImpliedRules({ field, before }: FieldMatch, spaces: SpacePair): Iterable<string> {
+  const { space, formulas } = spaces;
+  if (before === null || space.isReadOnly) return;
+  const writers = formulas.build(space, field.isKey ? findRulePath(space, 'add') : field.writeRule);
+
+  const isPresetFreed = takesOnlyItsClaim(spaces.before, before) && !takesOnlyItsClaim(space, field);
+  if (isPresetFreed && field.preset === before.preset) {
+    const owners = formulas.buildFromRule(spaces.before, createPresetRule(before));
+    if (!implies(writers, owners)) yield `it can get other values than the claim ${before.preset}`;
   }
+
+  if (before.writeRule !== null || field.writeRule === null) return;
+  const updaters: RuleFormula = { kind: 'and', parts: [writers, formulas.build(space, field.updateRule)] };
+  if (!implies(updaters, combineReadRules(before, spaces.before, formulas)))
+    yield 'its write rule can let users change it who cannot read it';
+
+  const removalPath = before === spaces.before.expires ? findExpiryRulePath(spaces.before) : null;
+  if (field === space.expires && !implies(updaters, formulas.build(spaces.before, removalPath)))
+    yield 'its write rule can let users make a row expire who cannot remove it';
 }
 
 /** Returns the condition for reading a field: both its permission and its read rule. */
