@@ -127,7 +127,7 @@ export const errorCodeGroups = {
   data: {
     NOT_AVAILABLE: {
       cause:
-        'The cluster lacks an index, privilege, role or sequence that the request [needs](features.md). Or a rule has a [mistake](row-rules.md#declaration), or a serializable read [cannot be checked](own-operations.md#isolation).',
+        'The cluster lacks an index, privilege, role or sequence that the request [needs](features.md). Or a rule is [missing or invalid](row-rules.md#which-rules-a-space-needs), or a serializable read [cannot be checked](own-operations.md#isolation).',
       remedy: 'See the message.',
       retryable: false,
     },

@@ -206,7 +206,8 @@ class WriteModel {
     for (const { name, domain, scale } of space.fields) {
       if (domain.invalid === undefined || values[name] !== domain.invalid) continue;
       if (scale === undefined) this.#refuse('request', 'BAD_USER_INPUT', 'invalid value');
-      else this.#refuse('request', 'CONSTRAINT_VIOLATED', 'invalid value');
+      // The leader tests a scale with the other constraints.
+      else this.#refuse('constraint', 'CONSTRAINT_VIOLATED', 'invalid value');
     }
     if (this.#sight.actor.isCode !== true) this.#checkPermissions();
   }
