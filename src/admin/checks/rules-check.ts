@@ -1,6 +1,7 @@
 import { joinItemNames } from '../../config/instances.js';
 import { allowsLocalVisitors, decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
+import { formatInheritance, hidesRows } from '../../records/declaration/missing-rules.js';
 import { findOwnConstraint } from '../../records/model/constraints.js';
 import { startsAtNow } from '../../records/model/initial-values.js';
 import { toReadPermission, toWritePermission } from '../../records/model/permissions.js';
@@ -40,6 +41,7 @@ export const rulesCheck: DeploymentCheck<RuleFacts> = {
     const warnings = [
       ...warnOfSettableTimes(spaces),
       ...warnOfUnruledOwners(spaces),
+      ...warnOfOpenChildren(spaces),
       ...warnOfUnguardedTrees(spaces),
       ...warnOfBypassedRules(facts),
     ];
@@ -97,6 +99,22 @@ function warnOfUnruledOwners(spaces: readonly Space[]): readonly CheckVerdict[] 
     return warning(
       `${space.name} has no rule, so its permissions cover the rows of every ${owner.name}`,
       `give ${space.name} \`read: ${rule}\` and \`write: ${rule}\`, or \`write: true\` if that is intended`,
+    );
+  });
+}
+
+/** Warns of each space without a `read` rule that has a nullable reference to hidden rows. With a required reference, that is a mistake. */
+function warnOfOpenChildren(spaces: readonly Space[]): readonly CheckVerdict[] {
+  const hidingNames = new Set(spaces.filter(hidesRows).map(({ name }) => name));
+  return listDeclaredSpaces(spaces).flatMap((space) => {
+    const reference = space.fields.find(
+      ({ references }) => references !== null && hidingNames.has(references),
+    );
+    if (reference === undefined || findRulePath(space, 'read') !== null) return [];
+
+    return warning(
+      `${space.name} shows all its rows, although ${reference.name} refers to rows that can be hidden`,
+      `give ${space.name} \`read: ${formatInheritance(reference, 'readable')}\`, or \`read: true\` if that is intended`,
     );
   });
 }

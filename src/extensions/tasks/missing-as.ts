@@ -16,6 +16,6 @@ export function findTasksWithoutAs(kinds: readonly TaskKind[], spaces: readonly 
     .filter((kind) => canBeEnqueued(kind) && kind.as === undefined)
     .map(
       ({ place, name }) =>
-        `${place}: ${name}.as: is missing, although config.yaml has row-level rules; add \`as: 'caller'\` to keep the rules of the user who enqueues the task, or \`as: 'task'\` to bypass all rules`,
+        `${place}: ${name}.as: is missing, although config.yaml has row-level rules; add \`as: 'caller'\` to keep the rules of the user who enqueues the task, or \`as: 'task'\` to bypass all rules; with 'caller', tasks that are already stored fail, so let them finish first`,
     );
 }

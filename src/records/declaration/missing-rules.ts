@@ -1,5 +1,5 @@
 import { snakeCase } from '../model/names.js';
-import type { Rule } from '../model/rule.js';
+import { flattenRule, type Rule } from '../model/rule.js';
 import {
   findRulePath,
   getRelationName,
@@ -39,6 +39,8 @@ export function addMissingRuleMistakes(project: Project): readonly Space[] {
 
 const getReadRule = (space: Space): Rule | undefined => space.rules.get(findRulePath(space, 'read') ?? '');
 
+export const hidesRows = (space: Space): boolean => (getReadRule(space) ?? true) !== true;
+
 const listRequiredReferences = ({ fields }: Space): readonly SpaceField[] =>
   fields.filter(({ references, isNullable }) => references !== null && !isNullable);
 
@@ -48,7 +50,7 @@ const listRequiredReferences = ({ fields }: Space): readonly SpaceField[] =>
  */
 function findHidingReferences(spaces: readonly Space[]): ReadonlyMap<Space, SpaceField> {
   const references = new Map<Space, SpaceField>();
-  const hidingSpaces = spaces.filter((space) => (getReadRule(space) ?? true) !== true);
+  const hidingSpaces = spaces.filter(hidesRows);
   for (const parent of hidingSpaces) {
     for (const child of spaces) {
       if (getReadRule(child) !== undefined || references.has(child)) continue;
@@ -61,7 +63,7 @@ function findHidingReferences(spaces: readonly Space[]): ReadonlyMap<Space, Spac
   return references;
 }
 
-const formatInheritance = (reference: SpaceField, name: 'readable' | 'writable'): string =>
+export const formatInheritance = (reference: SpaceField, name: 'readable' | 'writable'): string =>
   `{ ${snakeCase(getRelationName(reference))}: ${name} }`;
 
 function describeMissingRead({ name }: Space, reference: SpaceField | null): string | null {
@@ -96,18 +98,32 @@ function describeMissingWrite(space: Space, context: WriteContext): string | nul
   return `spaces.${space.name}.${keys[0]}: is missing, so no rule says who may ${kinds.join(', ')}; add ${safeLines}, or ${formatLines('true')} to allow that for all visible rows`;
 }
 
-/** Returns the text of a rule that admits only the owner of a row, or those who may write its parent, or else no caller. */
+/**
+ * Returns the text of a rule that admits only the owner of a row, or those who may write its parent, or else no caller. Under a parent, only a
+ * preset names an owner: a user whom the `read` rule names can be a mere recipient, as of an invitation.
+ */
 function suggestWriteRule(space: Space, context: WriteContext): string {
-  const owners = listOwnerFields(space);
-  const owner = owners.find(({ claim }) => claim === 'sub') ?? owners[0];
-  if (owner !== undefined) return `{ ${owner.field}: { claim: ${formatClaim(owner.claim)} } }`;
-
+  const formatOwner = (owners: readonly OwnerField[]): string | null => {
+    const owner = owners.find(({ claim }) => claim === 'sub') ?? owners[0];
+    if (owner === undefined || grantsAccess(space, context.spaces)) return null;
+    return `{ ${owner.field}: { claim: ${formatClaim(owner.claim)} } }`;
+  };
   const reference = listRequiredReferences(space).find(({ references }) => {
     const parent = lookUpSpace(references ?? '', context.spaces);
     return parent !== undefined && parent !== space && willHaveWriteRule(parent, context);
   });
-  return reference === undefined ? 'false' : formatInheritance(reference, 'writable');
+
+  const authors = listPresetFields(space);
+  const readers = reference === undefined ? listAdmittingFields(getReadRule(space) ?? true) : [];
+  const parentRule = reference === undefined ? 'false' : formatInheritance(reference, 'writable');
+  return formatOwner([...readers, ...authors]) ?? parentRule;
 }
+
+/** True if a rule looks for rows of this space, as for memberships. Users who could add their own rows would give themselves access. */
+const grantsAccess = ({ name }: Space, spaces: readonly Space[]): boolean =>
+  spaces
+    .flatMap(({ rules }) => [...rules.values()].flatMap(flattenRule))
+    .some((part) => part.kind === 'relation' && part.isList && part.space === name);
 
 function willHaveWriteRule(space: Space, context: WriteContext): boolean {
   const declaredRule = space.rules.get(findRulePath(space, 'write') ?? '');
@@ -120,18 +136,17 @@ interface OwnerField {
   readonly claim: string;
 }
 
-/** Lists the fields in which a claim gives access to a row, and then the fields that a claim fills. */
-function listOwnerFields(space: Space): readonly OwnerField[] {
-  const listAdmitting = (rule: Rule): readonly OwnerField[] => {
-    if (typeof rule === 'boolean') return [];
-    if (rule.kind === 'claim') return [rule];
-    return 'rules' in rule ? rule.rules.flatMap(listAdmitting) : [];
-  };
-  const presets = space.fields.flatMap(({ name, preset, isSetOnUpdate, collation }) =>
+/** Lists the fields in which a claim gives access to a row. */
+function listAdmittingFields(rule: Rule): readonly OwnerField[] {
+  if (typeof rule === 'boolean') return [];
+  if (rule.kind === 'claim') return [rule];
+  return 'rules' in rule ? rule.rules.flatMap(listAdmittingFields) : [];
+}
+
+const listPresetFields = ({ fields }: Space): readonly OwnerField[] =>
+  fields.flatMap(({ name, preset, isSetOnUpdate, collation }) =>
     preset === null || isSetOnUpdate || collation !== null ? [] : { field: name, claim: preset },
   );
-  return [...listAdmitting(getReadRule(space) ?? true), ...presets];
-}
 
 /** A claim that is a URL needs quotes in YAML. */
 const formatClaim = (claim: string): string => (/^[\w.]+$/.test(claim) ? claim : JSON.stringify(claim));

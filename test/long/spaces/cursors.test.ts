@@ -114,7 +114,9 @@ function mutated(list: readonly unknown[]): fc.Arbitrary<readonly unknown[]> {
   return fc.oneof(
     ...list.flatMap((item, at) => [
       {
-        arbitrary: (Array.isArray(item) ? mutated(item) : replacement).map((other) => list.with(at, other)),
+        arbitrary: (Array.isArray(item) && item.length > 0 ? mutated(item) : replacement).map((other) =>
+          list.with(at, other),
+        ),
         weight: 10,
       },
       {

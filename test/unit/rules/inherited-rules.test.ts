@@ -161,6 +161,11 @@ test('the former name of a renamed space inherits like the present name', () => 
 const listWidenings = (before: readonly Space[], after: readonly Space[]) =>
   findWidenings(matchSpaces(before, after, []));
 
+test('a mistake that closes a space is no widening of it', () => {
+  const withMistake = declareChain({ attachments: { read: undefined, write: { comment: 'writeable' } } });
+  expect(listWidenings(declareChain(), withMistake)).toEqual([]);
+});
+
 test('a wider rule widens each rule that inherits it', () => {
   const withField = { fields: [id, referenceTo('comment'), { ...user, write: { comment: 'writable' } }] };
   const before = declareChain({ attachments: withField });

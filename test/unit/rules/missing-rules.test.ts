@@ -73,6 +73,22 @@ test('a whole chain of children of hidden rows is listed at once, and its safe l
   expect(listMistakes(declareChain('read: true, write: true'))).toEqual([]);
 });
 
+test.each([
+  ['the author of a comment', own, 'default: { claim: sub }', own],
+  ['not the recipient of an invitation', own, '', '{ post: writable }'],
+  [
+    'not the user of a membership',
+    '{ notes: { author: { claim: sub } } }',
+    'default: { claim: sub }',
+    '{ post: writable }',
+  ],
+])('the safe line under a parent admits %s', (_, parentRule, authorKeys, expected) => {
+  const reference = '{ name: post_id, type: unsigned, references: posts }';
+  const yaml = `${declarePosts(`read: ${parentRule}, write: ${own}`)}
+notes: { read: ${own}, fields: [${id}, ${reference}, { name: author, type: string, ${authorKeys} }] }`;
+  expect(listLines(yaml)).toEqual({ 'spaces.notes.write': [`write: ${expected}`, 'write: true'] });
+});
+
 test('a missing read stays open under a nullable reference, and under a space that hides nothing', () => {
   const optionalChild = declareChild('comments', 'post', '', 'is_nullable: true');
   expect(listMistakes(declarePosts(`read: ${own}, write: ${own}`) + optionalChild)).toEqual([]);

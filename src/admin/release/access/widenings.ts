@@ -100,9 +100,9 @@ function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: RuleFo
   }
 
   // A space with invalid rules refuses all access.
+  if (space.ruleMistakes.length > 0) return;
   if (before.ruleMistakes.length > 0) {
-    if (space.ruleMistakes.length === 0)
-      yield 'it becomes accessible, because its rules no longer have a mistake';
+    yield 'it becomes accessible, because its rules no longer have a mistake';
     return;
   }
 
