@@ -62,7 +62,7 @@ describe('a mutation', () => {
 
   test.each([
     ['a row', 1, 2 ** 20, rowBytes],
-    ['one of several rows', 3, 2 ** 20, rowBytes],
+    ['one of several rows', 2, 2 ** 20 - 20, rowBytes],
     ['a batch', 50, 100_000, mutationBytes],
   ])('applies nothing if %s is too large', async (_, count, length, limit) => {
     const before = await countAll();

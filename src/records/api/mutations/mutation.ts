@@ -17,6 +17,7 @@ import { describeValidValues } from '../../model/values.js';
 import { parseInputTree, collectInputTree, type UnparsedRow } from '../../query/children.js';
 import { parseIdempotencyKey } from '../../query/idempotency-keys.js';
 import { parseItems, type Input, type ParseStep } from '../../query/inputs.js';
+import { WriteSize } from '../../query/write-size.js';
 import {
   maxSteps,
   listFieldRulePaths,
@@ -330,7 +331,10 @@ function createPlanner(space: Space, spec: MutationSpec, spaces: readonly Space[
     return {
       idempotencyKey: input['idempotencyKey'],
       rows: tree.rows,
-      parse: () => parseInputTree(tree, () => spec.parse(input, topLevelRows)),
+      parse() {
+        if (tree.rows.length > 1) new WriteSize().addInputs(tree.rows);
+        return parseInputTree(tree, () => spec.parse(input, topLevelRows));
+      },
       buildPayload({ rows, added: addedIndexes, bookmark }, firstRowIndex) {
         const payload: Record<string, unknown> = { bookmark };
         if (spec.bulk) payload[many] = rows?.slice(firstRowIndex, firstRowIndex + topLevelRows.length);

@@ -4,6 +4,7 @@ import { RejectedMutationError, TransactionAbortedError } from '../../model/erro
 import { createTooManyRowsError, type UnparsedRow } from '../../query/children.js';
 import { parseIdempotencyKey } from '../../query/idempotency-keys.js';
 import { maxSequenceSteps, createSequenceWrite, type WriteStep } from '../../query/write.js';
+import { WriteSize } from '../../query/write-size.js';
 import type { MaskedWritten } from '../../store/masks.js';
 import type { PlannedMutation, SchemaFeature } from '../feature.js';
 import { addMissingReferenceErrors } from './missing-references.js';
@@ -84,6 +85,7 @@ export class Transaction {
     const mutations: ParsedMutation[] = [];
     const failures = new Map<string, PromiseRejectedResult>();
     const allRows: UnparsedRow[] = [];
+    const size = new WriteSize();
     let clientKey: string | null = null;
 
     for (const [responseKey, plan] of this.#mutations) {
@@ -93,6 +95,7 @@ export class Transaction {
         rows = planned.rows;
         allRows.push(...rows);
         if (allRows.length > maxSequenceSteps) throw createTooManyRowsError();
+        size.addInputs(rows);
 
         const parseKey = (): string | null => mergeIdempotencyKey(clientKey, planned);
         const [mergedKey, stepLists] = parseBoth(parseKey, planned.parse);

@@ -23,6 +23,7 @@ import {
   toRowKey,
 } from '../../query/read.js';
 import type { CodeWrite, DryRun, DryRunWrite, StepLocator, WriteStep } from '../../query/write.js';
+import { WriteSize } from '../../query/write-size.js';
 import type { Access } from '../access.js';
 import { completeGroups } from '../groups.js';
 import { skipRows } from '../offsets.js';
@@ -90,6 +91,7 @@ export class StoreTransaction {
   readonly #pending: PendingSteps;
   readonly #dryRuns: DryRuns;
   readonly #readRows = new ReadRows();
+  readonly #size = new WriteSize();
   /** The results of `resolveId`, by the index of their step. */
   readonly #ids = new Map<number, Promise<Id>>();
   readonly #readAhead: ReadAhead | null;
@@ -154,9 +156,10 @@ export class StoreTransaction {
     this.#readAhead?.noteSuccess();
   }
 
-  /** Throws like `Access.restrictWrite` if the code sees its own writes. Otherwise the commit does. */
+  /** Throws like `WriteSize`. Throws like `Access.restrictWrite` if the code sees its own writes; otherwise the commit does. */
   addStep(step: WriteStep): void {
     if (this.#options.readsOwnWrites) this.#scope.access?.checkStep(step);
+    this.#size.addStep(step);
     this.#dryRuns.newIds.addStep(step);
   }
 

@@ -264,7 +264,7 @@ end
 function add.apply(space, writes, progress)
     local added = {}
     for i, write in ipairs(writes) do
-        local row, rejection = rejections.catch(add_row, space, write)
+        local row, rejection = rejections.change_one(add_row, space, write, progress)
         if rejection ~= nil then
             return check_remaining(space, writes, rejections.join(nil, rejection, i - 1))
         end

@@ -3,6 +3,7 @@ local transient_errors = require('replicaset.transient_errors')
 local utf8 = require('utf8')
 local values = require('records.values.values')
 local wire = require('records.values.wire')
+local written_bytes = require('records.write.written_bytes')
 
 local rejections = {}
 
@@ -80,21 +81,29 @@ local function of_error(space, err, id)
 end
 
 -- Calls change(space, write), which returns a row, or nil and a rejection. Makes a rejection of a refusal by the space.
+-- An update returns the former row as a third result.
 function rejections.catch(change, space, write)
-    local done, row, rejection = pcall(change, space, write)
+    local done, row, rejection, former_row = pcall(change, space, write)
     if not done then
         return nil, of_error(space, row, write.id)
     elseif not row then
         return nil, rejection or rejections.invalid(('a trigger of %s has skipped the write'):format(space.name))
     end
-    return row, nil
+    return row, nil, former_row
+end
+
+-- Like catch(), for one row of a step. Raises like written_bytes.charge().
+function rejections.change_one(change, space, write, progress)
+    local row, rejection, former_row = rejections.catch(change, space, write)
+    written_bytes.charge(progress, row, former_row)
+    return row, rejection
 end
 
 -- Returns the reply for several rows. Continues after a rejection, to report all of them. The caller then rolls back.
 function rejections.change_all(change, space, writes, progress)
     local rows, first = {}, nil
     for i, write in ipairs(writes) do
-        local row, rejection = rejections.catch(change, space, write)
+        local row, rejection = rejections.change_one(change, space, write, progress)
         rows[i], first = row, rejections.join(first, rejection, i - 1)
     end
     return first or {status = 'ok', rows = progress.omits_rows and rows or wire.rows(space, rows)}

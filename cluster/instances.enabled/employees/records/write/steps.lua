@@ -10,7 +10,8 @@
 --   apply(space, parsed, progress)  returns the reply, in the open transaction. The caller rolls back after a rejection.
 --                                 It must ask the `guard` of each target, if there is one: write/guards.lua
 --
--- `progress` belongs to one attempt. It has the id of each row so far by its place, from 1, and what write/dependents.lua has spent.
+-- `progress` belongs to one attempt. It has the id of each row so far by its place, from 1, and what write/dependents.lua and
+-- write/written_bytes.lua have counted.
 -- In a trial, which has only additions, upserts and updates, a step checks its rows and stores none.
 -- With `omits_rows`, no step has a parent and the reply is sent without its rows, so they need no conversion.
 local children = require('records.write.children')

@@ -189,7 +189,7 @@ local function stamp(space, row, write, changes)
     return authors.stamp(space, timed_changes, write.authors)
 end
 
--- update_row(), delete_row() and remove_row() return the row, or nil and a rejection.
+-- update_row(), delete_row() and remove_row() are for rejections.catch().
 local function update_row(space, write, found)
     local row = found or find(space, write)
     if not row then
@@ -212,7 +212,7 @@ local function update_row(space, write, found)
         return changed
     end
     held_rows.note_change(space, row, changed)
-    return box.space[space.name]:replace(changed)
+    return box.space[space.name]:replace(changed), nil, row
 end
 
 local function check_unreferenced(space, write, user_of_dependent)
@@ -248,7 +248,7 @@ local function remove_row(space, write)
 end
 
 local function apply_to_one(change, space, write, progress)
-    local row, rejection = rejections.catch(change, space, write)
+    local row, rejection = rejections.change_one(change, space, write, progress)
     if rejection ~= nil then
         return rejection
     end

@@ -3,12 +3,9 @@
 -- src/records/store/transaction/transaction.ts explains the whole mechanism.
 local drawn_ids = require('records.write.drawn_ids')
 local guards = require('records.write.guards')
-local msgpack = require('msgpack')
-local outcomes = require('records.storage.outcomes')
 local quoted_rows = require('records.write.quoted_rows')
 local stamps = require('records.values.stamps')
 local steps = require('records.write.steps')
-local tuple_fields = require('records.values.tuple_fields')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
 local yield_points = require('records.values.yield_points')
@@ -66,25 +63,7 @@ local function apply_step(transaction, position, progress)
     return steps.apply_next(transaction.batch.steps[position], progress)
 end
 
--- True if the written rows would not fit into a reply. They are converted only if their tuples are too large.
-local function are_too_large(targets, tuples)
-    local bytes = 0
-    for _, tuple in ipairs(tuples) do
-        bytes = bytes + (tuple and tuple_fields.measure(tuple) or 0)
-    end
-    if bytes <= outcomes.MAX_BYTES then
-        return false
-    end
-
-    local rows = {}
-    for i, tuple in ipairs(tuples) do
-        rows[i] = tuple and wire.rows(targets[i].space, {tuple})[1]
-    end
-    return #msgpack.encode(rows) > outcomes.MAX_BYTES
-end
-
 ---@class AppliedSteps By the position of a step. A step that was left out has false.
----@field tuples table
 ---@field ids table
 ---@field progress table write/steps.lua.
 
@@ -98,7 +77,6 @@ local function apply_range(transaction, first, last, applied, verify_reads)
             reply.place = position - 1
             return reply
         end
-        applied.tuples[position] = reply.rows[1]
         applied.ids[position] = wire.id(transaction.targets[position].space.key, reply.rows[1])
         applied.progress[position] = applied.ids[position]
 
@@ -115,7 +93,6 @@ end
 local function leave_out(transaction, first, last, applied, verify_reads)
     local are_rules_outdated = false
     for position = first, last do
-        applied.tuples[position] = false
         applied.ids[position] = false
         applied.progress[position] = false
         -- apply_step() looks at the last step by itself.
@@ -152,19 +129,14 @@ local function apply_permitted_rows(transaction, separable, applied, verify_read
 end
 
 local function apply_all(transaction, verify_reads, separable)
-    local applied = {tuples = {}, ids = {}, progress = {omits_rows = true}}
+    local applied = {ids = {}, progress = {omits_rows = true}}
     local rejection
     if separable ~= nil then
         rejection = apply_permitted_rows(transaction, separable, applied, verify_reads)
     else
         rejection = apply_range(transaction, 1, #transaction.targets, applied, verify_reads)
     end
-    if rejection ~= nil then
-        return rejection
-    elseif are_too_large(transaction.targets, applied.tuples) then
-        return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES}
-    end
-    return {status = 'ok', ids = applied.ids}
+    return rejection or {status = 'ok', ids = applied.ids}
 end
 
 --- Applies the steps in the open transaction. Replies with the id of each step's row, or with the first rejection.
