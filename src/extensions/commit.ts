@@ -1,6 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { readProjectDate } from '../base/clock.js';
-import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../records/model/errors.js';
+import {
+  ConflictError,
+  MutationOutcomeUnknownError,
+  ScanUnfinishedError,
+  UnconfirmedWriteError,
+} from '../records/model/errors.js';
+import { predictedDigest } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
 import { createReadLog, ReadsChangedError, type ReadLog, type SeenRead } from '../records/query/read.js';
 import type { CodeWrite, LeaderTurn } from '../records/query/write.js';
@@ -82,17 +88,33 @@ export async function commitCall<Value, Outcome>(
   const callerSource = { getCaller, getIdSeed: () => (idSeed ??= randomUUID()), clock: context.clock };
   async function run(log: ReadLog, verifyEarly?: EarlyVerifier): Promise<FinishedRun<Outcome>> {
     const toClaim = (seen: SeenRead) => work.toClaim(seen);
-    const verifyReads = async () =>
-      verifyEarly?.({ toClaim, commit: (turn) => probeReads(call, work, turn) });
+    const probeReads = async () =>
+      verifyEarly?.({ toClaim, commit: (turn) => verifyReads(call, work, { mode: 'probe', turn }) });
     const work: UnitOfWork = new UnitOfWork(operation, args, {
-      commit: { log, start: { idempotencyKey }, verifyReads },
+      commit: { log, start: { idempotencyKey }, verifyReads: probeReads },
       callerSource,
       ...context,
     });
     const { result, write } = await runAttempt(call, work);
     const hasFailed = write.origin.kind === 'operation' && write.origin.hasFailed;
     const predict = hasFailed ? undefined : (seen: SeenRead) => work.predictRows(seen);
-    return { toClaim, predict, commit: (turn) => apply({ result, write: { turn, ...write } }) };
+
+    async function commit(turn?: LeaderTurn): Promise<Outcome> {
+      let isVerified = false;
+      const onVerified = () => void (isVerified = true);
+      try {
+        const outcome = await apply({ result, write: { turn, onVerified, ...write } });
+        // Only a route has a failure that is no error.
+        const isOwnFailure = hasFailed && 'value' in result && Object.is(outcome, result.value);
+        if (isOwnFailure && !isVerified) await confirmSeenValues(call, work, turn);
+        return outcome;
+      } catch (error) {
+        const canQuoteRun = !isTransient(error) && !(error instanceof MutationOutcomeUnknownError);
+        if (canQuoteRun && !isVerified) await confirmSeenValues(call, work, turn);
+        throw error;
+      }
+    }
+    return { toClaim, predict, commit };
   }
 
   const { name, isolation, readOwnWrites } = operation;
@@ -111,16 +133,35 @@ export async function commitCall<Value, Outcome>(
   });
 }
 
-/** Rejects with ReadsChangedError if the run so far cannot commit any more. Any other problem is left to the commit. */
-async function probeReads(
-  { operation: { name }, args, context }: Omit<WritingCall<unknown>, 'isFailure'>,
+/**
+ * The failure of a run can quote what the run has read. If the leader has not verified those reads, this rejects with
+ * ReadsChangedError unless all their values were committed.
+ */
+async function confirmSeenValues(
+  call: Omit<WritingCall<unknown>, 'isFailure'>,
   work: UnitOfWork,
   turn: LeaderTurn | undefined,
+): Promise<void> {
+  const { reads } = work.discard();
+  // After a few such runs, a call gets no predictions any more.
+  const predicted = reads.find(({ result }) => result === predictedDigest);
+  if (predicted !== undefined) throw new ReadsChangedError(predicted.read);
+
+  // A dry run sees writes that wait for their quorum. Unlike a probe, a stored failure waits for them too.
+  const hasDryRuns = reads.some(({ read, stepCount }) => stepCount > 0 || read.kind === 'groups');
+  if (hasDryRuns) await verifyReads(call, work, { mode: 'code', turn });
+}
+
+/** Rejects with ReadsChangedError if the run so far cannot commit any more. Any other problem is left to the commit. */
+async function verifyReads(
+  { operation: { name }, args, context }: Omit<WritingCall<unknown>, 'isFailure'>,
+  work: UnitOfWork,
+  options: { readonly mode: 'probe' | 'code'; readonly turn: LeaderTurn | undefined },
 ): Promise<void> {
   const origin = { kind: 'operation', name, args, hasFailed: true } as const;
   try {
     // Not the key of the call: with shards, the leader can store a rejection of the probe.
-    await context.store.write({ mode: 'probe', origin, turn, ...work.discard() }, randomUUID(), name);
+    await context.store.write({ ...options, origin, ...work.discard() }, randomUUID(), name);
   } catch (error) {
     if (error instanceof ReadsChangedError) throw error;
   }

@@ -185,6 +185,8 @@ export interface CodeWrite extends WriteSteps, StepLocator {
   /** The reads that the write depends on. If a result has changed, nothing is applied, and no outcome is stored. */
   readonly reads: readonly SeenRead[];
   readonly turn?: LeaderTurn | undefined;
+  /** Called if the leader has verified the reads. It does not for a retry, or for a write that is refused before its transaction. */
+  readonly onVerified?: () => void;
   /** Set for custom code that sees its own writes. */
   readonly transaction?: WriteTransaction;
   /** The tasks that exist if and only if this write commits. */

@@ -53,6 +53,7 @@ export function createWriter(
       throw new MutationOutcomeUnknownError(attempt.idempotencyKey, { cause: error });
     }
 
+    if (write.mode === 'code' && reply['is_verified'] === true) write.onVerified?.();
     if (reply.status === 'rejected') throw toWriteError(reply, { ...write, ...attempt });
     return parseWriteReply(reply, write, attempt.idempotencyKey);
   };

@@ -1,12 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Pipeline } from '../../../../src/extensions/contention/pipeline.js';
+import { SentValues } from '../../../../src/extensions/contention/sent-values.js';
 import { Row } from '../../../../src/records/model/row.js';
+import { findField } from '../../../../src/records/model/space.js';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { kinds, type Keep } from '../../../cluster/cases/kinds.js';
 import { startWithTokens, type Caller } from '../../../support/callers.js';
 import { needs } from '../../../support/needs.js';
-import { buildOperations, runScript } from './scripts.js';
+import { buildOperations, runScript, type Script } from './scripts.js';
 
 const spaces = {
   wallets: {
@@ -18,11 +20,15 @@ const spaces = {
       { name: 'owner', type: 'string' },
       { name: 'token', type: 'uuid' },
       { name: 'balance', type: 'integer' },
+      { name: 'is_rich', type: 'boolean', is_nullable: true, write: { permission: 'audits:write' } },
     ],
     checks: { is_plausible: { balance: { lt: 1_000_000 } } },
     derived: { doubled: { multiply: ['balance', 2] } },
   },
 };
+
+const operations = `${buildOperations(spaces)}
+export const twoFunctions = mutation({ ...declaration, isolation: 'serializable' }, run, () => null);`;
 
 const run = runScript<'wallets'>;
 
@@ -38,7 +44,7 @@ for (const kind of kinds.filter(({ traits }) => !traits.includes('plain'))) {
 
     beforeAll(async () => {
       const cluster = await kind.start(spaces, keep);
-      await writeOperations(cluster.definition.path, buildOperations(spaces));
+      await writeOperations(cluster.definition.path, operations);
       const gateway = keep(await startWithTokens(cluster, { RATE_LIMIT: '0', REQUEST_TIMEOUT_MS: '30000' }));
       caller = await gateway.as({ sub: 'ann' });
     });
@@ -90,6 +96,32 @@ for (const kind of kinds.filter(({ traits }) => !traits.includes('plain'))) {
       const balances = results.filter((_, index) => amounts[index] === 1);
       expect(new Set(balances)).toEqual(new Set(balances.keys()));
       expect(await readBalance(id)).toBe(balances.length);
+    });
+
+    test.each([
+      ['several shards', 'serializable'],
+      ['a forbidden field', 'twoFunctions'],
+    ])('does not refuse a write to %s that a wrong prediction has caused', async (cause, mutation) => {
+      const id = await addWallet();
+      const admits = vi.spyOn(Pipeline.prototype, 'admits').mockReturnValue(true);
+      onTestFinished(() => admits.mockRestore());
+      // As if a deposit were in flight that the leader is going to refuse.
+      const prediction = vi.spyOn(SentValues.prototype, 'findMissing');
+      prediction.mockImplementationOnce((space) => new Map([[findField('balance', space), 1_000_000]]));
+      onTestFinished(() => prediction.mockRestore());
+
+      const seen: unknown[] = [];
+      const share: Script<'wallets'> = async (db) => {
+        const balance = (await db.wallets.get(id))?.['balance'];
+        seen.push(balance);
+        if (balance === 0) return null;
+        if (cause === 'a forbidden field') return db.wallets.update(id, { isRich: true });
+        for (let index = 0; index < 10; index++)
+          void db.wallets.add({ owner: `user${index}`, token: crypto.randomUUID(), balance: 1 });
+        return null;
+      };
+      expect(await run(caller, share, { mutation })).toBeNull();
+      expect(seen).toEqual([1_000_000, 0]);
     });
   });
 }

@@ -1,11 +1,19 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { OperationError } from '../../../../src/extensions/api.js';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
 import { alsoOnTarantool2 } from '../../../support/needs.js';
-import { buildOperations, runScript, type Id, type Script, type Values } from './scripts.js';
+import {
+  buildOperations,
+  runScript,
+  type Id,
+  type Script,
+  type ScriptOptions,
+  type Values,
+} from './scripts.js';
 
 const isOwner = { owner: { claim: 'sub' } };
 const spaces = {
@@ -37,7 +45,7 @@ const releaseWrites = `
   for _, write in ipairs(held_writes) do write:signal() end
   rawset(_G, 'held_writes', nil)`;
 
-type Call = readonly [Caller, Script<'accounts' | 'counters'>];
+type Call = readonly [Caller, Script<'accounts' | 'counters'>, ScriptOptions?];
 
 const addCounter: Script<'counters'> = ({ counters }) => counters.add({ value: 0 });
 
@@ -59,7 +67,7 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
     await evaluate(`rawset(_G, 'held_writes', {})`);
     const results: Promise<unknown>[] = [];
     for (const group of groups) {
-      results.push(...group.map(([caller, script]) => runScript(caller, script)));
+      results.push(...group.map(([caller, script, options]) => runScript(caller, script, options)));
       await waitFor('the commits', async () => (await evaluate('return #held_writes')) === results.length);
     }
     await evaluate(releaseWrites);
@@ -197,6 +205,18 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
     expect(seen[0]).toBe(5_000);
     expect(results).toEqual(['poor', true, 100]);
     expect(await runScript(ann, look('balance'))).toBe(101);
+  });
+
+  test('the retry of a failed call does not quote the value of a refused write', async () => {
+    const refuse: Script<'accounts'> = async (db) => {
+      throw new OperationError('NO_FUNDS', `The balance is ${String(await look('balance')(db))}`);
+    };
+    const options = { key: 'failed-call' };
+    expect(await runScript(ann, refuse, options)).toMatch(/The balance is 100$/);
+
+    const [, retry] = await runInFlight([[bob, change({ balance: 5_000 })]], [[ann, refuse, options]]);
+    expect(seen[1]).toBe(5_000);
+    expect(retry).toMatch(/The balance is 100$/);
   });
 
   test('a call that has got a deposit in flight is not refused for a balance without that deposit', async () => {

@@ -20,6 +20,7 @@ local modes = {}
 ---@field new_ids any[]? Set by write/dry_runs.lua if the steps have got these ids.
 ---@field time_left number? Seconds from the start of the current attempt until the deadline.
 ---@field stage string? How far the current attempt has come.
+---@field is_verified boolean? True once an attempt has verified the reads of code. A stored outcome is returned without that.
 ---@field bucket integer? Set by write/placement.lua.
 
 ---@class WriteMode
@@ -47,6 +48,7 @@ local function apply_code_write(write)
     turns.check(write)
     local verify_reads = new_read_verifier(write)
     local rejection = verify_reads(0) or authorize(write)
+    write.is_verified = true
     local new_tasks
     if not rejection and write.request.tasks ~= nil then
         rejection, new_tasks = tasks_in_write.apply(write.request.tasks, write.bucket)

@@ -8,6 +8,7 @@ local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
 local outcomes = require('records.storage.outcomes')
+local repeated_reads = require('records.write.repeated_reads')
 local targets = require('records.write.targets')
 local internal_spaces = require('records.storage.internal_spaces')
 
@@ -88,7 +89,12 @@ local function place(request, write, held)
     end
     local rejection = rejection_of(write, located, held)
     if rejection ~= nil then
-        write.apply = function() return rejection end
+        function write.apply()
+            if rejection.code ~= outcomes.FORWARDED then
+                repeated_reads.refuse_predictions(request.reads or {})
+            end
+            return rejection
+        end
         return true
     end
     for i, target in ipairs(write.targets) do

@@ -17,6 +17,8 @@ local PLAIN_ROW_KEYS = validation.set({'space', 'ids'})
 local KINDS = validation.set({'row', 'page', 'count', 'groups'})
 -- The number of rows that all reads of a write may examine: about 10 ms, in which no other write runs.
 local MAX_ROWS = 10000
+-- The `result` of a read into which the gateway has put the values of commits in flight: src/extensions/contention/pipeline.ts.
+local PREDICTED = 'predicted'
 
 -- Refuses the request if a read has an unknown key or kind.
 function repeated_reads.check_keys(reads)
@@ -32,6 +34,21 @@ end
 function repeated_reads.are_in_vinyl(reads)
     local space = reads[1] and box.space[reads[1].request.space]
     return space ~= nil and space.engine == 'vinyl'
+end
+
+local function raise_change(position)
+    error({status = 'rejected', code = 'READS_CHANGED', place = position - 1}, 0)
+end
+
+--- For a write that is rejected without verifying its reads. Raises READS_CHANGED if the code has got predicted values: they can be
+--- wrong, and the only cause of that rejection.
+---@param reads table[]
+function repeated_reads.refuse_predictions(reads)
+    for position, read in ipairs(reads) do
+        if read.result == PREDICTED then
+            raise_change(position)
+        end
+    end
 end
 
 ---@class ReadScope What the reads of one transaction share.
@@ -112,7 +129,7 @@ function repeated_reads.new_verifier(reads, scope, uses)
                 if rejection ~= nil then
                     return rejection
                 elseif not has_same_result(read, answer, uses[position]) then
-                    error({status = 'rejected', code = 'READS_CHANGED', place = position - 1}, 0)
+                    raise_change(position)
                 end
             end
             position = position + 1

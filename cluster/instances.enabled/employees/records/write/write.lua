@@ -209,6 +209,7 @@ local function serve(request, options, hash, author, extras)
         return not_applied('TRY_AGAIN', SCHEMA_CHANGED)
     end
     reply.sender = nil
+    reply.is_verified = write.is_verified
     if reply.status == 'ok' then
         reply.columns = step.columns
         reply.quoted_rows = nil
