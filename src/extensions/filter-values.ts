@@ -5,17 +5,14 @@ import { findSpace } from '../records/model/space.js';
 import { toStored } from '../records/model/values.js';
 import { listFilterKeys } from '../records/query/filter-keys.js';
 import type { Input } from '../records/query/inputs.js';
-import { parseFilterOfCode } from '../records/query/parse-filter.js';
+import { createMissingConditionError, parseFilterOfCode } from '../records/query/parse-filter.js';
 import { normalizeText } from '../records/values/texts.js';
 import type { FilterShape } from './declaration.js';
 
 /*
- * Converts the value of a `t.filter` to the plain filter that `db.find` takes. A list ignores a condition without a value. Here that is
+ * Converts the value of a `t.filter` to the plain filter that `db.find` takes. A list ignores an empty condition. Here that is
  * refused, because code that changes the selected rows would then change too many.
  */
-
-export const createMissingConditionError = (path: string): Error =>
-  new BadInputError(path, 'has no value: give it one, or leave the condition out');
 
 const isBlank = (value: unknown): boolean => typeof value === 'string' && normalizeText(value) === '';
 
@@ -61,7 +58,7 @@ function copyConditions(conditions: Input, path: string): Input {
   if (entries.length === 0) throw createMissingConditionError(path);
   const plain: Record<string, unknown> = {};
   for (const [operator, operand] of entries) {
-    if (operand == null || isEmptySubstring(operator, operand))
+    if (operand === undefined || isEmptySubstring(operator, operand))
       throw createMissingConditionError(`${path}.${operator}`);
     plain[operator] = Array.isArray(operand) ? operand.map((item) => toStored(item)) : toStored(operand);
   }

@@ -233,8 +233,8 @@ function checkConditions(conditions: unknown, field: SpaceField): void {
 }
 
 /**
- * Creates the error for a condition without a value. The GraphQL API ignores such a condition. In code it is often a
- * mistake, and ignoring it could make a mutation find and change all rows.
+ * Creates the error for a condition without a value. In code, undefined too is often a mistake, and ignoring it could
+ * make a mutation find and change all rows.
  */
 const createMissingValueError = (key: string): TypeError =>
   new TypeError(

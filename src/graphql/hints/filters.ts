@@ -40,7 +40,7 @@ export function rewriteFilter(filter: unknown, type: GraphQLInputType, notes: Se
   const parts = Object.entries(filter).flatMap(([key, value]) => {
     const input = findByName(inputs, key);
     if (input === undefined) return [splitOperatorSuffix(key, value, inputs)];
-    if (value === null) notes.add('A condition with null is ignored; isNull finds nulls.');
+    if (value === null) notes.add('A condition cannot be null; isNull finds nulls.');
     if (isCondition(input.type)) return rewriteCondition(input, value);
     if (isRowFilter(input.type)) return rewriteNestedFilter(input, expandRelatedValue(input, value, notes));
     return [{ [key]: value }];

@@ -13,7 +13,7 @@ import {
 import { buildRelationDeprecation } from './relations.js';
 import { printLines, printDescription } from './sdl.js';
 
-const allMustMatch = 'All conditions must match. Null is ignored.';
+const allMustMatch = 'All conditions must match. To leave one out, omit it or its variable.';
 
 /**
  * Adds the filter input of a space, such as `EmployeeFilter`. Its keys are the id, the fields, the relations, `search`, `and`, `or` and

@@ -39,7 +39,7 @@ import { hintAtName } from './hints.js';
  * Parses the row-level security rules of a space in config.yaml. A rule is true, false, the name of another rule, or a filter that can
  * refer to the permissions and token claims of the caller. Only the gateway reads rules: the nodes get the resulting filter for each caller.
  *
- * A GraphQL filter ignores empty and null parts. In a rule, such parts are mistakes, because ignoring them would expose
+ * A GraphQL filter ignores empty parts. In a rule, empty and null parts are mistakes, because ignoring them would expose
  * more rows than intended.
  */
 

@@ -24,8 +24,9 @@ import {
 import type { Input } from './inputs.js';
 
 /*
- * Validates the GraphQL argument `filter` of a space, and converts it into the `RowFilter` that is sent to the Tarantool nodes. Null
- * inputs are ignored. A function here returns null if its whole part of the filter is to be ignored.
+ * Validates the GraphQL argument `filter` of a space, and converts it into the `RowFilter` that is sent to the Tarantool nodes.
+ * GraphQL drops a key whose variable is omitted, which leaves an empty condition. That is ignored: a function here returns null if its
+ * whole part of the filter is empty.
  */
 
 /**
@@ -71,9 +72,13 @@ interface ParseContext {
   readonly counts: { filters: number; values: number; excessLength: number };
 }
 
+/** Null could mean "is null" or "any value", and the wrong guess selects all rows. */
+export const createMissingConditionError = (path: string): Error =>
+  new BadInputError(path, 'has no value: give it one, or leave the condition out. To find null, use isNull: true');
+
 /**
  * Converts the argument `filter` for the nodes. `spaces` has the spaces that relations can lead to, and is null for a subscription.
- * @throws BadInputError for a filter beyond the limits, or an operand that the type of its field cannot have
+ * @throws BadInputError for a filter beyond the limits, a condition with null, or an operand that the type of its field cannot have
  */
 export function parseFilter(
   space: Space,
@@ -97,7 +102,7 @@ function parseTopLevel(
 }
 
 const hasOperand = (conditions: unknown): boolean =>
-  Object.values(asObject(conditions)).some((operand) => operand != null);
+  Object.values(asObject(conditions)).some((operand) => operand !== undefined);
 
 /**
  * Parses one filter object. Returns null for a nested filter that has keys, but only empty inputs: the `not`, the
@@ -114,9 +119,14 @@ function parseFilterObject(input: Input, context: ParseContext): RowFilter | nul
   const otherFilters: RowFilter[] = [];
   for (const key of keys) {
     const value = given[key.name];
-    if (value == null) continue;
+    if (value === undefined) continue;
 
     const keyContext = { ...context, path: `${context.path}.${key.name}` };
+    if (value === null) {
+      const isAmbiguous = key.kind === 'field' || key.kind === 'id' || key.kind === 'relation';
+      if (isAmbiguous) throw createMissingConditionError(keyContext.path);
+      continue;
+    }
     if (key.kind === 'field') {
       conditionsByField[key.field.name] = parseConditions(asObject(value), key.field, keyContext);
     } else {
@@ -233,10 +243,11 @@ function parseIdConditions(given: Input, context: ParseContext): RowFilter {
   const parseId = (id: unknown, path: string) => parseCompositeId(id, { ...context, path });
   const filters = namedOperators.map(({ graphqlName: operator }) => {
     const operand = given[operator];
-    if (operand == null) return everyRow;
+    if (operand === undefined) return everyRow;
+    const path = `${context.path}.${operator}`;
+    if (operand === null) throw createMissingConditionError(path);
     addValuesToTotal(operand, context);
 
-    const path = `${context.path}.${operator}`;
     if (operator === 'eq') return parseId(operand, path);
     if (operator === 'ne') return createCompoundFilter({ $not: parseId(operand, path) });
     if (operator === 'in')
@@ -299,9 +310,10 @@ function parseConditions(given: Input, field: SpaceField, context: ParseContext)
 
   for (const { name, graphqlName, group, operand } of namedOperators) {
     const value = given[graphqlName];
-    if (value == null) continue;
+    if (value === undefined) continue;
 
     const path = `${context.path}.${graphqlName}`;
+    if (value === null) throw createMissingConditionError(path);
     if (group === 'range' && !hasRanges(field))
       throw new BadInputError(path, `cannot compare values of type ${field.type}: use eq, ne or in`);
     addValuesToTotal(value, context);

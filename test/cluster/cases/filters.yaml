@@ -132,12 +132,18 @@ cases:
   combinations are nested:
     list: 'books(filter: { floor: { ne: 0 }, or: [{ not: { state: { eq: "in" } } }, { and: [{ id: { gt: 8 } }] }] })'
     ids: [1, 5, 7, 10, 11]
-  null is ignored, and so is a not that has only null:
-    list: 'books(filter: { floor: { eq: 2, gt: null }, shelf: null, not: { id: { eq: null } } })'
+  an empty condition is ignored, and so is a not that has only such:
+    list: 'books(filter: { floor: { eq: 2 }, shelf: {}, not: { id: {} } })'
     ids: [2, 5, 8, 11]
-  a part of or that has only null is ignored:
-    list: 'books(filter: { or: [{ shelf: { eq: null } }, { floor: { eq: 0 } }] })'
-    ids: [3, 6, 9, 12]
+  a part of or whose variable is omitted is ignored:
+    request: 'query ($shelf: String) { books(filter: { or: [{ shelf: { eq: $shelf } }, { floor: { eq: 0 } }] }) { totalCount } }'
+    data: { books: { totalCount: 4 } }
+  a condition with null is refused:
+    - request: 'query ($shelf: String) { books(filter: { shelf: { eq: $shelf } }) { totalCount } }'
+      variables: { shelf: null }
+      errors: [{ code: BAD_USER_INPUT, field: filter.shelf.eq, message: isNull }]
+    - request: '{ books(filter: { shelf: null }) { totalCount } }'
+      errors: [{ code: BAD_USER_INPUT, field: filter.shelf }]
   a field without an index is tested row by row:
     list: 'books(filter: { note: { eq: "m" } })'
     ids: [3, 7, 10]

@@ -89,8 +89,8 @@ cases:
   the list of a relation takes a filter by a relation:
     request: '{ teams(first: 2) { nodes { players(filter: { coach: { rank: { ne: 3 } } }) { totalCount } } } }'
     data: { teams: { nodes: [{ players: { totalCount: 1 } }, { players: { totalCount: 0 } }] } }
-  a relation that has only null is ignored:
-    list: 'players(filter: { rank: { eq: 1 }, team: { floor: { eq: null } } })'
+  a relation that has only empty conditions is ignored:
+    list: 'players(filter: { rank: { eq: 1 }, team: { floor: {} } })'
     ids: [2, 5]
   more than 3 relations deep is invalid:
     list: 'players(filter: { coach: { coach: { coach: { coach: {} } } } })'

@@ -91,8 +91,8 @@ test.each<[args: PageArgs, cursor: string, key: RowSortKey]>([
   [
     {
       filter: {
-        name: { startsWith: 'Ñ', contains: null, in: ['a', 'b'] },
-        salary: { lt: 9000, gte: 0, eq: null },
+        name: { startsWith: 'Ñ', in: ['a', 'b'] },
+        salary: { lt: 9000, gte: 0 },
       },
     },
     'WyJpZCIsImtza0RTLW1fIiw3XQ',

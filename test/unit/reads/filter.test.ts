@@ -19,8 +19,7 @@ test('a filter has the names of the declaration, and its operators in a fixed or
     madeAt: { gt: new Date(0) },
     open: { eq: false },
     serial: { isNull: false, gt: '9007199254740993' },
-    fullName: { contains: 'b', startsWith: 'a', eq: null },
-    size: null,
+    fullName: { contains: 'b', startsWith: 'a' },
   });
   // As text: fingerprints in cursors depend on the order.
   expect(JSON.stringify(filter)).toBe(

@@ -35,7 +35,23 @@ test('an error has the path of its condition', () => {
   );
 });
 
-test.each([{ size: { eq: null } }, { size: {} }, { size: null }, { id: { in: null } }])(
+test.each([
+  [{ size: { eq: null } }, 'size.eq'],
+  [{ size: { gt: 1, lt: null } }, 'size.lt'],
+  [{ size: null }, 'size'],
+  [{ id: { in: null } }, 'id.in'],
+  [{ parent: null }, 'parent'],
+])('null in %j is refused at any depth', (filter, path) => {
+  expect(() => parseFilter(things, filter)).toThrow(new RegExp(`^filter.${path} has no value.*isNull`));
+  expect(() => parseFilter(things, { or: [{ parent: filter }] })).toThrow(`filter.or[0].parent.${path} has`);
+});
+
+test('null for an id of several parts is refused', () => {
+  const copies = findSpace('copies', library);
+  expect(() => parseFilter(copies, { id: { eq: null } })).toThrow('filter.id.eq has no value');
+});
+
+test.each([{ size: {} }, { id: {} }, { not: null }])(
   'the empty input %j is ignored at any depth',
   (empty) => {
     for (const filter of [
