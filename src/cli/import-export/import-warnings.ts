@@ -46,7 +46,7 @@ export async function warnBeforeWriting(
 
   warnings.push(...warnOfOlderLeader(check, leader));
   warnings.push(...(await warnOfChangeLog(check, leader, destination)));
-  const updated = check.counts.updated + check.rowsByPass.references;
+  const updated = check.counts.updated - (check.unchangedCount ?? 0) + check.rowsByPass.references;
   warnings.push(...(await describeTasksOfImport({ added: check.counts.added, updated }, destination)));
   return warnings;
 }

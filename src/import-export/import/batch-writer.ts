@@ -5,7 +5,7 @@ import type { FieldValues, Write, WriteStep } from '../../records/query/write.js
 import type { FileJob } from '../file-job.js';
 import type { FileRow, FileProblem } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
-import { changesStoredValue } from './differences.js';
+import { changesStoredValue, listHiddenFields } from './differences.js';
 import { sendInParts, type RowStep } from './parts.js';
 import type { ImportPlan } from './plan.js';
 import type { ImportBatch, ImportRun } from './run.js';
@@ -135,20 +135,26 @@ export class BatchWriter {
     const changes = this.#isReferencePass
       ? plan.collectChanges(row, plan.listDeferredReferences(row))
       : { ...plan.collectChanges(row), ...this.#anticipateReferences(row, stored) };
-    if (Object.keys(changes).length === 0) return 'nothingToChange';
+    const hasStep = Object.keys(changes).length > 0 || this.#canReferencesClearAuthors(row);
+    if (!hasStep) return 'nothingToChange';
 
-    const step = plan.buildUpdate(row, readRowId(plan.space, stored), changes);
+    const writtenRow = this.#isReferencePass ? this.#keepUnchangedReferences(row, stored) : row;
+    const step = plan.buildUpdate(writtenRow, readRowId(plan.space, stored), changes);
     return { row, step };
+  }
+
+  /** A hidden reference counts as changed. */
+  #keepUnchangedReferences(row: FileRow, stored: Row): FileRow {
+    const target = { stored, hiddenFields: listHiddenFields(this.#job, stored) };
+    const unchanged = row.pendingReferences?.filter((field) => !changesStoredValue(row, target, field)) ?? [];
+    return { ...row, keptFields: [...(row.keptFields ?? []), ...unchanged] };
   }
 
   #buildAddOrUpsert(row: FileRow, stored: Row | null): WriteStep {
     const step = this.#plan.buildAddOrUpsert(row);
     if (step.kind === 'add' || !this.#canReferencesClearAuthors(row)) return step;
 
-    const changes = { ...step.changes, ...this.#anticipateReferences(row, stored) };
-    // The values for a new row have placeholders in these references.
-    const deferredNames = this.#plan.listDeferredReferences(row).map(({ name }) => name);
-    return { ...step, changes, updateOnly: deferredNames.filter((name) => name in changes) };
+    return { ...step, changes: { ...step.changes, ...this.#anticipateReferences(row, stored) } };
   }
 
   /** True if the row can lose its authors through a reference that only the last pass sets. */
@@ -163,7 +169,7 @@ export class BatchWriter {
 
   /**
    * Returns the changes that stand in for the deferred references of a stored row, because an operator's last pass leaves the fields
-   * with `on_update` unchanged. A changed reference clears the authors. Unchanged references are written at once, to renew the times.
+   * with `on_update` unchanged. A changed reference clears the authors.
    */
   #anticipateReferences(row: FileRow, stored: Row | null): FieldValues {
     if (!this.#canReferencesClearAuthors(row)) return {};
@@ -173,11 +179,7 @@ export class BatchWriter {
       stored !== null &&
       row.values[field.index] !== undefined &&
       !changesStoredValue(row, { stored, hiddenFields: [] }, field);
-    if (references.every(isUnchanged))
-      return this.#plan.collectChanges(
-        row,
-        references.filter((field) => this.#plan.canChange(field)),
-      );
+    if (references.every(isUnchanged)) return {};
     return Object.fromEntries(this.#clearedAuthors.map(({ name }) => [name, null]));
   }
 

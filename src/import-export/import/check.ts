@@ -5,16 +5,12 @@ import type { FileJob } from '../file-job.js';
 import { UnreadableFileError, type FileRow, type FileProblem, type RowSequence } from '../read/row-file.js';
 import { readBatches, batchTimeoutMs } from './batches.js';
 import { estimateChangeBytes } from './change-bytes.js';
-import {
-  listFieldsChangedByRow,
-  buildPreviewRow,
-  findUpdateTargets,
-  type UpdateTarget,
-} from './differences.js';
+import { buildPreviewRow, findUpdateTargets, type UpdateTarget } from './differences.js';
 import { assertCsvHasNeededColumns, assertPermitted, checkAndIndexRow } from './file-check.js';
 import { maxFileRows, type ImportOptions } from './options.js';
 import type { ForbiddenFields } from './permissions.js';
 import type { ImportPlan } from './plan.js';
+import { PlannedChanges } from './planned-changes.js';
 import { askAboutReformattedKeys, askAboutReformattedValues } from './reformatted.js';
 import { createPendingParentLookup, createSameCheck, assertSafePlaceholders } from './related-rows.js';
 import { askAboutTwins } from './repeats/stored-twins.js';
@@ -35,7 +31,7 @@ export interface BatchReport {
 
 /**
  * How much a check examines:
- * - `file`: only the file.
+ * - `file`: only the file. The stored rows only tell which values need no write.
  * - `questions`: also the stored rows, but only to find "questions": conflicts that the user must settle with an option.
  * - `cluster`: also which rows the database would refuse, by a trial write that stores nothing.
  */
@@ -66,8 +62,6 @@ interface BatchComparison {
   readonly targets: readonly (UpdateTarget | null)[];
 }
 
-const noComparison: BatchComparison = { problems: [], targets: [] };
-
 /**
  * Validates a whole file before an import writes anything. The method `run` yields the problems, and fills the counts and the
  * preview. `plan` knows how each row of the file would be written: as an add, an upsert or an update.
@@ -79,6 +73,7 @@ export class ImportCheck {
   /** The number of rows to write in each of the import's passes over the file. */
   readonly rowsByPass: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
   readonly invalidLines = new Set<number>();
+  readonly changes: PlannedChanges;
   /** An estimate of what the import adds to the change log. */
   changeBytes = 0;
   /** True if the check runs with the depth `cluster`. */
@@ -102,6 +97,7 @@ export class ImportCheck {
   constructor(plan: ImportPlan, context: CheckOptions) {
     this.plan = plan;
     this.file = context.file;
+    this.changes = new PlannedChanges(plan);
     this.#context = context;
   }
 
@@ -170,7 +166,7 @@ export class ImportCheck {
       fileProblems.push(...this.#listTreeProblems(rows));
       const comparison = usesDatabase
         ? await this.#compareWithDatabase(rows, { isEmpty, selection })
-        : noComparison;
+        : await this.#findTargets(rows);
       const problems = [...fileProblems, ...comparison.problems];
 
       for (const { line } of problems) this.invalidLines.add(line ?? 0);
@@ -186,11 +182,28 @@ export class ImportCheck {
       yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
     }
 
+    // The writes of an earlier attempt have changed the differences.
+    if (depth !== 'file') this.#assertAsPreviewed();
     if (usesDatabase && !isEmpty && this.#mustSearchForTwins()) {
       const search = { file, job, newRowCount: this.rowsByPass.withoutIds };
       const problems = await askAboutTwins(plan, search);
       yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
     }
+  }
+
+  #assertAsPreviewed(): void {
+    const { previewed } = this.#context.options;
+    if (previewed === undefined || previewed.digest === this.changes.digest) return;
+    const message =
+      'Rows of this file were changed, added or removed since the preview: check the file again';
+    throw new UnreadableFileError([{ line: null, column: null, message }]);
+  }
+
+  async #findTargets(rows: readonly FileRow[]): Promise<BatchComparison> {
+    if (this.plan.upsertKey === null) return { problems: [], targets: [] };
+    const { job } = this.#context;
+    const store = await job.beginBatch(batchTimeoutMs);
+    return { problems: [], targets: await findUpdateTargets(this.plan, rows, { job, store }) };
   }
 
   /** True if the import could add duplicates: an upsert by id adds each row without an id, even if an earlier import has added that row. */
@@ -299,6 +312,8 @@ export class ImportCheck {
 
   /** Adds a row to the preview and, if it is valid, to the counts. `target` is the stored row that it updates, or null. */
   #recordRow(row: FileRow, target: UpdateTarget | null): void {
+    // Also for an invalid row: a check with another depth can find it valid.
+    const changedFields = target === null ? [] : this.changes.add(row, target);
     if (this.invalidLines.has(row.line)) {
       addSample(this.#otherSamples, row, null);
       return;
@@ -309,11 +324,12 @@ export class ImportCheck {
       this.#countPresets(row);
       addSample(this.#otherSamples, row, null);
     } else {
-      this.#recordUpdate(row, target);
+      this.#recordUpdate(row, target, changedFields);
     }
 
     this.#countIfExpired(row);
-    this.changeBytes += estimateChangeBytes(this.plan, row, target?.stored ?? null);
+    if (target === null || changedFields.length > 0)
+      this.changeBytes += estimateChangeBytes(this.plan, row, target?.stored ?? null);
     for (const pass of writePasses) {
       if (isWrittenInPass(pass, this.plan, row)) this.rowsByPass[pass] += 1;
     }
@@ -338,8 +354,7 @@ export class ImportCheck {
     this.#expired.firstLine ||= line;
   }
 
-  #recordUpdate(row: FileRow, target: UpdateTarget): void {
-    const fields = listFieldsChangedByRow(this.plan, row, target);
+  #recordUpdate(row: FileRow, target: UpdateTarget, fields: readonly SpaceField[]): void {
     for (const { index } of fields) this.#changeCounts[index] = (this.#changeCounts[index] ?? 0) + 1;
     this.counts.updated += 1;
 

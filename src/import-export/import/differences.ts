@@ -22,6 +22,17 @@ export interface UpdateTarget {
   readonly hiddenFields: readonly SpaceField[];
 }
 
+const listDeniedFields = (job: FileJob): readonly SpaceField[] =>
+  job.space.fields.filter(({ graphqlName }) => !job.allows(`${job.space.names.type}.${graphqlName}`));
+
+/** Lists the fields of a revealed row that the caller may not read, for lack of a permission or by a rule. */
+export const listHiddenFields = (
+  job: FileJob,
+  stored: Row,
+  denied = listDeniedFields(job),
+): readonly SpaceField[] =>
+  job.space.fields.filter((field) => denied.includes(field) || Row.hides(stored, field));
+
 /** Resolves to the stored row that each row of a file updates, or null for a new row. The list is empty if the import only adds. */
 export async function findUpdateTargets(
   plan: ImportPlan,
@@ -33,17 +44,12 @@ export async function findUpdateTargets(
 
   const lookups = rows.map((row) => plan.getCertainKeyParts(row, upsertKey));
   const storedRows = await new StoredRows(store, space).find(upsertKey, lookups);
-  const deniedFields = space.fields.filter(
-    ({ graphqlName }) => !job.allows(`${space.names.type}.${graphqlName}`),
-  );
+  const deniedFields = listDeniedFields(job);
 
   async function toTarget(row: MaskedRow | null): Promise<UpdateTarget | null> {
     if (row === null) return null;
     const stored = await store.reveal(space, row);
-    const hiddenFields = space.fields.filter(
-      (field) => deniedFields.includes(field) || Row.hides(stored, field),
-    );
-    return { stored, hiddenFields };
+    return { stored, hiddenFields: listHiddenFields(job, stored, deniedFields) };
   }
 
   return Promise.all(storedRows.map(toTarget));
@@ -87,12 +93,24 @@ export function changesStoredValue({ values }: FileRow, target: UpdateTarget, fi
   return toEqualityKey(newValue, field) !== toEqualityKey(oldValue, field);
 }
 
+/** Another program can store a string that is not trimmed or normalized. An equal string from a file then replaces its spelling. */
+export function respellsStoredString({ values }: FileRow, target: UpdateTarget, field: SpaceField): boolean {
+  const value = values[field.index];
+  if (field.type !== 'string' || value == null) return false;
+  const stored = readVisibleValue(target, field);
+  return value !== stored && normalizeFieldValue(value, field) !== stored;
+}
+
 export const listFieldsChangedByRow = (
   plan: ImportPlan,
   row: FileRow,
   target: UpdateTarget,
 ): readonly SpaceField[] =>
-  plan.space.fields.filter((field) => plan.canChange(field) && changesStoredValue(row, target, field));
+  plan.space.fields.filter(
+    (field) =>
+      plan.canChange(field) &&
+      (changesStoredValue(row, target, field) || respellsStoredString(row, target, field)),
+  );
 
 function formatForPreview(value: StoredValue, field: SpaceField): string | null {
   // Normalizing a decimal would drop its zeros at the end.

@@ -132,7 +132,9 @@ export class Importer {
     if (!this.isUnderstood) return { ...summary, preview: check.preview };
 
     await this.#commandHooks?.onChecked(check);
-    return { ...summary, ...check.counts, unchanged: check.unchangedCount, preview: check.preview };
+    const counted = { ...summary, ...check.counts, unchanged: check.unchangedCount, preview: check.preview };
+    const needsToken = this.#commandHooks === undefined && this.options.upsertKey !== null;
+    return needsToken ? { ...counted, previewToken: check.changes.toToken() } : counted;
   }
 
   /** Describes the writes of earlier attempts that were taken back. With `--force-resume`, they are only warnings, and the list is empty. */

@@ -1,15 +1,22 @@
 import { createPresetRule, takesOnlyItsClaim } from '../../records/model/implied-rules.js';
 import type { SpaceField } from '../../records/model/space.js';
-import { normalizeFieldValue, toEqualityKey } from '../../records/model/values.js';
+import { toEqualityKey } from '../../records/model/values.js';
 import { everyRow } from '../../records/query/filter.js';
 import { listFieldRulePaths } from '../../records/query/write.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow, RowSequence } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
-import { changesStoredValue, readVisibleValue, findUpdateTargets, type UpdateTarget } from './differences.js';
+import {
+  changesStoredValue,
+  readVisibleValue,
+  respellsStoredString,
+  findUpdateTargets,
+  type UpdateTarget,
+} from './differences.js';
 import type { ImportOptions } from './options.js';
 import { findForbiddenFields, type ForbiddenFields } from './permissions.js';
 import type { ImportPlan } from './plan.js';
+import { withUnchangedValues } from './planned-changes.js';
 import { findReformattedFields } from './reformatted.js';
 
 interface ImportContext {
@@ -25,6 +32,7 @@ interface ImportContext {
  * - A value that a rule of its field could refuse is left out of the update if it changes nothing. It stays in the row, as one of its
  *   `keptFields`.
  * - With `--reformatted keep`, a string that a spreadsheet has changed, such as `1581` for `01581`, is replaced by the stored string.
+ * - After a preview, a value that was shown as unchanged is replaced by the value that is stored now.
  *
  * A resumed import must send the same rows in the same parts. So `values`, which decide the order, the passes and the kinds of steps,
  * depend only on stored values that the import does not change. `keptFields` can differ, and decide none of that.
@@ -33,10 +41,11 @@ export function preserveStoredValues(file: RowSequence, context: ImportContext):
   const { plan, job, options, forbidden } = context;
   const guardedFields = listFieldsWithRules(context);
   const hasForbiddenFields = forbidden.forValues.length > 0 || forbidden.forNulls.length > 0;
-  if (options.reformatted !== 'keep' && !hasForbiddenFields && guardedFields.length === 0) return file;
+  const takesStoredValues = options.reformatted === 'keep' || options.previewed !== undefined;
+  if (!takesStoredValues && !hasForbiddenFields && guardedFields.length === 0) return file;
 
   const needsTarget = (row: FileRow) =>
-    options.reformatted === 'keep' ||
+    takesStoredValues ||
     findForbiddenFields(row, forbidden).length > 0 ||
     guardedFields.some(({ index }) => row.values[index] !== undefined);
 
@@ -48,7 +57,8 @@ export function preserveStoredValues(file: RowSequence, context: ImportContext):
         const targets = store === null ? [] : await findUpdateTargets(plan, rows, { job, store });
         yield rows.map((row, index) => {
           const target = targets[index] ?? null;
-          const restoredRow = restoreReformattedStrings(row, target, context);
+          const previewedRow = keepUnchangedValues(row, target, context);
+          const restoredRow = restoreReformattedStrings(previewedRow, target, context);
           const permittedRow = omitRedundantForbiddenValues(restoredRow, target, context);
           if (target === null) return permittedRow;
           return withKeptFields(permittedRow, target, { plan, guardedFields });
@@ -87,12 +97,15 @@ function withKeptFields(
   return keptFields.length === 0 ? row : { ...row, keptFields };
 }
 
-/** Another program can store a string that is not trimmed or normalized. An equal string from a file then replaces its spelling. */
-function respellsStoredString({ values }: FileRow, target: UpdateTarget, field: SpaceField): boolean {
-  const value = values[field.index];
-  if (field.type !== 'string' || value == null) return false;
-  const stored = readVisibleValue(target, field);
-  return value !== stored && normalizeFieldValue(value, field) !== stored;
+function keepUnchangedValues(
+  row: FileRow,
+  target: UpdateTarget | null,
+  { plan, options }: ImportContext,
+): FileRow {
+  const { previewed } = options;
+  return target === null || previewed === undefined
+    ? row
+    : withUnchangedValues(row, target, { plan, previewed });
 }
 
 function restoreReformattedStrings(

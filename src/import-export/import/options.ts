@@ -5,6 +5,7 @@ import { listUpsertKeys } from '../../records/query/upserts.js';
 import type { FileJob } from '../file-job.js';
 import { parseChoice, parseReadOptions, readOptionNames } from '../read/options.js';
 import { maxFileBytes, type FileReadOptions } from '../read/row-file.js';
+import { parsePreviewToken, type PreviewedChanges } from './planned-changes.js';
 
 export { maxFileBytes };
 
@@ -20,6 +21,7 @@ export const importParameters = [
   'skip-invalid',
   'reformatted',
   'repeated',
+  'preview',
   ...readOptionNames,
 ] as const;
 type ImportParameter = (typeof importParameters)[number];
@@ -60,6 +62,8 @@ export interface ImportOptions {
   readonly reformatted: (typeof reformattedChoices)[number] | undefined;
   /** Whether to `skip` or to `add` the rows that have no id and are stored already. Undefined to ask the user. */
   readonly repeated: (typeof repeatedChoices)[number] | undefined;
+  /** What a dry run has shown, if the import must do exactly that. */
+  readonly previewed: PreviewedChanges | undefined;
   readonly read: FileReadOptions;
 }
 
@@ -74,12 +78,14 @@ export function parseImportOptions({ space, parameters }: FileJob): ImportOption
 
   const defaultKey = parseSwitch('upsert') ? space.key : null;
   const givenKey = parameters.get('by');
+  const previewToken = parameters.get('preview');
   return {
     isDryRun: parseSwitch('dry-run'),
     skipsInvalid: parseSwitch('skip-invalid'),
     upsertKey: givenKey === undefined ? defaultKey : parseUpsertKey(space, givenKey),
     reformatted: parseChoice('reformatted', parameters.get('reformatted'), reformattedChoices),
     repeated: parseChoice('repeated', parameters.get('repeated'), repeatedChoices),
+    previewed: previewToken === undefined ? undefined : parsePreviewToken(previewToken),
     read: parseReadOptions((name) => parameters.get(name)),
   };
 }

@@ -82,6 +82,8 @@ export interface ImportSummary extends ImportCounts {
   readonly warnings?: readonly string[];
   /** Present only after a dry run. */
   readonly preview?: ImportPreview;
+  /** After the dry run of an upsert: as the parameter `preview`, it makes the import change only what the dry run has found. */
+  readonly previewToken?: string;
 }
 
 /** One line of a streamed response. The last event is `done` or `failed`; a response that ends otherwise has lost its connection. */

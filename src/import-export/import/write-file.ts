@@ -1,4 +1,6 @@
+import type { SpaceField } from '../../records/model/space.js';
 import type { FileJob } from '../file-job.js';
+import type { FileRow } from '../read/row-file.js';
 import { BatchWriter } from './batch-writer.js';
 import { readBatches } from './batches.js';
 import type { BatchReport, ImportCheck } from './check.js';
@@ -12,6 +14,9 @@ import {
   type WritePass,
   type ImportRun,
 } from './run.js';
+
+const isUnresolved = ({ values, pendingReferences }: FileRow, field: SpaceField): boolean =>
+  values[field.index] === undefined && pendingReferences?.includes(field) === true;
 
 /**
  * Writes the valid rows of a checked file in up to three passes: rows with ids, rows without ids, and references between rows. Each
@@ -76,7 +81,9 @@ export class FileWriter {
       const round = pass === 'withoutIds' ? 0 : order.getRound(to);
       const batch = { pass, from: rows[0]?.line ?? 0, to, round };
       const writer = new BatchWriter(batch, { job: this.#job, plan, run, hasComparedIds: isFullCheck });
-      const { added, updated, problems } = await writer.write(rows);
+      const { added, updated, problems } = await writer.write(
+        rows.map((row) => this.#keepUnchangedFields(row)),
+      );
 
       const refusedLines = new Set(problems.map(({ line }) => line ?? 0));
       const needsLastId = run.isByOperator && pass === 'withoutIds' && added > 0;
@@ -85,6 +92,23 @@ export class FileWriter {
       run.onWritten?.(checkpoint);
       yield { problems, progress: this.#record(checkpoint) };
     }
+  }
+
+  /** Leaves the fields in which the check has found no difference out of the update of a stored row. */
+  #keepUnchangedFields(row: FileRow): FileRow {
+    const { plan, changes } = this.check;
+    const changedFields = changes.findChangedFields(row.line);
+    if (changedFields === undefined) return row;
+
+    // An operator's last pass leaves the times of its rows alone, so an earlier pass must write such a row.
+    const isChanged = (field: SpaceField) => changedFields.includes(field) || isUnresolved(row, field);
+    if (this.#run.isByOperator && plan.listDeferredReferences(row).some(isChanged)) return row;
+
+    // The import can give the label of a pending reference to another row, so only the last pass knows whether it changes.
+    const isKept = (field: SpaceField) =>
+      plan.canChange(field) && !changedFields.includes(field) && !row.pendingReferences?.includes(field);
+    const keptFields = new Set([...(row.keptFields ?? []), ...plan.space.fields.filter(isKept)]);
+    return { ...row, keptFields: [...keptFields] };
   }
 
   /** Adds up the outcome of a finished batch, and returns the progress. */

@@ -153,7 +153,7 @@ export interface FileRow {
   readonly pendingReferences?: readonly SpaceField[];
   /** For a row with pending references, the id under which the row itself is stored. Undefined until it is stored. */
   readonly storedId?: StoredValue | undefined;
-  /** The fields that an update of the stored row leaves out, so that their rules do not apply: import/kept-values.ts. */
+  /** The fields that an update of the stored row leaves out, because they do not change. Their rules then do not apply. */
   readonly keptFields?: readonly SpaceField[];
 }
 

@@ -78,6 +78,8 @@ export function useImport(
 ): ImportSession {
   const [state, setState] = useState(idleState);
   const firstWriteAt = useRef(0);
+  // With the token of the latest dry run, a write leaves alone what others have changed since.
+  const previewToken = useRef<string | undefined>(undefined);
   const parametersJson = JSON.stringify(parameters);
   // All requests for the same source and parameters share an idempotency key, so that a retry writes no row twice.
   const attempt = useRef({ source, parametersJson, idempotencyKey: '', controller: new AbortController() });
@@ -106,7 +108,13 @@ export function useImport(
     }
   }
 
-  const check = () => void send('dry-run', { 'dry-run': '' });
+  async function runDryRun(): Promise<void> {
+    const { controller } = attempt.current;
+    const summary = await send('dry-run', { 'dry-run': '' });
+    if (!controller.signal.aborted) previewToken.current = summary?.previewToken;
+  }
+
+  const check = () => void runDryRun();
 
   async function write({ skipsInvalid }: { skipsInvalid: boolean }): Promise<ImportSummary | null> {
     const kind = state.mayHaveWritten ? 'continued-write' : 'first-write';
@@ -116,7 +124,11 @@ export function useImport(
       setState({ ...state, failure: tooLateMessage });
       return null;
     }
-    return send(kind, skipsInvalid ? { 'skip-invalid': '' } : {});
+    const preview = previewToken.current;
+    return send(kind, {
+      ...(skipsInvalid && { 'skip-invalid': '' }),
+      ...(preview !== undefined && { preview }),
+    });
   }
 
   useEffect(() => {

@@ -195,6 +195,11 @@ local function update_row(space, write, found)
     if not row then
         return nil, rejections.of_row(space, '_NOT_FOUND', {id = write.id})
     end
+    -- An import has a step for each row, also if nothing changes. The empty update of custom code renews the times.
+    if write.is_import and next(write.changes) == nil then
+        local refusal = check_rules(space, row, write, row)
+        return refusal == nil and row or nil, refusal
+    end
     local changes, out_of_range = increments.apply(space, row, write)
     if not write.keeps_times then
         changes = stamp(space, row, write, changes)

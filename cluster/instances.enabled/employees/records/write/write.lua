@@ -187,6 +187,7 @@ local function serve(request, options, hash, author, extras)
     end
     share_setting(targets, 'authors', step.authors)
     share_setting(targets, 'is_trial', request.is_trial)
+    share_setting(targets, 'is_import', request.omits_rows)
     for _, name in ipairs(ROW_EXTRAS) do
         share_setting(targets, name, extras[name])
     end
