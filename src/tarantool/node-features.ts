@@ -9,8 +9,6 @@ export const nodeFeatures = {
   detailedPlans: '0.6.0',
   /** Moves the id sequence past imported ids. */
   idsAfterImport: '0.6.0',
-  /** Finds invalid values before an undo is applied. */
-  undoCheck: '0.7.0',
   /** Runs and skips tasks for an operator, and names the change tasks of a space. */
   taskCommands: '0.7.0',
   /** Reads rows by id with their digests from several spaces in one call. */
@@ -27,6 +25,8 @@ export const nodeFeatures = {
   schemaComparison: '0.10.0',
   /** Finds the rows of a cascade in tasks and stored results. */
   cascadedErasure: '0.11.0',
+  /** Undoes single fields, and whole transactions or nothing. */
+  undo: '0.11.0',
   /** Refuses a gateway whose rules a complete release has replaced. */
   retiredDeclarations: '0.11.0',
 } as const;

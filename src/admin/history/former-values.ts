@@ -1,8 +1,8 @@
 import type { SpaceField } from '../../records/model/space.js';
 import { toLowercase } from '../../records/values/lowercase.js';
 import { matchesPattern } from '../../records/values/patterns.js';
+import type { Reversal } from './reversals.js';
 import { listChangedFields, readLoggedValue } from './selection.js';
-import type { Reversal } from './undo-plan.js';
 
 /*
  * `employee-gateway undo` restores rows on the leader, exactly as the change log has them. The leader evaluates no
@@ -15,9 +15,9 @@ function findStringProblem(text: string, field: SpaceField): string | null {
 }
 
 /** Returns why the former values of a row cannot be restored, or null. As in an update, only changed fields count. */
-export function findFormerValueProblem({ space, first, last }: Reversal): string | null {
-  for (const field of listChangedFields(space, last.row, first.previous)) {
-    const value = readLoggedValue(first.previous, field);
+export function findFormerValueProblem({ space, wanted, last }: Reversal): string | null {
+  for (const field of listChangedFields(space, last.row, wanted)) {
+    const value = readLoggedValue(wanted, field);
     const problem = typeof value === 'string' ? findStringProblem(value, field) : null;
     if (problem !== null) return `its former ${field.name} no longer fits the declaration: it ${problem}`;
   }

@@ -1,7 +1,8 @@
 import { formatId } from '../../records/model/ids.js';
 import { Row } from '../../records/model/row.js';
-import type { Space, SpaceField } from '../../records/model/space.js';
+import type { SpaceField } from '../../records/model/space.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
+import type { Reversal, RowChanges } from './reversals.js';
 import { isSameRow, isUndo } from './selection.js';
 
 /*
@@ -10,13 +11,9 @@ import { isSameRow, isUndo } from './selection.js';
  */
 
 /** The logged changes of one id, since the oldest transaction that is undone. */
-export interface RowLog {
-  readonly space: Space;
-  readonly id: string;
-  /** The changes, the newest first. */
-  readonly changes: readonly VisiblePastChange[];
-  /** The oldest change that the undo takes back. Undefined if the row stays as it is. */
-  readonly undoneFrom: VisiblePastChange | undefined;
+export interface RowLog extends RowChanges {
+  /** Undefined if the row stays as it is. */
+  readonly reversal: Reversal | undefined;
 }
 
 /** A reference that would lead to another row with the same id. */
@@ -63,14 +60,14 @@ const wasAddedAndRemoved = ({ changes }: RowLog): boolean =>
 
 /** Returns the oldest change of a row that is taken back. Undefined if the row stays as it is, also because it has been excluded. */
 function findOldestUndoneChange(log: RowLog, { excluded }: ConflictSearch): VisiblePastChange | undefined {
-  return excluded.has(log) ? undefined : log.undoneFrom;
+  return excluded.has(log) ? undefined : log.reversal?.first;
 }
 
 /** Returns the first reference of a row that would lead to the wrong parent after the undo, if there is such a reference. */
 function findConflict(child: RowLog, search: ConflictSearch): ReusedIdConflict | undefined {
   const undoneChange = findOldestUndoneChange(child, search);
   const currentRow = child.changes[0]?.row;
-  const rowAfterUndo = undoneChange === undefined ? currentRow : undoneChange.previous;
+  const rowAfterUndo = undoneChange === undefined ? currentRow : child.reversal?.wanted;
   if (rowAfterUndo == null) return undefined;
 
   for (const field of child.space.fields) {
@@ -80,9 +77,10 @@ function findConflict(child: RowLog, search: ConflictSearch): ReusedIdConflict |
     const parent = search.reusedIds.get(`${field.references} ${formatId(parentId)}`);
     if (parent === undefined) continue;
 
-    // The reference is meant for the row that had the parent's id while the child had the values of `rowAfterUndo`: just before
-    // `undoneChange`, or now if the child is not undone.
-    const intendedOwner = findIdOwner(parent, undoneChange);
+    // The reference is meant for the row that had the parent's id while the child had this value: just before
+    // `undoneChange`, or now if the child is not undone or keeps a later value.
+    const hadValue = undoneChange?.previous != null && Row.idPart(undoneChange.previous, field) === parentId;
+    const intendedOwner = findIdOwner(parent, hadValue ? undoneChange : undefined);
     const ownerAfterUndo = findIdOwner(parent, findOldestUndoneChange(parent, search));
     // A reference to an id that no row has cannot lead to the wrong row.
     if (intendedOwner === null || ownerAfterUndo === null) continue;

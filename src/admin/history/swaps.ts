@@ -2,7 +2,7 @@ import { readValidValue } from '../../import-export/import/differences.js';
 import { createConditionalKeyBuilder } from '../../records/model/conditional-keys.js';
 import { listSpaceUniqueKeys, type Space } from '../../records/model/space.js';
 import { createRowKeyBuilder } from '../../records/model/values.js';
-import type { Reversal } from './undo-plan.js';
+import type { Reversal } from './reversals.js';
 
 /** Groups the reversals that need each other's unique values. Only one transaction can restore such a group. */
 export function findSwaps(reversals: readonly Reversal[]): readonly (readonly Reversal[])[] {
@@ -36,13 +36,13 @@ export function findSwaps(reversals: readonly Reversal[]): readonly (readonly Re
 function createValueLister(): (reversal: Reversal) => readonly string[] {
   // With a collation, only the strings of the same builder can be compared.
   const buildersBySpace = new Map<Space, readonly ReturnType<typeof createRowKeyBuilder>[]>();
-  return ({ space, first, last }) => {
+  return ({ space, wanted, last }) => {
     const builders = buildersBySpace.get(space) ?? [
       ...listSpaceUniqueKeys(space).map(createRowKeyBuilder),
       ...space.conditionalKeys.map(createConditionalKeyBuilder),
     ];
     buildersBySpace.set(space, builders);
-    const rows = [last.row, first.previous].filter((row) => row !== null);
+    const rows = [last.row, wanted].filter((row) => row !== null);
     const versions = rows.map((row) => space.fields.map((field) => readValidValue(row, field) ?? null));
     return builders.flatMap((buildKey, index) => {
       const values = versions.map(buildKey).filter((value) => value !== null);

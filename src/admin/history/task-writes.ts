@@ -1,11 +1,9 @@
 import { taskSubject } from '../../records/query/history.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
-import type { RowLog } from './reused-ids.js';
+import type { RowChanges } from './reversals.js';
 import { isUndo, listReferencedRows } from './selection.js';
 
 /* Finds the writes of tasks that stand in the way of an undo. The log does not say which change has caused a task. */
-
-export type RowChanges = Omit<RowLog, 'undoneFrom'>;
 
 const isByTask = ({ author }: VisiblePastChange): boolean => author?.subject === taskSubject;
 

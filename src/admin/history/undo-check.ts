@@ -1,9 +1,14 @@
-import { findLeaderStatus } from '../../shards/observed-shards.js';
-import { hasFeature } from '../../tarantool/node-features.js';
 import { findFormerValueProblem } from './former-values.js';
+import type { Reversal } from './reversals.js';
 import { listReferencedRows } from './selection.js';
-import type { Reversal } from './undo-plan.js';
-import { type ClusterAccess, encodeReversal, explainRejection, findShard, splitIntoBatches } from './undo.js';
+import {
+  type ClusterAccess,
+  encodeReversal,
+  explainRejection,
+  findShard,
+  splitIntoBatches,
+} from './undo-batches.js';
+import type { UndoScope } from './undo-scope.js';
 
 export interface UndoCheck {
   /** The reversals that cannot be applied, with the reasons. */
@@ -12,8 +17,28 @@ export interface UndoCheck {
   readonly due: readonly Reversal[];
 }
 
-/** Finds the rows whose former values cannot be written, and changes nothing. Rejects if a call to a leader fails. */
-export async function checkUndo(
+/** Excludes the rows whose former values cannot be written, and changes no row. Rejects if a call to a leader fails. */
+export async function checkUndo(scope: UndoScope, cluster: ClusterAccess): Promise<UndoCheck> {
+  const refused = new Map<Reversal, string>();
+  const checked = new Set<Reversal>();
+  const due = new Set<Reversal>();
+  // After an exclusion, a row can go back to another of its versions.
+  for (;;) {
+    const reversals = scope.listReversals();
+    const unchecked = reversals.filter((reversal) => !checked.has(reversal));
+    if (unchecked.length === 0) return { refused, due: reversals.filter((reversal) => due.has(reversal)) };
+
+    const check = await checkReversals(unchecked, cluster);
+    for (const reversal of unchecked) checked.add(reversal);
+    for (const reversal of check.due) due.add(reversal);
+    for (const [reversal, reason] of check.refused) {
+      refused.set(reversal, reason);
+      scope.exclude(reversal);
+    }
+  }
+}
+
+async function checkReversals(
   reversals: readonly Reversal[],
   { nodes, source }: ClusterAccess,
 ): Promise<UndoCheck> {
@@ -26,8 +51,6 @@ export async function checkUndo(
 
   for (const batch of splitIntoBatches(reversals.filter((reversal) => !refused.has(reversal)))) {
     const shard = findShard(batch, nodes.shards);
-    if (!hasFeature(findLeaderStatus(shard.replicaSet.view), 'undoCheck')) continue;
-
     const request = {
       hash: source.space.declarationHash,
       rows: batch.map((reversal) => encodeReversal(reversal)),
@@ -41,7 +64,7 @@ export async function checkUndo(
   }
 
   refuseOrphans(reversals, refused);
-  return { refused, due: due.filter((reversal) => !refused.has(reversal)) };
+  return { refused, due };
 }
 
 /** Adds to `refused` the reversals that would refer to a row which stays removed. */
@@ -49,7 +72,7 @@ function refuseOrphans(reversals: readonly Reversal[], refused: Map<Reversal, st
   if (refused.size === 0) return;
   const childrenByParent = new Map<string, Reversal[]>();
   for (const child of reversals) {
-    for (const parent of listReferencedRows(child.space, child.first.previous)) {
+    for (const parent of listReferencedRows(child.space, child.wanted)) {
       const children = childrenByParent.get(parent) ?? [];
       children.push(child);
       childrenByParent.set(parent, children);

@@ -3,35 +3,22 @@ import type { FileJob } from '../../import-export/file-job.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
 import { findReusedIdConflicts, type ReusedIdConflict, type RowLog } from './reused-ids.js';
-import { isSameRow, isUndo, readChanges, ignoreMissingLog, type ChangeSelection } from './selection.js';
-import { findTaskTransactions, type RowChanges } from './task-writes.js';
+import type { RowChanges } from './reversals.js';
+import { isUndo, readChanges, ignoreMissingLog, type ChangeSelection } from './selection.js';
+import { findTaskTransactions } from './task-writes.js';
+import { UndoScope } from './undo-scope.js';
 
 /*
  * Plans `employee-gateway undo` from the change logs. The operator selects changes of one space, and the plan takes back their whole
- * transactions, in all spaces. A logged change has the row before it (`previous`) and after it (`row`). A log drops its oldest changes:
+ * transactions, in all spaces. A log drops its oldest changes:
  * `reach.hasAllEntries` is true if it has dropped nothing yet, and otherwise the log is complete only after the time `reach.at`.
  */
-
-/** The undo of one row: it goes from its current values, `last.row`, back to `first.previous`. */
-export interface Reversal {
-  readonly space: Space;
-  /** The oldest change that is undone. */
-  readonly first: VisiblePastChange;
-  /** The newest change of the row. */
-  readonly last: VisiblePastChange;
-}
-
-/** A row whose selected change is not undone, because another transaction has made a `later` change. */
-export interface OvertakenRow {
-  readonly space: Space;
-  readonly later: VisiblePastChange;
-}
 
 export interface UndoPlan {
   /** The changes that the operator has selected, the newest first. */
   readonly selected: readonly VisiblePastChange[];
-  readonly reversals: readonly Reversal[];
-  readonly overtaken: readonly OvertakenRow[];
+  /** What is undone. Checking and applying the plan can exclude more. */
+  readonly scope: UndoScope;
   /** The rows that are not undone, because a reference would then lead to another row that has reused an id. */
   readonly reusedIdConflicts: ReadonlyMap<RowLog, ReusedIdConflict>;
   /** The spaces whose logs begin after a selected transaction, so that the plan can miss some of their rows. */
@@ -48,25 +35,54 @@ const maxChanges = 1_000_000;
 export async function planUndo(
   source: FileJob,
   selection: ChangeSelection,
-  { includesTasks = false } = {},
+  { includesTasks = false, isPartial = false } = {},
 ): Promise<UndoPlan> {
   const selected = await readSelectedChanges(source, selection);
-  const since = selected.at(-1)?.at;
-  if (since === undefined)
-    return {
-      selected,
-      reversals: [],
-      overtaken: [],
-      reusedIdConflicts: new Map(),
-      spacesWithShortLogs: [],
-      taskWrites: { count: 0, areIncluded: includesTasks },
-    };
-
   const transactions = new Set(selected.map(({ transaction }) => transaction));
-  const overtaken: OvertakenRow[] = [];
-  const spacesWithShortLogs: Space[] = [];
+  const { rows, spacesWithShortLogs } = await readRowsSince(source, selected);
+
+  const taskTransactions = findTaskTransactions(rows, transactions);
+  const taskWrites = { count: taskTransactions.size, areIncluded: includesTasks };
+  const included = includesTasks ? new Set([...transactions, ...taskTransactions]) : transactions;
+  const scope = new UndoScope(rows, { transactions: included, isPartial });
+  if (includesTasks) {
+    // The writes of tasks stay with the transaction that has caused them.
+    const undone = new Set([...transactions].filter((transaction) => !scope.isExcluded(transaction)));
+    const caused = findTaskTransactions(rows, undone);
+    for (const transaction of taskTransactions)
+      if (!caused.has(transaction)) scope.excludeTransaction(transaction);
+  }
+  return {
+    selected,
+    scope,
+    reusedIdConflicts: excludeReusedIds(rows, scope),
+    spacesWithShortLogs,
+    taskWrites,
+  };
+}
+
+/** Repeats until no conflict is left, because a row that stays can keep further rows from being undone. */
+function excludeReusedIds(rows: readonly RowChanges[], scope: UndoScope): UndoPlan['reusedIdConflicts'] {
+  const conflicts = new Map<RowLog, ReusedIdConflict>();
+  for (;;) {
+    const reversals = new Map(scope.listReversals().map((reversal) => [reversal.last, reversal]));
+    const logs = rows.map((row) => ({ ...row, reversal: row.changes[0] && reversals.get(row.changes[0]) }));
+    const knownCount = conflicts.size;
+    for (const [log, conflict] of findReusedIdConflicts(logs)) {
+      if (log.reversal === undefined) continue;
+      conflicts.set(log, conflict);
+      scope.exclude(log.reversal);
+    }
+    if (conflicts.size === knownCount) return conflicts;
+  }
+}
+
+/** Reads the changes of all spaces since the oldest selected change. */
+async function readRowsSince(source: FileJob, selected: readonly VisiblePastChange[]) {
   const rows: RowChanges[] = [];
-  const reversalsByRow = new Map<RowLog, Reversal | undefined>();
+  const spacesWithShortLogs: Space[] = [];
+  const since = selected.at(-1)?.at;
+  if (since === undefined) return { rows, spacesWithShortLogs };
 
   for (const space of listDeclaredSpaces(source.context.spaces)) {
     const log = await readAllChanges(source, { space, filter: { since } }).catch(ignoreMissingLog);
@@ -83,24 +99,7 @@ export async function planUndo(
 
     for (const [id, changes] of groupByRowId(log.changes)) rows.push({ space, id, changes });
   }
-
-  const taskTransactions = findTaskTransactions(rows, transactions);
-  if (includesTasks) for (const transaction of taskTransactions) transactions.add(transaction);
-  const taskWrites = { count: taskTransactions.size, areIncluded: includesTasks };
-
-  for (const { space, id, changes } of rows) {
-    const { reversal, later } = decideRowUndo(space, changes, transactions);
-    reversalsByRow.set({ space, id, changes, undoneFrom: reversal?.first }, reversal);
-    if (later !== undefined) overtaken.push({ space, later });
-  }
-
-  const conflicts = findReusedIdConflicts([...reversalsByRow.keys()]);
-  for (const excludedRow of conflicts.keys()) reversalsByRow.delete(excludedRow);
-
-  const reversals = [...reversalsByRow.values()]
-    .filter((reversal) => reversal !== undefined)
-    .toSorted(compareNewestFirst);
-  return { selected, reversals, overtaken, reusedIdConflicts: conflicts, spacesWithShortLogs, taskWrites };
+  return { rows, spacesWithShortLogs };
 }
 
 /** Resolves to the changes to undo, the newest first. Rejects if the selection reaches further back than the log. */
@@ -118,55 +117,6 @@ async function readSelectedChanges(
   return includesUndos ? changes : changes.filter((change) => !isUndo(change));
 }
 
-interface RowDecision {
-  /** Absent if the row stays as it is. */
-  readonly reversal?: Reversal | undefined;
-  /** The change of another transaction that keeps older selected changes from being undone. Absent if there is no such change. */
-  readonly later?: VisiblePastChange | undefined;
-}
-
-/**
- * Decides how far one row is taken back. Walks its `changes` from the newest to the oldest, undoes those of `transactions`, and stops
- * at a change of any other transaction. An earlier undo and the changes that it has taken back cancel out, and are skipped.
- */
-export function decideRowUndo(
-  space: Space,
-  changes: readonly VisiblePastChange[],
-  transactions: ReadonlySet<string>,
-): RowDecision {
-  const isSelected = (change: VisiblePastChange) => transactions.has(change.transaction);
-  const newest = changes[0];
-  const oldestSelected = changes.findLast(isSelected);
-  if (newest === undefined || oldestSelected === undefined) return {};
-
-  const isAlreadyRestored = isSameRow(space, newest.row, oldestSelected.previous);
-  if (isAlreadyRestored) return {};
-
-  const relevantChanges = changes.slice(0, changes.lastIndexOf(oldestSelected) + 1);
-  let reversal: Reversal | undefined;
-  // The values that the row will have once the changes visited so far are undone.
-  let restoredRow = newest.row;
-  let isSkippingUndoneChanges = false;
-
-  for (const change of relevantChanges) {
-    // After an earlier undo, skip the changes that it has taken back. That undo has left the row with the values of `restoredRow`,
-    // so the walk continues at the older change that had written these same values.
-    if (isSkippingUndoneChanges && !isSameRow(space, change.row, restoredRow)) continue;
-
-    if (isSelected(change)) {
-      isSkippingUndoneChanges = false;
-      restoredRow = change.previous;
-      const isUnchanged = isSameRow(space, restoredRow, newest.row);
-      reversal = isUnchanged ? undefined : { space, first: change, last: newest };
-    } else if (isUndo(change)) {
-      isSkippingUndoneChanges = true;
-    } else {
-      return { reversal, later: change };
-    }
-  }
-  return { reversal };
-}
-
 function groupByRowId(
   changes: readonly VisiblePastChange[],
 ): ReadonlyMap<string, readonly VisiblePastChange[]> {
@@ -177,12 +127,6 @@ function groupByRowId(
     groups.set(change.id, group);
   }
   return groups;
-}
-
-/** Orders by the id of the transaction, which begins with its time. The rows of one transaction thus stay together. */
-function compareNewestFirst(a: Reversal, b: Reversal): number {
-  if (a.first.transaction === b.first.transaction) return 0;
-  return a.first.transaction > b.first.transaction ? -1 : 1;
 }
 
 /** Reads all changes of a selection. Rejects with OperatorError if there are more than `maxChanges`. */

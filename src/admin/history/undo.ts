@@ -1,45 +1,42 @@
-import type { FileJob } from '../../import-export/file-job.js';
-import { readRowId, Row } from '../../records/model/row.js';
-import type { StepFinding } from '../../records/protocol/writes.js';
-import type { WriteStep } from '../../records/query/write.js';
-import { readFindings } from '../../records/store/sharded/findings.js';
-import type { ObservedShards } from '../../shards/observed-shards.js';
-import { getFirstShard } from '../../shards/shards.js';
-import type { NodeSteps } from '../node-steps.js';
 import type { UndoRejection } from '../steps/step-results.js';
+import type { Reversal } from './reversals.js';
 import { findSwaps } from './swaps.js';
-import { backupAdvice, type Reversal } from './undo-plan.js';
+import {
+  explainRejection,
+  fitsOneBatch,
+  packGroups,
+  sendBatch,
+  splitIntoBatches,
+  type ClusterAccess,
+  type Rejections,
+} from './undo-batches.js';
+import { groupReversals } from './undo-groups.js';
+import type { UndoScope } from './undo-scope.js';
+import { tryLargeGroup } from './undo-trial.js';
 
 /*
- * Executes the plan of `employee-gateway undo`. A reversal takes one row back to its values before the logged change `first`; `last` is
- * the newest change of that row. The reversals are sent to the leaders in batches, and each batch is one transaction.
+ * Executes the plan of `employee-gateway undo`. A group of reversals is applied in one transaction, or not at all. A larger group is
+ * tried first, and then applied in parts. After an interruption, the next plan has the parts that are missing.
  */
 
-/** A batch ends after this many rows, unless that would split one of the transactions that are undone. */
-const preferredBatchRows = 200;
-/** At this many rows, or at `maxBatchBytes`, a batch ends in any case. */
-const maxBatchRows = 1000;
-const maxBatchBytes = 2 * 2 ** 20;
-
-export interface ClusterAccess {
-  readonly nodes: NodeSteps;
-  /** Provides the declared spaces, and a store for reading rows. */
-  readonly source: FileJob;
+export interface UndoResult {
+  readonly restoredCount: number;
+  /** The reversals that a leader has refused, with the reasons. */
+  readonly refused: ReadonlyMap<Reversal, string>;
+  /** How many of these belong to a large group whose other rows are reverted, because they have changed since its trial. */
+  readonly unfinishedCount: number;
 }
 
-/** Applies reversals that `checkUndo` has accepted. Resolves to those that were refused, with the reasons. Rejects if a call to a leader or a read fails. */
-export async function applyUndo(
-  reversals: readonly Reversal[],
-  cluster: ClusterAccess,
-): Promise<ReadonlyMap<Reversal, string>> {
-  const refused = new Map<Reversal, string>();
+/** The code for a row that a leader has left alone only because of another row of its group. */
+const heldCode = 'HELD';
+
+/** Applies reversals one by one, as far as they allow that. Resolves to those that were refused. */
+async function applyInParts(reversals: readonly Reversal[], cluster: ClusterAccess): Promise<Rejections> {
+  const refused = new Map<Reversal, UndoRejection>();
   async function applyBatch(batch: readonly Reversal[]): Promise<void> {
     const rejections = await sendBatch(batch, cluster);
-    for (const [index, reversal] of batch.entries()) {
-      const rejection = rejections[index];
-      if (rejection == null) refused.delete(reversal);
-      else refused.set(reversal, explainRejection(rejection));
-    }
+    for (const reversal of batch) refused.delete(reversal);
+    for (const [reversal, rejection] of rejections) refused.set(reversal, rejection);
   }
 
   for (const batch of splitIntoBatches(reversals)) await applyBatch(batch);
@@ -49,101 +46,87 @@ export async function applyUndo(
   // The refused reversals are tried again, because a later batch can have restored a row that they refer to, or freed a unique value.
   // This repeats until a round restores no row: all of its reversals were refused, or there were no reversals left.
   const hasMadeProgress = refused.size < reversals.length;
-  return hasMadeProgress ? applyUndo([...refused.keys()], cluster) : refused;
+  return hasMadeProgress ? applyInParts([...refused.keys()], cluster) : refused;
 }
 
-function fitsOneBatch(reversals: readonly Reversal[]): boolean {
-  const bytes = reversals.reduce((sum, { first }) => sum + first.bytes, 0);
-  return reversals.length <= maxBatchRows && bytes <= maxBatchBytes;
-}
+class UndoRun {
+  readonly #scope: UndoScope;
+  readonly #cluster: ClusterAccess;
+  readonly #restored = new Set<Reversal>();
+  readonly #refused = new Map<Reversal, UndoRejection>();
+  /** The refused reversals of groups that were applied in parts. */
+  readonly #unfinished = new Map<Reversal, UndoRejection>();
 
-/** Yields batches that each have rows of only one shard. */
-export function* splitIntoBatches(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
-  const shardNames = new Set(reversals.map(({ last }) => last.shard));
-  for (const shardName of shardNames)
-    yield* splitBySize(reversals.filter(({ last }) => last.shard === shardName));
-}
+  constructor(scope: UndoScope, cluster: ClusterAccess) {
+    this.#scope = scope;
+    this.#cluster = cluster;
+  }
 
-function* splitBySize(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
-  let batch: Reversal[] = [];
-  let bytes = 0;
-  for (const reversal of reversals) {
-    const continuesTransaction = reversal.first.transaction === batch.at(-1)?.first.transaction;
-    const rowLimit = continuesTransaction ? maxBatchRows : preferredBatchRows;
-    if (batch.length >= rowLimit || bytes >= maxBatchBytes) {
-      yield batch;
-      batch = [];
-      bytes = 0;
+  async apply(): Promise<UndoResult> {
+    if (this.#scope.isPartial) await this.#applyInParts(this.#scope.listReversals());
+    else await this.#applyWhole();
+
+    const rejections = [...this.#refused, ...this.#unfinished];
+    return {
+      restoredCount: this.#restored.size,
+      refused: new Map(rejections.map(([reversal, rejection]) => [reversal, explainRejection(rejection)])),
+      unfinishedCount: this.#unfinished.size,
+    };
+  }
+
+  async #applyWhole(): Promise<void> {
+    for (;;) {
+      const isPending = (reversal: Reversal) =>
+        !this.#restored.has(reversal) && !this.#unfinished.has(reversal);
+      const pending = this.#scope.listReversals().filter(isPending);
+      if (pending.length === 0) return;
+
+      const rejections = await this.#applyGroups(
+        groupReversals(pending, this.#scope.listLinkedTransactions()),
+      );
+      // One group can have restored a row that another refers to, so a rejection is final only in a round without progress.
+      if (!pending.every(isPending)) continue;
+      for (const [reversal, rejection] of rejections) {
+        if (rejection.code === heldCode) continue;
+        this.#refused.set(reversal, rejection);
+        this.#scope.exclude(reversal);
+      }
     }
-    batch.push(reversal);
-    bytes += reversal.first.bytes;
   }
-  yield batch;
-}
 
-/** Applies a batch on the leader of its shard. Resolves to an entry for each row: null if the row is restored. */
-async function sendBatch(
-  batch: readonly Reversal[],
-  { nodes, source }: ClusterAccess,
-): Promise<readonly (UndoRejection | null)[]> {
-  const { bucketCount } = nodes.shards;
-  const { spaces } = source.context;
-  const store = await source.beginBatch();
-
-  // A leader cannot see other shards. So with sharding, this command reads what the leader must know about each row, its "finding":
-  // the bucket of the row, whether the rows that it refers to exist, and whether other rows refer to it.
-  // `visible` takes the filters of row-level rules. It is empty, because no rules apply to a command.
-  const findings =
-    bucketCount === null
-      ? []
-      : await readFindings(batch.map(toEquivalentWrite), { spaces, store, visible: {}, bucketCount });
-  const { result } = await nodes.runOnLeader(findShard(batch, nodes.shards), 'undo.apply', {
-    hash: source.space.declarationHash,
-    rows: batch.map((reversal, index) => encodeReversal(reversal, findings[index])),
-    skips_tasks: source.parameters.has('skip-tasks'),
-  });
-  return result;
-}
-
-export const encodeReversal = ({ space, first, last }: Reversal, finding?: StepFinding) => ({
-  space: space.name,
-  // Each shard numbers the changes in its own log. If the row has moved since `first`, that number means nothing to this leader.
-  first: first.shard === last.shard ? first.number : null,
-  last: last.number,
-  finding,
-});
-
-export const findShard = (batch: readonly Reversal[], shards: ObservedShards) =>
-  shards.all.find(({ name }) => name === batch[0]?.last.shard) ?? getFirstShard(shards);
-
-/** Returns a write with the same keys and references as a reversal. The write is only passed to `readFindings`, and never applied. */
-function toEquivalentWrite({ space, first }: Reversal): WriteStep {
-  const { previous, row } = first;
-  // The change has added the row, so its reversal removes the row.
-  if (previous === null)
-    return { kind: 'remove', space, path: '', id: row && readRowId(space, row), expected: {} };
-
-  // Otherwise the reversal writes the values of `previous`, which is checked like adding that row.
-  const values = space.fields.map((field) => {
-    const isKeyOrReference = field.isKey || field.references !== null || space.shardingKey?.includes(field);
-    return isKeyOrReference ? Row.idPart(previous, field) : null;
-  });
-  return { kind: 'add', space, path: '', values };
-}
-
-/** Tells the operator why a row stays as it is. A code can begin with the name of the row type, as in `EMPLOYEE_EXISTS`. */
-export function explainRejection({ code, field, message, referrer, constraint }: UndoRejection): string {
-  const fieldNames = field.join(' and ');
-  if (constraint !== undefined) return `its former values would violate the constraint ${constraint}`;
-  if (code.endsWith('CHANGED')) return 'it has just been changed';
-  if (code.endsWith('EXPIRED')) return `its change has just left the log; ${backupAdvice}`;
-  if (code.endsWith('MOVED'))
-    return `its bucket has moved to another shard; write the values that history shows, or ${backupAdvice}`;
-  if (code.endsWith('_EXISTS')) return `another row has the same ${fieldNames || 'unique value'}`;
-  if (code.endsWith('_NOT_FOUND')) return `its ${fieldNames} would refer to no row`;
-  if (code.endsWith('_IN_USE')) {
-    const hint = referrer === undefined ? '' : `: see ${referrer}`;
-    return `other rows refer to it${hint}`;
+  /** Resolves to the rejections of the groups that stay whole. */
+  async #applyGroups(groups: readonly (readonly Reversal[])[]): Promise<Rejections> {
+    const rejections = new Map<Reversal, UndoRejection>();
+    for (const packedGroups of packGroups(groups.filter(fitsOneBatch))) {
+      const batch = packedGroups.flat();
+      const refused = await sendBatch(batch, this.#cluster, { groups: packedGroups });
+      this.#noteOutcome(batch, refused, rejections);
+    }
+    for (const group of groups.filter((each) => !fitsOneBatch(each))) {
+      const refused = await tryLargeGroup(group, this.#cluster);
+      for (const [reversal, rejection] of refused) rejections.set(reversal, rejection);
+      if (refused.size === 0) await this.#applyInParts(group);
+    }
+    return rejections;
   }
-  return message ?? code;
+
+  async #applyInParts(reversals: readonly Reversal[]): Promise<void> {
+    this.#noteOutcome(reversals, await applyInParts(reversals, this.#cluster), this.#unfinished);
+  }
+
+  #noteOutcome(
+    sent: readonly Reversal[],
+    refused: Rejections,
+    rejections: Map<Reversal, UndoRejection>,
+  ): void {
+    for (const reversal of sent) {
+      const rejection = refused.get(reversal);
+      if (rejection === undefined) this.#restored.add(reversal);
+      else rejections.set(reversal, rejection);
+    }
+  }
 }
+
+/** Applies what `checkUndo` has left in the scope, and excludes what stays. Rejects if a call to a leader or a read fails. */
+export const applyUndo = (scope: UndoScope, cluster: ClusterAccess): Promise<UndoResult> =>
+  new UndoRun(scope, cluster).apply();

@@ -110,11 +110,17 @@ export const leaderSnapshotSchema = z.object({
   shardIndex: z.union([z.string(), z.number()]),
 });
 
+/** The fields at fault, always as a list. The node sends nothing, one name, or the names of a unique key. */
+const faultyFieldsSchema = z.preprocess((given) => [given ?? []].flat(), z.array(z.string()));
+
 /** Why an undo has left a row as it is. */
 export const undoRejectionSchema = z.object({
   code: z.string(),
-  /** The fields at fault, always as a list. The node sends nothing, one name, or the names of a unique key. */
-  field: z.preprocess((given) => [given ?? []].flat(), z.array(z.string())),
+  field: faultyFieldsSchema,
+  /** For a duplicate, the id of the other row. */
+  id: z.unknown().optional(),
+  /** Further problems of the same kind. */
+  others: z.array(z.object({ field: faultyFieldsSchema })).default([]),
   message: z.string().optional(),
   /** The name of the constraint that the row would violate. */
   constraint: z.string().optional(),

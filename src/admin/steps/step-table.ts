@@ -56,9 +56,17 @@ interface UndoRequest {
     readonly first: number | null;
     /** The number of the newest change of the row. */
     readonly last: number;
+    /** The number of the newest undone change of a unique key. */
+    readonly last_of_key: number;
+    /** For each field that gets a former value, the number of the change that has replaced that value. */
+    readonly sources: Readonly<Record<string, number>>;
     /** What other shards know about the keys and references of the row. Undefined without sharding. */
     readonly finding: StepFinding | undefined;
   }[];
+  /** For each row, the number of its group, which is applied whole or not at all. Empty if each row stands alone. */
+  readonly groups?: readonly number[];
+  /** True to roll back. */
+  readonly is_trial?: boolean;
   readonly skips_tasks?: boolean;
 }
 
@@ -181,7 +189,8 @@ export const featuresByStep: Readonly<Partial<Record<NodeStepName, NodeFeature>>
   'archive.identify': 'archive',
   'archive.mark': 'archive',
   'archive.retire': 'archive',
-  'undo.check': 'undoCheck',
+  'undo.check': 'undo',
+  'undo.apply': 'undo',
   'erasure.find_referrers': 'cascadedErasure',
 };
 /** The argument of a step as a list for a rest parameter: empty if the step takes nothing. */

@@ -55,6 +55,7 @@ export const historyCommands: CommandDefinitions = {
     options: {
       ...selectionOptions,
       '--apply': { description: 'Revert the rows' },
+      '--partial': { description: 'Revert the other rows of a transaction even if some must stay' },
       '--with-task-writes': { description: 'Also revert what tasks have since written about these rows' },
       ...skipTasksOption,
       '--limit': { placeholder: 'count', description: 'List this many rows', default: defaultListLimit },

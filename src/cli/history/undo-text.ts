@@ -1,26 +1,32 @@
 import type { ReusedIdConflict, RowLog } from '../../admin/history/reused-ids.js';
+import type { Reversal, RowChanges } from '../../admin/history/reversals.js';
 import type { UndoCheck } from '../../admin/history/undo-check.js';
-import type { Reversal, UndoPlan } from '../../admin/history/undo-plan.js';
+import type { UndoPlan } from '../../admin/history/undo-plan.js';
+import type { OvertakenRow } from '../../admin/history/undo-scope.js';
 import { formatPlainQuantity } from '../../base/quantities.js';
 import { quoteUnlessPlain, renderAuthor, renderRowDifference, renderTransaction } from './change-text.js';
 
 /*
- * The output of the command `undo`. A reversal takes one row from its current state (`last.row`) back to its state before the
- * oldest undone change (`first.previous`). A state is null if the row did not exist. Each list has at most `limit` items.
+ * The output of the command `undo`. A reversal takes one row from its current state (`last.row`) to its `wanted` state. A state is
+ * null if the row does not exist. Each list has at most `limit` items.
  */
 
 /** Few transactions are listed, to leave the screen to the rows. */
 const maxListedTransactions = 10;
 
 export function renderUndoPlan(plan: UndoPlan, check: UndoCheck, limit: number): string {
+  const { scope } = plan;
+  const reversals = scope.listReversals();
+  const hasRows = reversals.length + scope.countRemainingRows() > 0;
   return [
     ...renderSelectedTransactions(plan, limit),
-    ...renderReversalsByAction(plan, limit),
-    ...renderRowsChangedSince(plan, limit),
+    ...renderReversalsByAction(reversals, limit),
+    ...renderRowsChangedSince(scope.listOvertakenRows(), limit),
     ...renderRowsWithReusedIds(plan, limit),
     ...renderCheck(check, limit),
+    ...renderHeldRows(scope.listHeldRows(), limit),
     ...renderIncompleteLogs(plan),
-    ...renderTaskWrites(plan),
+    ...(hasRows ? renderTaskWrites(plan) : []),
   ].join('\n');
 }
 
@@ -34,6 +40,13 @@ export function renderRefusedReversals(
     limit,
     ([{ space, last }, reason]) => `${space.name} ${quoteUnlessPlain(last.id)} stays: ${reason}`,
   );
+}
+
+/** Lists the rows that stay only because of other rows. */
+export function renderHeldRows(rows: readonly RowChanges[], limit: number): readonly string[] {
+  if (rows.length === 0) return [];
+  const heading = `Left alone, because a transaction is reverted whole or not at all: ${formatPlainQuantity(rows.length, 'row')}. To revert parts, add --partial`;
+  return [heading, ...renderList(rows, limit, (row) => `${nameRow(row)} stays: its transaction stays`)];
 }
 
 /** Returns options with absolute times, which select the same changes later, unlike an age such as `--since 15m`. */
@@ -57,7 +70,7 @@ function renderSelectedTransactions({ selected }: UndoPlan, limit: number): read
   ];
 }
 
-function renderReversalsByAction({ reversals }: UndoPlan, limit: number): readonly string[] {
+function renderReversalsByAction(reversals: readonly Reversal[], limit: number): readonly string[] {
   const actions = new Set(reversals.map(describeAction));
   return [...actions].flatMap((action) => {
     const group = reversals.filter((reversal) => describeAction(reversal) === action);
@@ -66,23 +79,23 @@ function renderReversalsByAction({ reversals }: UndoPlan, limit: number): readon
   });
 }
 
-function describeAction({ space, first, last }: Reversal): string {
-  if (first.previous === null) return `${space.name}: remove`;
+function describeAction({ space, wanted, last }: Reversal): string {
+  if (wanted === null) return `${space.name}: remove`;
   if (last.row === null) return `${space.name}: bring back`;
   return `${space.name}: change back`;
 }
 
-function renderReversal({ space, first, last }: Reversal): string {
-  return `${quoteUnlessPlain(last.id)}  ${renderRowDifference(space, last.row, first.previous)}`;
+function renderReversal({ space, wanted, last }: Reversal): string {
+  return `${quoteUnlessPlain(last.id)}  ${renderRowDifference(space, last.row, wanted)}`;
 }
 
-function renderRowsChangedSince({ overtaken }: UndoPlan, limit: number): readonly string[] {
+function renderRowsChangedSince(overtaken: readonly OvertakenRow[], limit: number): readonly string[] {
   if (overtaken.length === 0) return [];
 
   const heading = `Changed since, and left alone: ${formatPlainQuantity(overtaken.length, 'row')}. Correct them by hand: history SPACE ID has their former values`;
-  const lines = renderList(overtaken, limit, ({ space, later }) => {
+  const lines = renderList(overtaken, limit, ({ row, later }) => {
     const laterChange = `${later.kind.toLowerCase()} at ${later.at.toISOString()} by ${renderAuthor(later.author)}`;
-    return `${space.name} ${quoteUnlessPlain(later.id)}  ${laterChange}`;
+    return `${nameRow(row)}  ${laterChange}`;
   });
   return [heading, ...lines];
 }
@@ -109,7 +122,7 @@ function explainReusedId(row: RowLog, { child, field, parent }: ReusedIdConflict
   return `${nameRow(row)}  ${reason}`;
 }
 
-function nameRow({ space, id }: RowLog): string {
+function nameRow({ space, id }: RowChanges): string {
   return `${space.name} ${quoteUnlessPlain(id)}`;
 }
 
@@ -125,8 +138,8 @@ function renderCheck({ refused, due }: UndoCheck, limit: number): readonly strin
   return [...(refused.size > 0 ? refusals : []), ...(due.length > 0 ? expiries : [])];
 }
 
-function renderTaskWrites({ taskWrites, reversals, overtaken }: UndoPlan): readonly string[] {
-  if (taskWrites.count === 0 || reversals.length + overtaken.length === 0) return [];
+function renderTaskWrites({ taskWrites }: UndoPlan): readonly string[] {
+  if (taskWrites.count === 0) return [];
   const transactions = formatPlainQuantity(taskWrites.count, 'transaction');
   if (taskWrites.areIncluded) return [`This includes ${transactions} of tasks`];
   return [

@@ -1,5 +1,6 @@
+import type { Reversal } from '../../admin/history/reversals.js';
 import { checkUndo } from '../../admin/history/undo-check.js';
-import { planUndo, type Reversal } from '../../admin/history/undo-plan.js';
+import { planUndo } from '../../admin/history/undo-plan.js';
 import { applyUndo } from '../../admin/history/undo.js';
 import { OperatorError } from '../../base/errors.js';
 import { formatPlainQuantity } from '../../base/quantities.js';
@@ -10,7 +11,7 @@ import { runOnSpaceAsOperator } from '../space-command.js';
 import { describeCausedTasks, type PlannedChanges } from '../tasks/caused-tasks.js';
 import { parseListLimit } from './limit.js';
 import { parseSelection } from './options.js';
-import { renderRefusedReversals, renderUndoPlan, suggestApplyOptions } from './undo-text.js';
+import { renderHeldRows, renderRefusedReversals, renderUndoPlan, suggestApplyOptions } from './undo-text.js';
 
 /**
  * `employee-gateway undo`: shows how rows would get back the values that they had before the selected changes, and with `--apply`
@@ -26,26 +27,33 @@ export function runUndoCommand(args: CommandArguments, { signal }: Shutdown): Pr
         'employee-gateway history shows times and transactions',
       ]);
 
-    const plan = await planUndo(job, selection, { includesTasks: args.has('--with-task-writes') });
-    const check = await checkUndo(plan.reversals, { nodes, source: job });
-    const reversals = plan.reversals.filter((reversal) => !check.refused.has(reversal));
-    terminal.say(renderUndoPlan({ ...plan, reversals }, check, limit));
+    const options = { includesTasks: args.has('--with-task-writes'), isPartial: args.has('--partial') };
+    const plan = await planUndo(job, selection, options);
+    const { scope } = plan;
+    const cluster = { nodes, source: job };
+    const check = await checkUndo(scope, cluster);
+    terminal.say(renderUndoPlan(plan, check, limit));
+    const reversals = scope.listReversals();
     const causedTasks = await describeCausedTasks(reversals.map(toPlannedChange), { shards, job });
     for (const line of causedTasks) terminal.say(line);
 
-    let leftAloneCount = plan.overtaken.length + plan.reusedIdConflicts.size + check.refused.size;
+    let leftAloneCount = scope.countRemainingRows();
     if (reversals.length === 0) {
       terminal.say('Nothing to put back');
     } else if (args.has('--apply')) {
-      const refusals = await terminal.showProgress(
-        'Putting the rows back',
-        applyUndo(reversals, { nodes, source: job }),
-      );
-      for (const line of renderRefusedReversals(refusals, limit)) terminal.say(line);
+      const listedRows = new Set(scope.listHeldRows());
+      const result = await terminal.showProgress('Putting the rows back', applyUndo(scope, cluster));
+      const heldRows = scope.listHeldRows().filter((row) => !listedRows.has(row));
+      const lines = [...renderRefusedReversals(result.refused, limit), ...renderHeldRows(heldRows, limit)];
+      for (const line of lines) terminal.say(line);
+      if (result.unfinishedCount > 0 && !scope.isPartial)
+        terminal.say(
+          'A large transaction is reverted only in part: remove these obstacles, and repeat the command',
+        );
 
-      leftAloneCount += refusals.size;
-      const restoredCount = reversals.length - refusals.size;
-      terminal.say(`Put back ${formatPlainQuantity(restoredCount, 'row')}, and left ${leftAloneCount} alone`);
+      leftAloneCount = scope.countRemainingRows() + result.unfinishedCount;
+      const restored = formatPlainQuantity(result.restoredCount, 'row');
+      terminal.say(`Put back ${restored}, and left ${leftAloneCount} alone`);
     } else {
       terminal.say(`Nothing was changed. To do exactly this, add: ${suggestApplyOptions(plan)}`);
     }
@@ -53,7 +61,7 @@ export function runUndoCommand(args: CommandArguments, { signal }: Shutdown): Pr
   });
 }
 
-function toPlannedChange({ space, first, last }: Reversal): PlannedChanges {
-  if (first.previous === null) return { space, kind: 'REMOVED', count: 1 };
+function toPlannedChange({ space, wanted, last }: Reversal): PlannedChanges {
+  if (wanted === null) return { space, kind: 'REMOVED', count: 1 };
   return { space, kind: last.row === null ? 'ADDED' : 'UPDATED', count: 1 };
 }

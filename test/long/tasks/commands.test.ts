@@ -78,7 +78,9 @@ test('an import names its tasks, and can be undone together with their writes', 
   expect((await command(undo)).output).toContain(
     'in 1 transaction. To revert those too, add --with-task-writes',
   );
-  expect((await command(`${undo} --with-task-writes --apply`)).output).toContain(
+  // Bob's row keeps the whole import, and with it the writes of its tasks.
+  expect((await command(`${undo} --with-task-writes --apply`)).output).toContain('Nothing to put back');
+  expect((await command(`${undo} --with-task-writes --partial --apply`)).output).toContain(
     'Put back 2 rows, and left 1 alone',
   );
   expect(await lua('return {box.space.users:select(), box.space.mails:len()}')).toEqual([

@@ -12,12 +12,11 @@ const { signal } = new AbortController();
 
 test.for([
   [undefined, false],
-  ['0.6.9', false],
-  ['0.7.0', true],
-  ['0.10.0', true],
+  ['0.9.0', false],
+  ['0.11.0', true],
   ['1.0.0', true],
-] as const)('a node of version %s can check an undo: %s', ([packageVersion, expected]) => {
-  expect(hasFeature({ packageVersion }, 'undoCheck')).toBe(expected);
+] as const)('a node of version %s can undo: %s', ([packageVersion, expected]) => {
+  expect(hasFeature({ packageVersion }, 'undo')).toBe(expected);
 });
 
 test.for(['archive.identify', 'archive.retire', 'release.erasures'] as const)(

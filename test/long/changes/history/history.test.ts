@@ -148,10 +148,10 @@ describe('undo', () => {
     await write('dan', 'updateCustomers', 'customers: [{ id: 20, salary: 2 }, { id: 21, salary: 2 }]');
     await write('dan', 'removeCustomer', 'id: 22');
     await write('dan', 'addCustomer', 'id: 23, name: "N23"');
-    await write('ann', 'updateCustomer', 'id: 21, name: "N22"');
+    await write('ann', 'updateCustomer', 'id: 21, name: "N22", salary: 3');
     await write('ann', 'addOrder', 'id: 23, customerId: 23');
 
-    const { code, output } = await command('undo customers --since 1h --subject dan --apply');
+    const { code, output } = await command('undo customers --since 1h --subject dan --partial --apply');
     expect(output).toMatch(/customers 21 {2}updated at .* by ann \(updateCustomer\)/);
     expect(output).toContain('customers 22 stays: another row has the same name');
     expect(output).toContain('orders 22 stays: its customer_id would refer to no row');
@@ -159,7 +159,7 @@ describe('undo', () => {
     expect([code, ...(await Promise.all([20, 21, 22, 23].map(customer)))]).toMatchObject([
       1,
       { salary: 1 },
-      { salary: 2 },
+      { salary: 3 },
       null,
       { orders: { totalCount: 1 } },
     ]);

@@ -34,6 +34,13 @@ function pickChange(life: Life): { readonly space: string; readonly transaction:
 const listChanges = <Row>({ log }: Table<Row>, transaction: string): readonly Change<Row>[] =>
   log.filter((change) => change.transaction === transaction);
 
+/** A stored row gets back only the fields that the change has changed. */
+function revert<Row extends object>({ before, after }: Change<Row>, stored: Row | undefined): Row | null {
+  if (before === null || after === null || stored === undefined) return before;
+  const formerValues = Object.entries(before).filter(([name, value]) => value !== Object(after)[name]);
+  return { ...stored, ...Object.fromEntries(formerValues) };
+}
+
 export const undo: Step = async (life) => {
   const picked = pickChange(life);
   if (picked === null) return 'refused: nothing to undo';
@@ -43,13 +50,18 @@ export const undo: Step = async (life) => {
   const reverted = listReverted(output);
   expect(output).toMatch(new RegExp(`Nothing to put back|Put back ${reverted.length} row`));
 
-  for (const { id, before } of listChanges(data.projects, transaction))
-    if (reverted.includes(`projects ${id}`)) put(data.projects, id, before, { isUndo: true });
-  for (const { id, before } of listChanges(data.tasks, transaction)) {
+  for (const change of listChanges(data.projects, transaction)) {
+    const { id } = change;
+    if (reverted.includes(`projects ${id}`))
+      put(data.projects, id, revert(change, data.projects.rows.get(id)), { isUndo: true });
+  }
+  for (const change of listChanges(data.tasks, transaction)) {
+    const { id } = change;
     if (!reverted.includes(`${design.tasks.name} ${id}`)) continue;
     const stored = data.tasks.rows.get(id);
     // An undo does not change back a field that is not declared.
     const kept = design.note === 'hidden' && stored !== undefined ? { note: stored.note } : {};
+    const before = revert(change, stored);
     put(data.tasks, id, before && { ...before, ...kept }, { isUndo: true });
   }
   for (const task of data.tasks.rows.values()) {

@@ -34,6 +34,8 @@ local CHANGED = {code = 'CHANGED'}
 local EXPIRED = {code = 'EXPIRED'}
 -- The bucket of the row has moved between shards.
 local MOVED = {code = 'MOVED'}
+-- Another row of its group is refused.
+local HELD = {code = 'HELD'}
 
 -- The last argument of constraints.is_referenced(): the engine of the spaces to search.
 local IN_VINYL = true
@@ -43,6 +45,8 @@ local IN_MEMTX = false
 ---@field space string
 ---@field first integer? The number in the log of the oldest change to undo. Null if another shard has that change.
 ---@field last integer The number of the newest change of the row.
+---@field last_of_key integer? The number of the newest undone change of a unique key.
+---@field sources table<string, integer>? For each field that gets a former value, the change that has replaced it. Nil for all from `first`.
 ---@field finding table? With sharding: what the command has read on other shards about the keys and references of the row.
 
 ---@class UndoItem The state of the undo of one row.
@@ -50,7 +54,8 @@ local IN_MEMTX = false
 ---@field key table The primary key.
 ---@field wanted table? The row to restore. Nil if the undo removes the row.
 ---@field expected table? The row that must be stored now. Nil if it must be absent.
----@field interim table? The row before its newest change.
+---@field fields table<integer, true>? The numbers of the fields that an update restores. The other fields can change meanwhile.
+---@field interim table? The row before the newest undone change of a unique key.
 ---@field first integer As in RequestedRow.
 ---@field skips_transitions true An undo must be able to take a value back.
 ---@field clears_authors boolean? True if the row was refused with its former authors.
@@ -59,6 +64,40 @@ local IN_MEMTX = false
 ---@field stored table? The row that the transaction has found.
 ---@field written table? The row that the transaction has written.
 ---@field rejection table? Why the row stays as it is.
+
+-- Returns `wanted`, `expected` and `fields` of an UndoItem, with the primary key. Nil if the log lacks one of the changes.
+---@param requested RequestedRow
+local function read_versions(space, requested)
+    -- Each is {previous, row}: the row before and after a change. An addition has no `previous`, and a removal has no `row`.
+    local first = log.exact_rows(space.name, requested.first)
+    local last = log.exact_rows(space.name, requested.last)
+    if first == nil or last == nil then
+        return nil
+    end
+    local versions = {wanted = first.previous, expected = last.row, key = space.key_definition:extract_key(first.previous or first.row)}
+    if first.previous == nil or requested.sources == nil then
+        return versions
+    end
+
+    local fields_by_change = {}
+    local fields = {}
+    for name, number in pairs(requested.sources) do
+        fields_by_change[number] = fields_by_change[number] or {}
+        fields_by_change[number][space.by_name[name].number] = true
+        fields[space.by_name[name].number] = true
+    end
+    local merged = last.row or first.previous
+    for number, only in pairs(fields_by_change) do
+        local source = number == requested.first and first or log.exact_rows(space.name, number)
+        merged = spaces.change(merged, undo_rows.find_changes(space, merged, source.previous, only))
+    end
+    -- A row that keeps a later change also keeps its authors.
+    if not undo_rows.is_same(space, merged, first.previous) then
+        versions.wanted = merged
+    end
+    versions.fields = last.row and fields
+    return versions
+end
 
 -- Reads the logged rows, and makes the checks that cannot run in the transaction, because they need another engine or shard.
 ---@param requested RequestedRow
@@ -70,19 +109,17 @@ local function prepare_item(requested, catalog, hold_bucket)
     end
 
     local space = catalog:find(requested.space)
-    -- Each is {previous, row}: the row before and after a change. An addition has no `previous`, and a removal has no `row`.
-    local first = log.exact_rows(space.name, requested.first)
-    local last = log.exact_rows(space.name, requested.last)
+    local item = read_versions(space, requested)
     if space.write_obstacle ~= nil then
         return {rejection = rejections.invalid(space.write_obstacle)}
-    elseif first == nil or last == nil then
+    elseif item == nil then
         return {rejection = EXPIRED}
     end
 
-    local item = {space = space, wanted = first.previous, expected = last.row, skips_transitions = true}
+    item.space = space
+    item.skips_transitions = true
     item.first = requested.first
-    item.interim = last.previous
-    item.key = space.key_definition:extract_key(first.previous or first.row)
+    item.interim = log.exact_rows(space.name, requested.last_of_key or requested.last).previous
     item.known = constraints.look_ahead(space, item.wanted or {})
     item.is_referenced = item.wanted == nil and constraints.is_referenced(space, item.key, IN_VINYL)
 
@@ -105,13 +142,13 @@ end
 ---@field rejection table? Why its values cannot be written.
 ---@field is_due boolean? True if it expires when the pause of expiry ends.
 
----@param item {stored: table?, wanted: table, clears_authors: boolean?} `stored` is nil if the row was removed.
+---@param item {stored: table?, wanted: table, fields: table?, clears_authors: boolean?} `stored` is nil if the row was removed.
 ---@return RestoredRow
 local function build_restored_row(space, item)
     local row = item.wanted
     local changes
     if item.stored then
-        changes = undo_rows.find_changes(space, item.stored, item.wanted)
+        changes = undo_rows.find_changes(space, item.stored, item.wanted, item.fields)
         if not item.clears_authors then
             undo_rows.add_authors(space, changes, item.wanted)
         end
@@ -153,9 +190,9 @@ local function restore_row(space, item)
     item.stored = indexes.get(space.name, item.key)
     item.written = nil
 
-    if undo_rows.is_same(space, item.stored, item.wanted) then
+    if undo_rows.is_same(space, item.stored, item.wanted, item.fields) then
         return true
-    elseif not undo_rows.is_same(space, item.stored, item.expected) then
+    elseif not undo_rows.is_same(space, item.stored, item.expected, item.fields) then
         return nil, CHANGED
     elseif item.wanted ~= nil then
         return write_wanted_row(space, item)
@@ -203,7 +240,8 @@ local function retry_duplicates(items)
 end
 
 local function free_unique_values(space, item)
-    local changes = undo_rows.free_unique_values(space, item.stored, item.wanted, item.interim)
+    local undone = undo_rows.find_changes(space, item.stored, item.wanted, item.fields)
+    local changes = undo_rows.free_unique_values(space, item.stored, undone, item.interim)
     local row = spaces.change(item.stored, changes)
     if next(changes) ~= nil and constraints.check_indexes(space, row, item.stored) == nil then
         box.space[space.name]:replace(row)
@@ -223,7 +261,7 @@ end
 
 -- Restores all items without a rejection in one transaction, and returns true. If an item fails, sets its rejection, rolls back and
 -- returns false: the other items must then be checked again without that item.
-local function try_transaction(items, author)
+local function try_transaction(items, author, request)
     local is_valid = true
     local duplicates = {}
     local transaction = recorder.begin(author)
@@ -250,7 +288,7 @@ local function try_transaction(items, author)
         end
     end
 
-    if is_valid then
+    if is_valid and not request.is_trial then
         recorder.commit(transaction)
     else
         box.rollback()
@@ -264,6 +302,20 @@ local function readmit_without_authors(items)
         if item.rejection ~= nil and not item.clears_authors then
             item.rejection = nil
             item.clears_authors = true
+        end
+    end
+end
+
+-- Rejects all rows of each group that has a rejected row.
+---@param groups integer[] The group of each item. Empty if each stands alone.
+local function hold_groups(items, groups)
+    local is_refused = {}
+    for i, group in ipairs(groups) do
+        is_refused[group] = is_refused[group] or items[i].rejection ~= nil
+    end
+    for i, group in ipairs(groups) do
+        if is_refused[group] and items[i].rejection == nil then
+            items[i].rejection = HELD
         end
     end
 end
@@ -285,9 +337,11 @@ local function restore_rows(request, hold_bucket)
 
     -- The change log shows the first two as the subject and the operation of each change.
     local author = {box.session.user(), 'undo', request.skips_tasks and change_tasks.SKIPPED_DEPTH or nil}
+    hold_groups(items, request.groups or {})
     -- The loop ends, because each failed transaction rejects at least one more item, and no item is readmitted twice.
-    while not try_transaction(items, author) do
+    while not try_transaction(items, author, request) do
         readmit_without_authors(items_with_authors)
+        hold_groups(items, request.groups or {})
         fiber.yield()
         write_gate.pass_or_raise()
         if binding.schema_version() ~= schema_version then
@@ -304,7 +358,7 @@ local function restore_rows(request, hold_bucket)
 end
 
 -- Restores `request.rows`, a list of RequestedRow. `request.hash` selects the version of config.yaml that the command has.
--- Returns for each row null, or the rejection that keeps it as it is. Idempotent.
+-- Returns for each row null, or the rejection that keeps it as it is. With `request.is_trial`, it rolls back. Idempotent.
 undo.apply = steps.writing_on_leader(function(request)
     local held_buckets = {}
 
@@ -337,14 +391,15 @@ local function check_row(requested, catalog)
         return {rejection = MOVED}
     end
     local space = catalog:find(requested.space)
-    local first = log.exact_rows(space.name, requested.first)
+    local item = read_versions(space, requested)
     if space.write_obstacle ~= nil then
         return {rejection = rejections.invalid(space.write_obstacle)}
-    elseif first == nil or first.previous == nil then
+    elseif item == nil or item.wanted == nil then
         return {is_due = false}
     end
-    local stored = indexes.get(space.name, space.key_definition:extract_key(first.previous))
-    local restored = build_restored_row(space, {stored = stored, wanted = first.previous, clears_authors = true})
+    item.stored = indexes.get(space.name, item.key)
+    item.clears_authors = true
+    local restored = build_restored_row(space, item)
     return {rejection = restored.rejection, is_due = restored.is_due}
 end
 

@@ -49,12 +49,13 @@ local function encode_for_comparison(field, value)
 end
 
 -- Returns the changes that turn a stored row into a logged row. Ignores hidden fields, and the times and authors that the leader sets.
-function undo_rows.find_changes(space, stored, logged)
+-- `only` limits the comparison to a set of field numbers.
+function undo_rows.find_changes(space, stored, logged, only)
     local changes = {}
     for number, field in ipairs(space.fields) do
         local value = logged[number]
         local is_set_by_leader = field.is_update_time or field.is_author or (field.defaults_to_now and value == nil)
-        local is_compared = not is_set_by_leader and not field.is_hidden
+        local is_compared = not is_set_by_leader and not field.is_hidden and (only == nil or only[number])
         if is_compared and encode_for_comparison(field, stored[number]) ~= encode_for_comparison(field, value) then
             if value == nil then
                 changes[number] = box.NULL
@@ -78,13 +79,18 @@ function undo_rows.add_authors(space, changes, logged)
     end
 end
 
--- Returns the changes that free the unique values which a stored row gives up for those of `wanted`. A required field takes its value
+-- Returns the changes that free the unique values which a stored row gives up by the changes `undone`. A required field takes its value
 -- from `interim`, an earlier version of the row: the swap that is undone has needed such a value, too.
-function undo_rows.free_unique_values(space, stored, wanted, interim)
-    local undone = undo_rows.find_changes(space, stored, wanted)
+-- A row can also leave a key by its condition.
+function undo_rows.free_unique_values(space, stored, undone, interim)
     local interim_values = undo_rows.find_changes(space, stored, interim or stored)
     local changes = {}
     for _, unique in ipairs(space.unique_keys) do
+        for _, column in ipairs(unique.conditional and unique.conditional.columns or {}) do
+            if type(changes[column.number]) == 'nil' then
+                changes[column.number] = interim_values[column.number]
+            end
+        end
         for _, field in ipairs(unique.fields) do
             if type(undone[field.number]) ~= 'nil' then
                 changes[field.number] = field.is_nullable and box.NULL or interim_values[field.number]
@@ -95,11 +101,11 @@ function undo_rows.free_unique_values(space, stored, wanted, interim)
 end
 
 -- True if both rows are nil, or if find_changes() finds no difference.
-function undo_rows.is_same(space, stored, logged)
+function undo_rows.is_same(space, stored, logged, only)
     if stored == nil or logged == nil then
         return stored == nil and logged == nil
     end
-    return next(undo_rows.find_changes(space, stored, logged)) == nil
+    return next(undo_rows.find_changes(space, stored, logged, only)) == nil
 end
 
 -- Returns why a client could not write this value now, or nil. In a hidden field, only the type is checked.

@@ -49,7 +49,7 @@ export const undoCards: CardStep = async (life, story) => {
   const [changes] = listNewUndoCases(cards, cards.design);
   if (changes?.[0] === undefined) return;
   const transaction = await findLatestTransaction(life, changes[0].id);
-  const { output } = await life.run(['undo', 'cards', '--transaction', transaction, '--apply']);
+  const { output } = await life.run(['undo', 'cards', '--transaction', transaction, '--partial', '--apply']);
   story.push(`  undo cards\n${output}`);
 
   for (const reversal of changes.map(reverse)) {

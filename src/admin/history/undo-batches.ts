@@ -1,0 +1,165 @@
+import type { FileJob } from '../../import-export/file-job.js';
+import { readRowId, Row } from '../../records/model/row.js';
+import type { StepFinding } from '../../records/protocol/writes.js';
+import type { WriteStep } from '../../records/query/write.js';
+import { readFindings } from '../../records/store/sharded/findings.js';
+import type { ObservedShards } from '../../shards/observed-shards.js';
+import { getFirstShard } from '../../shards/shards.js';
+import type { NodeSteps } from '../node-steps.js';
+import type { UndoRejection } from '../steps/step-results.js';
+import type { Reversal } from './reversals.js';
+import { backupAdvice } from './undo-plan.js';
+
+/* Sends the reversals of `employee-gateway undo` to the leaders. Each batch is one transaction. */
+
+/** A batch ends after this many rows, unless that would split one of the transactions that are undone. */
+const preferredBatchRows = 200;
+/** At this many rows, or at `maxBatchBytes`, a batch ends in any case. */
+const maxBatchRows = 1000;
+const maxBatchBytes = 2 * 2 ** 20;
+
+export interface ClusterAccess {
+  readonly nodes: NodeSteps;
+  /** Provides the declared spaces, and a store for reading rows. */
+  readonly source: FileJob;
+}
+
+export type Rejections = ReadonlyMap<Reversal, UndoRejection>;
+
+const countBytes = (reversals: readonly Reversal[]): number =>
+  reversals.reduce((sum, { first }) => sum + first.bytes, 0);
+
+export function fitsOneBatch(reversals: readonly Reversal[]): boolean {
+  const hasOneShard = reversals.every(({ last }) => last.shard === reversals[0]?.last.shard);
+  return hasOneShard && reversals.length <= maxBatchRows && countBytes(reversals) <= maxBatchBytes;
+}
+
+/** Yields the groups of each batch. Each group must fit one batch. */
+export function* packGroups(
+  groups: readonly (readonly Reversal[])[],
+): Iterable<readonly (readonly Reversal[])[]> {
+  for (const shardName of new Set(groups.map(([first]) => first?.last.shard))) {
+    let packed: (readonly Reversal[])[] = [];
+    let size = { rows: 0, bytes: 0 };
+    for (const group of groups.filter(([first]) => first?.last.shard === shardName)) {
+      const groupSize = { rows: group.length, bytes: countBytes(group) };
+      size = { rows: size.rows + groupSize.rows, bytes: size.bytes + groupSize.bytes };
+      if (packed.length > 0 && (size.rows > preferredBatchRows || size.bytes > maxBatchBytes)) {
+        yield packed;
+        packed = [];
+        size = groupSize;
+      }
+      packed.push(group);
+    }
+    yield packed;
+  }
+}
+
+/** Yields batches that each have rows of only one shard. */
+export function* splitIntoBatches(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
+  const shardNames = new Set(reversals.map(({ last }) => last.shard));
+  for (const shardName of shardNames)
+    yield* splitBySize(reversals.filter(({ last }) => last.shard === shardName));
+}
+
+function* splitBySize(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
+  let batch: Reversal[] = [];
+  let bytes = 0;
+  for (const reversal of reversals) {
+    const continuesTransaction = reversal.first.transaction === batch.at(-1)?.first.transaction;
+    const rowLimit = continuesTransaction ? maxBatchRows : preferredBatchRows;
+    if (batch.length >= rowLimit || bytes >= maxBatchBytes) {
+      yield batch;
+      batch = [];
+      bytes = 0;
+    }
+    batch.push(reversal);
+    bytes += reversal.first.bytes;
+  }
+  yield batch;
+}
+
+interface BatchOptions {
+  /** The groups of which the batch consists. The leader applies each whole, or not at all. Without them, each row stands alone. */
+  readonly groups?: readonly (readonly Reversal[])[];
+  /** True to roll the batch back. */
+  readonly isTrial?: boolean;
+}
+
+/** Applies a batch on the leader of its shard. Resolves to the rows that are not restored. */
+export async function sendBatch(
+  batch: readonly Reversal[],
+  { nodes, source }: ClusterAccess,
+  { groups = [], isTrial = false }: BatchOptions = {},
+): Promise<Rejections> {
+  const { bucketCount } = nodes.shards;
+  const { spaces } = source.context;
+  const store = await source.beginBatch();
+
+  // A leader cannot see other shards. So with sharding, this command reads what the leader must know about each row, its "finding":
+  // the bucket of the row, whether the rows that it refers to exist, and whether other rows refer to it.
+  // `visible` takes the filters of row-level rules. It is empty, because no rules apply to a command.
+  const findings =
+    bucketCount === null
+      ? []
+      : await readFindings(batch.map(toEquivalentWrite), { spaces, store, visible: {}, bucketCount });
+  const { result } = await nodes.runOnLeader(findShard(batch, nodes.shards), 'undo.apply', {
+    hash: source.space.declarationHash,
+    rows: batch.map((reversal, index) => encodeReversal(reversal, findings[index])),
+    groups: groups.flatMap((group, number) => group.map(() => number)),
+    is_trial: isTrial,
+    skips_tasks: source.parameters.has('skip-tasks'),
+  });
+  return new Map(
+    batch.flatMap((reversal, index) => {
+      const rejection = result[index];
+      return rejection == null ? [] : [[reversal, rejection] as const];
+    }),
+  );
+}
+
+export function encodeReversal({ space, first, last, sources, lastOfKey }: Reversal, finding?: StepFinding) {
+  // Each shard numbers the changes in its own log. If the row has moved since a change, that number means nothing to this leader.
+  const hasMoved = [first, lastOfKey, ...sources.values()].some(({ shard }) => shard !== last.shard);
+  return {
+    space: space.name,
+    first: hasMoved ? null : first.number,
+    last: last.number,
+    last_of_key: lastOfKey.number,
+    sources: Object.fromEntries(Array.from(sources, ([{ name }, { number }]) => [name, number])),
+    finding,
+  };
+}
+
+export const findShard = (batch: readonly Reversal[], shards: ObservedShards) =>
+  shards.all.find(({ name }) => name === batch[0]?.last.shard) ?? getFirstShard(shards);
+
+/** Returns a write with the same keys and references as a reversal. The write is only passed to `readFindings`, and never applied. */
+function toEquivalentWrite({ space, last: { row }, wanted }: Reversal): WriteStep {
+  if (wanted === null)
+    return { kind: 'remove', space, path: '', id: row && readRowId(space, row), expected: {} };
+
+  // Otherwise the reversal writes the values of `wanted`, which is checked like adding that row.
+  const values = space.fields.map((field) => {
+    const isKeyOrReference = field.isKey || field.references !== null || space.shardingKey?.includes(field);
+    return isKeyOrReference ? Row.idPart(wanted, field) : null;
+  });
+  return { kind: 'add', space, path: '', values };
+}
+
+/** Tells the operator why a row stays as it is. A code can begin with the name of the row type, as in `EMPLOYEE_EXISTS`. */
+export function explainRejection({ code, field, message, referrer, constraint }: UndoRejection): string {
+  const fieldNames = field.join(' and ');
+  if (constraint !== undefined) return `its former values would violate the constraint ${constraint}`;
+  if (code.endsWith('CHANGED')) return 'it has just been changed';
+  if (code.endsWith('EXPIRED')) return `its change has just left the log; ${backupAdvice}`;
+  if (code.endsWith('MOVED'))
+    return `its bucket has moved to another shard; write the values that history shows, or ${backupAdvice}`;
+  if (code.endsWith('_EXISTS')) return `another row has the same ${fieldNames || 'unique value'}`;
+  if (code.endsWith('_NOT_FOUND')) return `its ${fieldNames} would refer to no row`;
+  if (code.endsWith('_IN_USE')) {
+    const hint = referrer === undefined ? '' : `: see ${referrer}`;
+    return `other rows refer to it${hint}`;
+  }
+  return message ?? code;
+}
