@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import type { TestOptions } from 'vitest';
+import { findPostgres } from '../../tools/bench/pages/peer/programs.js';
 import type { Need } from '../../tools/gate/needs.js';
 import { usesVshard } from '../../tools/testkit/sharded-nodes.js';
 import { findFaketime } from '../../tools/testkit/wall-clocks.js';
@@ -15,6 +16,7 @@ import { findTestTarantool } from './tarantool.js';
 const tarantool = await findTestTarantool();
 const chromium = await findChromium();
 const firefox = await findFirefox();
+const postgres = await findPostgres(process.env).catch(() => null);
 
 const succeeds = (program: string, ...args: readonly string[]): boolean =>
   spawnSync(program, args, { timeout: 30_000 }).status === 0;
@@ -36,6 +38,7 @@ const probes: Record<Need, () => boolean> = {
   'the Python module tarantool': () => succeeds('python3', '-c', 'import tarantool'),
   rclone: () => succeeds('rclone', 'version'),
   SeaweedFS: () => succeeds('weed', 'version'),
+  PostgreSQL: () => postgres !== null,
   'the Git history': hasGitHistory,
   IPv6: () => hasIPv6,
   'mount namespaces': () => succeeds('unshare', '--mount', 'true'),

@@ -1,3 +1,4 @@
+import { matchesCondition } from '../../records/model/conditional-keys.js';
 import { explainViolation } from '../../records/model/constraint-texts.js';
 import { listFieldUpdateRulePaths } from '../../records/model/implied-rules.js';
 import { toAllRowsPermissions } from '../../records/model/permissions.js';
@@ -98,11 +99,31 @@ const canPlaceholderRemain = (reference: SpaceField, { context }: FileJob): bool
     .flatMap(toAllRowsPermissions)
     .some((name) => !context.identity.permissions.has(name));
 
+/** A placeholder can put a new row into a unique key with a condition, such as "among the rows without this reference". */
+function assertUniqueMeanwhile(plan: ImportPlan, row: FileRow): void {
+  const placeholders = plan.listPlaceholders(row);
+  if (placeholders.length === 0) return;
+
+  const meanwhile = { ...row, values: plan.buildAddOrUpsert(row).values };
+  for (const [key, index] of plan.conditionalIndexes) {
+    const field = placeholders.find((placeholder) => key.comparedFields.includes(placeholder));
+    const keyParts = plan.getKeyParts(meanwhile, index.key);
+    if (field === undefined || keyParts === null || !matchesCondition(key, meanwhile.values)) continue;
+
+    const firstLine = index.add(keyParts, row.line);
+    if (firstLine === row.line) continue;
+    const names = index.key.map((keyField) => plan.getColumnName(keyField)).join(' and ');
+    const reason = `can only be set after the row is added, and until then its ${names} would be a duplicate of line ${firstLine}: import the rows before you declare this unique key`;
+    throw new UnreadableFileError([plan.createProblem(row, [field], reason)]);
+  }
+}
+
 /**
  * @throws UnreadableFileError if a new row needs a placeholder, and a row-level rule could show the row to other users meanwhile, or
- * could keep the import from replacing the placeholder
+ * could keep the import from replacing the placeholder; or if it would be a duplicate meanwhile
  */
 export function assertSafePlaceholders(plan: ImportPlan, row: FileRow, job: FileJob): void {
+  assertUniqueMeanwhile(plan, row);
   const isUnsafe = (reference: SpaceField) =>
     canPlaceholderGrant(reference, job) || canPlaceholderRemain(reference, job);
   const field = plan.listPlaceholders(row).find(isUnsafe);

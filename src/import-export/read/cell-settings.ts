@@ -16,8 +16,6 @@ export interface CellSettings extends FileReadOptions {
   readonly isMapped?: boolean | undefined;
   /** The labels by which the caller can give references. */
   readonly labels?: readonly LabelTarget[] | undefined;
-  /** Gets each number that loses digits as a float. */
-  readonly onRounded?: (number: string) => void;
   /** Called for each array of PostgreSQL that loses its bounds, such as `[0:1]`. */
   readonly onDroppedBounds?: () => void;
 }

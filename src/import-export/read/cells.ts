@@ -15,7 +15,7 @@ import { createDateParser, createDateTimeParser } from './date-cells.js';
 import { isTooDeep, tooDeepReason } from './json-text.js';
 import { createDecimalParser, createFloatParser, createIntegerParser } from './number-cells.js';
 import { parsePostgresArray } from './postgres-arrays.js';
-import { findRoundedNumberInJson } from './rounded-numbers.js';
+import { explainRoundedJson, findRoundedNumberInJson } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
 /*
@@ -185,7 +185,7 @@ function createArrayParser(settings: CellSettings, field: SpaceField): CellParse
   };
 }
 
-function createJsonParser({ onRounded }: CellSettings, field: SpaceField): CellParser {
+function createJsonParser(_settings: CellSettings, field: SpaceField): CellParser {
   return (text) => {
     // A key or a reference has the GraphQL type ID even if it stores JSON. The API takes such a value as a string, so it is not parsed.
     const holdsIds = getFieldType(field).scalar !== jsonScalar;
@@ -196,8 +196,7 @@ function createJsonParser({ onRounded }: CellSettings, field: SpaceField): CellP
     if (value !== undefined) {
       const input = toJsonInput(value);
       const roundedNumber = input instanceof CellMistake ? null : findRoundedNumberInJson(text);
-      if (roundedNumber !== null) onRounded?.(roundedNumber);
-      return input;
+      return roundedNumber === null ? input : explainRoundedJson(roundedNumber);
     }
 
     // The cell is not JSON, but can be meant as a string without quotes. Any JSON string, such as `""`, tests whether the type has strings.

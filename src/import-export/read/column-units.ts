@@ -1,4 +1,4 @@
-import { quoteExcerpt, type FileReadOptions } from './row-file.js';
+import { CellMistake, quoteExcerpt, type FileReadOptions } from './row-file.js';
 
 const currencySymbol = /\p{Sc}/u;
 /** A test for `currencySymbol` is slow, and the dollar sign is the only such symbol in ASCII. */
@@ -22,22 +22,20 @@ export class ColumnUnits {
     this.#percent = percent;
   }
 
-  /** Returns a warning if the cell has another unit than the cells above it. */
-  findMismatch(text: string): string | null {
-    return this.#findOtherCurrency(text) ?? this.#findOtherScale(text);
-  }
-
-  #findOtherCurrency(text: string): string | null {
+  /** Returns a mistake if the cell has another currency than the cells above it. */
+  findOtherCurrency(text: string): CellMistake | null {
     if (!dollarOrBeyondAscii.test(text)) return null;
 
     const currency = currencySymbol.exec(text)?.[0];
     this.#firstCurrency ??= currency;
     if (currency === undefined || currency === this.#firstCurrency) return null;
-    return `${this.#subject} has amounts in ${this.#firstCurrency} and in ${currency}, which are stored without their currency`;
+    return new CellMistake(
+      `is not in ${this.#firstCurrency}, like the amounts above it, and a number is stored without its currency: move the currencies to a column of their own`,
+    );
   }
 
-  /** A spreadsheet shows 0.52 as `52%` only in the cells that have this format. */
-  #findOtherScale(text: string): string | null {
+  /** Returns a warning if only some cells are percentages. A spreadsheet shows 0.52 as `52%` only in the cells that have this format. */
+  findOtherScale(text: string): string | null {
     if (this.#percent === undefined || !/[1-9]/.test(text)) return null;
 
     const isPercentage = text.trimEnd().endsWith('%');

@@ -1,8 +1,7 @@
 import { BadInputError } from '../../base/errors.js';
 import { splitId } from '../../records/model/ids.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
-import { fieldTypes, getFieldType } from '../../records/values/field-types.js';
-import { jsonScalar } from '../../records/values/json.js';
+import { fieldTypes } from '../../records/values/field-types.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellSettings } from './cell-settings.js';
 import { createCellReader, createInputValidator, toJsonInput } from './cells.js';
@@ -10,7 +9,7 @@ import type { ColumnMapping } from './column-mapping.js';
 import { ColumnUnits } from './column-units.js';
 import { findDerivedField, isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
 import { spreadsheetErrors, describeKeptMarker } from './null-markers.js';
-import { describeRounding, findRoundedNumber } from './rounded-numbers.js';
+import { explainRoundedJson, findRoundedNumber } from './rounded-numbers.js';
 import {
   CellMistake,
   quoteExcerpt,
@@ -47,6 +46,13 @@ interface ParsedJson {
   readonly unrounded: unknown;
 }
 
+/** Like `toJsonInput`, but also refuses a value whose numbers have lost digits. */
+function toExactJsonInput({ value, unrounded }: ParsedJson): unknown {
+  const input = toJsonInput(value);
+  const roundedNumber = input instanceof CellMistake ? null : findRoundedNumber(value, unrounded);
+  return roundedNumber === null ? input : explainRoundedJson(roundedNumber);
+}
+
 export const ignoreCell: ColumnReader = () => {};
 
 /** Creates the reader for each column of one file, and records which fields the file has. */
@@ -58,8 +64,6 @@ export class ColumnRegistry {
   readonly #settings: Omit<CellSettings, 'prefersDecimalPoint'>;
   /** By header, because a column can have several readers. */
   readonly #unitsByHeader = new Map<string, ColumnUnits>();
-  /** The columns that have a warning about a rounded number. */
-  readonly #roundedHeaders = new Set<string>();
   /** Set before the first column is added. */
   prefersDecimalPoint = true;
 
@@ -97,14 +101,13 @@ export class ColumnRegistry {
         return;
       }
 
-      const value = json === undefined ? readCell(text) : validate(toJsonInput(json.value));
+      const parsed = json === undefined ? readCell(text) : validate(toExactJsonInput(json));
+      const value = parsed instanceof CellMistake ? parsed : (units?.findOtherCurrency(text) ?? parsed);
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
-      if (json !== undefined && !(value instanceof CellMistake))
-        this.#warnOfRounding(header, field, findRoundedNumber(json.value, json.unrounded));
       if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);
 
-      const mismatch = units?.findMismatch(text) ?? null;
+      const mismatch = units?.findOtherScale(text) ?? null;
       if (mismatch !== null) this.#warnings.add(mismatch);
     };
   }
@@ -121,15 +124,6 @@ export class ColumnRegistry {
     this.#warnings.add(describeKeptMarker(text, header));
   }
 
-  /** Warns once for each column. `number` is null if nothing is rounded. */
-  #warnOfRounding(header: string, field: SpaceField, number: string | null): void {
-    if (number === null || this.#roundedHeaders.has(header)) return;
-    this.#roundedHeaders.add(header);
-    this.#warnings.add(
-      describeRounding(header, number, { isJson: getFieldType(field).scalar === jsonScalar }),
-    );
-  }
-
   #warnOfDroppedBounds(header: string): void {
     this.#warnings.add(
       `In the column ${quoteExcerpt(header)}, arrays keep their items, but lose bounds such as [0:1]`,
@@ -138,11 +132,9 @@ export class ColumnRegistry {
 
   #createCellReader(header: string, field: SpaceField, overrides: Partial<CellSettings>) {
     const { prefersDecimalPoint } = this;
-    const onRounded = (number: string) => this.#warnOfRounding(header, field, number);
     return createCellReader(field, header, {
       ...this.#settings,
       prefersDecimalPoint,
-      onRounded,
       onDroppedBounds: () => this.#warnOfDroppedBounds(header),
       ...overrides,
     });

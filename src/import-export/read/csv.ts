@@ -11,6 +11,7 @@ import {
   placeholders,
   askAboutNull,
   doubtfulMarkers,
+  emptyLineMessage,
   listNamedMarkers,
   nullMarkers,
   describeKeptMarker,
@@ -62,6 +63,7 @@ class RowReader {
       if (!this.#cells.isBelowHeader(record)) continue;
       const row = this.#readRow(record);
       if (this.#hasData(record, row)) rows.push(row);
+      else if (this.#canBeNull(record)) rows.push(this.#judgeEmptyLine(row));
     }
     return rows;
   }
@@ -73,6 +75,19 @@ class RowReader {
     // With the byte order mark, the file can be an export, in which a blank line can be a real row. That is so if the only column
     // is nullable, or if a cell has a value: a quoted empty string, or spaces.
     return this.#isSingleNullableColumn || row.values.some((value) => value !== null);
+  }
+
+  #canBeNull({ cells }: CsvRecord): boolean {
+    return (
+      this.#isSingleNullableColumn && !this.#body.header.isMissing && cells.length === 1 && cells[0] === null
+    );
+  }
+
+  /** The option `null` shows that a program has written the file, which adds no lines for spacing. */
+  #judgeEmptyLine(row: RowDraft): RowDraft {
+    if (this.#context.options.null === undefined)
+      row.problems.push({ line: row.line, column: null, message: emptyLineMessage });
+    return row;
   }
 
   #readRow(record: CsvRecord): RowDraft {

@@ -36,3 +36,6 @@ export function askAboutNull(marker: string): CellMistake {
 
 export const describeKeptMarker = (marker: string, header: string): string =>
   `${quoteExcerpt(marker)} in the column ${quoteExcerpt(header)} is read as a string. If it stands for no value, name it with --null`;
+
+/** PostgreSQL writes a null in a table with one column as an empty line. */
+export const emptyLineMessage = `This line is empty, which can be a null in a file with one column: if so, add --null ''. Otherwise remove the line`;

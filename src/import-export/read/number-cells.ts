@@ -5,7 +5,7 @@ import { toCanonicalNumber } from '../../records/values/exact-number.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import { askUnlessSkipped, type CellParser, type CellSettings } from './cell-settings.js';
 import { ColumnConvention } from './convention.js';
-import { isRounded } from './rounded-numbers.js';
+import { explainRoundedFloat, isRounded } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
 /*
@@ -34,8 +34,7 @@ export function createFloatParser(settings: CellSettings, field: SpaceField): Ce
     const id = holdsIds ? fieldTypes[field.type].parseId?.(number) : null;
     if (id != null) return id;
 
-    if (isRounded(number)) settings.onRounded?.(number);
-    return Number(number);
+    return isRounded(number) ? explainRoundedFloat(number) : Number(number);
   }
 
   return createNumberParser(toFloat, 'a number', settings);

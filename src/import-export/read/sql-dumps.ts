@@ -12,7 +12,7 @@ export interface SqlDump {
 
 const postgres: SqlDump = {
   description: 'a dump of PostgreSQL',
-  advice: String.raw`export each table as CSV, such as with psql -c '\copy orders to orders.csv csv header' DATABASE. For all tables, see docs/from-files.md#from-postgresql`,
+  advice: String.raw`export each table as CSV, such as with psql -c 'set row_security = off' -c '\copy orders to orders.csv csv header' DATABASE. For all tables, see docs/from-files.md#from-postgresql`,
 };
 const mysql: SqlDump = {
   description: 'a dump of MySQL or MariaDB',

@@ -1,7 +1,7 @@
 import { toNameStem } from '../folder/derived-names.js';
 import { countFilledCells, isBlank, type CsvRecord } from './csv-records.js';
 import { cellsForNull } from './null-markers.js';
-import { createUnreadableError, type FileReadOptions } from './row-file.js';
+import { createUnreadableError, quoteExcerpt, type FileReadOptions } from './row-file.js';
 
 /* Finds the delimiter, the titles and the header of a file from the look of its first records, without knowing any field. */
 
@@ -169,6 +169,22 @@ function classifyCell(cell: string | null | undefined): CellClass {
   if (text === '' || cellsForNull.includes(text)) return 'missing';
   if (text.length > maxClassifiedLength) return 'word';
   return cellPatterns.find(([, pattern]) => pattern.test(text))?.[0] ?? 'word';
+}
+
+/** @throws UnreadableFileError if the first row has words wherever the rows below it have numbers or dates, as a row of units does */
+export function assertNoUnits({ below: [first, ...rows] }: TableShape): void {
+  if (first === undefined || rows.length < 2) return;
+  const cellsAboveValues = first.cells.filter((cell, index) => {
+    const classes = rows.map(({ cells }) => classifyCell(cells[index])).filter((each) => each !== 'missing');
+    const hasValues = classes.length > 0 && classes.every((each) => each === 'number' || each === 'date');
+    return hasValues && classifyCell(cell) !== 'missing';
+  });
+  const [unit] = cellsAboveValues;
+  if (unit == null || cellsAboveValues.some((cell) => classifyCell(cell) !== 'word')) return;
+  throw createUnreadableError(
+    first.line,
+    `This line has words, such as ${quoteExcerpt(unit)}, above numbers. If they are units or notes, remove the line. If it is the header, add --header ${first.line}. If it is a row, add --header yes`,
+  );
 }
 
 const isYear = (cell: string): boolean => /^(1[89]|2[01])\d\d$/.test(cell);

@@ -4,9 +4,9 @@ import { findQuotedCells, isBlank, type CellKind, type CsvRecord } from './csv-r
 import { GridCells } from './grid-cells.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
-import { listNamedMarkers } from './null-markers.js';
+import { emptyLineMessage, listNamedMarkers } from './null-markers.js';
 import { CellMistake, createUnreadableError, type ByteSource, type FileReadOptions } from './row-file.js';
-import { detectShape, canBeRow } from './table-shape.js';
+import { assertNoUnits, detectShape, canBeRow } from './table-shape.js';
 
 /* Reads a file without a space, by the code that also reads it for an import. */
 
@@ -61,14 +61,22 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
   const shape = detectShape(grid.starts, options.header);
   if (shape === null) throw createUnreadableError(null, 'The file is empty');
   const header = chooseHeaderByShape(shape, options.header ?? (shape.firstIs === 'row' ? 'no' : 'yes'));
+  if (options.header === undefined && !header.isMissing) assertNoUnits(shape);
   const body = await grid.openBody(header);
   for (const warning of listTitleWarnings(header)) warnings.add(warning);
   if (options.header === undefined && (header.isMissing || canBeRow(shape)))
     warnings.add(describeAssumedHeader(header));
 
   const gridCells = new GridCells(body, { options, warnings });
-  const isRow = (record: CsvRecord) =>
-    gridCells.isBelowHeader(record) && !record.cells.every(isBlank) && !gridCells.repeatsHeader(record);
+  function isRow(record: CsvRecord): boolean {
+    if (!gridCells.isBelowHeader(record) || gridCells.repeatsHeader(record)) return false;
+    const { line, cells } = record;
+    const canBeNull =
+      !header.isMissing && header.cells.length === 1 && cells.length === 1 && cells[0] === null;
+    if (!canBeNull) return !cells.every(isBlank);
+    if (options.null === undefined && !body.hasUtf8Mark) throw createUnreadableError(line, emptyLineMessage);
+    return true;
+  }
 
   const unquotedColumns = new Set<number>();
   function noteUnquotedCells({ raw, cells }: CsvRecord): void {

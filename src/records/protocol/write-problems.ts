@@ -6,7 +6,14 @@ import { formatId } from '../model/ids.js';
 import { avoidTakenNames, camelCase, pascalCase } from '../model/names.js';
 import { listPermissionsToReveal, toReadPermission } from '../model/permissions.js';
 import type { Space, SpaceField } from '../model/space.js';
-import { isComputed, getNewRowValues, type WriteStep, type StepLocator, type Write } from '../query/write.js';
+import {
+  isComputed,
+  getNewRowValues,
+  listGivenFields,
+  type WriteStep,
+  type StepLocator,
+  type Write,
+} from '../query/write.js';
 import { explainRuleRefusal, type RuleRefusal } from './rule-refusals.js';
 import type { WriteAttempt } from './writes.js';
 
@@ -140,7 +147,7 @@ export function problemToInputError(problem: WriteProblem, write: RejectedWrite)
 
   const step = write.steps[stepIndex];
   const fallbackName = code === 'CHANGED' ? 'expected' : findKeyInputName(step);
-  const [name = fallbackName, ...otherNames] = listInputNames(problem, step);
+  const [name = fallbackName, ...otherNames] = putUpdatedFirst(listInputNames(problem, step), problem, step);
   // A client gives the amounts to add in a nested input, as in `input.increment.salary`.
   const isClientIncrement = code === 'OUT_OF_RANGE' && step !== undefined && !isComputed(write.origin);
   return {
@@ -174,6 +181,24 @@ function listInputNames(problem: WriteProblem, step: WriteStep | undefined): rea
 
   const names = listGraphqlFieldNames(problem).filter((name) => !isParentReference(name, step));
   return [...names.filter((name) => !isFixed(name)), ...names.filter(isFixed)];
+}
+
+/** An update causes a duplicate by a field that it sets: one of the key, or else one of the key's condition. */
+function putUpdatedFirst(
+  names: readonly string[],
+  problem: WriteProblem,
+  step: WriteStep | undefined,
+): readonly string[] {
+  if (step?.kind !== 'update' || !problem.code.endsWith('_EXISTS')) return names;
+  const updatedNames = listGivenFields(step).map(({ graphqlName }) => graphqlName);
+  const conditionNames = step.space.conditionalKeys
+    .filter(
+      ({ fields }) =>
+        fields.length === problem.field.length && fields.every(({ name }) => problem.field.includes(name)),
+    )
+    .flatMap(({ comparedFields }) => comparedFields.map(({ graphqlName }) => graphqlName));
+  const cause = [...names, ...conditionNames].find((name) => updatedNames.includes(name));
+  return cause === undefined ? names : [cause, ...names.filter((name) => name !== cause)];
 }
 
 /** Converts a problem to an error such as "Employee 7 does not exist". Returns a plain Error for an unknown code. */

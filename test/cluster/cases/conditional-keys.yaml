@@ -72,7 +72,7 @@ cases:
 
   an update that makes a row match is tested:
     - request: 'mutation { updateTariff(input: { id: "2:1", retiredOn: null }) { bookmark } }'
-      errors: [{ code: TARIFF_EXISTS, id: '2:2' }]
+      errors: [{ code: TARIFF_EXISTS, id: '2:2', field: input.retiredOn }]
     - request: 'mutation { upsertTariff(input: { firm: 2, number: 1, retiredOn: null }) { bookmark } }'
       errors: [{ code: TARIFF_EXISTS, id: '2:2' }]
     - request: 'mutation { updateTariff(input: { id: "2:2", retiredOn: "2022-01-01" }) { tariff { id } } }'
@@ -82,7 +82,14 @@ cases:
 
   a row of a batch sees the rows before it:
     - request: 'mutation { updateTariffs(input: { tariffs: [{ id: "3:2", isDefault: true }, { id: "3:1", isDefault: false }] }) { bookmark } }'
-      errors: [{ code: TARIFF_EXISTS, message: 'Tariff 3:1 has the same firm' }]
+      errors:
+        [
+          {
+            code: TARIFF_EXISTS,
+            message: 'Tariff 3:1 has the same firm',
+            field: 'input.tariffs[0].isDefault',
+          },
+        ]
     - request: 'mutation { updateTariffs(input: { tariffs: [{ id: "3:1", isDefault: false }, { id: "3:2", isDefault: true }] }) { tariffs { isDefault } } }'
       data: { updateTariffs: { tariffs: [{ isDefault: false }, { isDefault: true }] } }
     - request: 'mutation { addTariffs(input: { tariffs: [{ firm: 3, number: 3, code: "c" }, { firm: 3, number: 4, code: "C" }] }) { bookmark } }'

@@ -92,6 +92,10 @@ const spaces = {
   sales: {
     fields: fieldsOf('id:unsigned brand_id:unsigned total:decimal', { brand_id: { references: 'brands' } }),
   },
+  rings: {
+    fields: fieldsOf('id:unsigned title:string next_id:unsigned?', { next_id: { references: 'rings' } }),
+    unique: [{ fields: ['title'], where: { next_id: { is_null: true } } }],
+  },
   tokens: { fields: fieldsOf('id:uuid') },
   offers: { expires: 'ends_at', fields: fieldsOf('id:unsigned ends_at:datetime?') },
   vaults: {
@@ -335,6 +339,12 @@ test('parents are written first, so a check sees no placeholder, also in a repea
   expect(await send()).toMatchObject({ added: 600, problems: [] });
   expect(await send()).toMatchObject({ added: 600, problems: [] });
   expect(await rowsOf('clerks')).toEqual(file.split('\n').slice(1));
+});
+
+test('rows of a cycle are refused before any write if they would be duplicates without their references', async () => {
+  const result = await upload(bob, 'rings.csv', 'id,title,nextId\n1,a,2\n2,b,1\n3,a,4\n4,c,3');
+  expect(placesOf(result)).toEqual([expect.stringMatching(/^4 nextId.*duplicate of line 2/)]);
+  expect(await rowsOf('rings')).toEqual([]);
 });
 
 test('a private row is never stored without the reference that hides it', async () => {

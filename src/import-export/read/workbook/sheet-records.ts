@@ -23,6 +23,8 @@ interface Cell {
   readonly kind: CellKind;
 }
 
+const currencySymbol = /\p{Sc}/u;
+
 /** Returns 0 for `A1`, and 27 for `AB7`. */
 function parseColumnIndex(reference: string): number {
   let number = 0;
@@ -145,12 +147,17 @@ class SheetListener implements XmlListener {
     return { text, kind: 'string' };
   }
 
+  #isOtherCurrency(unit: string): boolean {
+    const symbol = currencySymbol.exec(unit)?.[0];
+    return symbol !== undefined && this.#currencies.get(this.#columnIndex)?.includes(symbol) === false;
+  }
+
   /** A number is read without the text of its format. Only the one currency of a column goes without saying. */
   #warnOfUnit(unit: string): void {
     const index = this.#columnIndex;
-    if (!this.#currencies.has(index) && /\p{Sc}/u.test(unit)) this.#currencies.set(index, unit);
+    if (!this.#currencies.has(index) && currencySymbol.test(unit)) this.#currencies.set(index, unit);
     const currency = this.#currencies.get(index);
-    if (unit === currency) return;
+    if (unit === currency || this.#isOtherCurrency(unit)) return;
 
     const units = [currency ?? [], unit].flat().map(quoteExcerpt).join(' and ');
     this.#context.warnings.add(
@@ -164,7 +171,12 @@ class SheetListener implements XmlListener {
 
     const { formats, dateSystem } = this.#context;
     const format = formats[Number(this.#cellAttributes['s'] ?? 0)] ?? generalFormat;
-    if (format.kind === 'number' && format.unit) this.#warnOfUnit(format.unit);
+    if (format.kind === 'number' && format.unit) {
+      this.#warnOfUnit(format.unit);
+      // No field for numbers accepts this text, so the amounts of two currencies are never merged.
+      if (this.#isOtherCurrency(format.unit))
+        return { text: `${formatNumberCell(stored, format)} (${format.unit})`, kind: 'string' };
+    }
     const isDate = format.kind !== 'number' && format.kind !== 'percent';
     const date = isDate ? formatDateCell(value, format, dateSystem) : null;
     if (date === null) return { text: formatNumberCell(stored, format), kind: 'number' };

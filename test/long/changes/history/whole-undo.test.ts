@@ -128,7 +128,7 @@ test('a large transaction is checked whole, and resumes after an interruption', 
       if box.space.entries:len() == 0 then return apply(...) end
       undo.apply = apply
       local steps = require('records.operator.steps')
-      steps.refuse(steps.CODES.CONSTRAINT_PENDING, 'Interrupted')
+      steps.refuse(steps.CODES.FAILED, 'Interrupted')
     end`);
   expect((await undo('gil')).code).not.toBe(0);
   expect(await countEntries()).toSatisfy((count: number) => count > 0 && count < 2_500);

@@ -19,6 +19,14 @@ function writeItem(item: unknown): string {
   return /^$|^NULL$|[{}"\\, \n]/.test(item) ? `"${item.replaceAll(/["\\]/g, '\\$&')}"` : item;
 }
 
+test('a null of a table with one column is never dropped', async () => {
+  const space = spaceWith({ name: 'score', type: 'integer', is_nullable: true });
+  const content = 'score\n1\n\n3\n';
+  expect((await read(space, content)).messages).toEqual([expect.stringMatching(/^3 .*--null ''/)]);
+  const { values } = await read(space, content, { null: '' });
+  expect(values.map(([, score]) => score)).toEqual([1, null, 3]);
+});
+
 describe('arrays', () => {
   // PostgreSQL 15 has written these cells.
   test.each([

@@ -19,44 +19,43 @@ test.each([
   ['jsonl', `{"id":1,"meta":[${long}]}`, 'meta'],
   ['jsonl', `{"id":1,"meta":${long}}`, 'meta'],
   ['jsonl', `{"id":1,"ratio":${long}}`, 'ratio'],
-] as const)('a rounded number gives one warning for its column: %s %j', async (format, content, column) => {
-  const { warnings, messages } = await read(space, content, { format });
-  expect(messages).toEqual([]);
-  expect(warnings).toEqual([
-    expect.stringContaining(
-      `In the column "${column}", numbers are rounded, such as "${long}" to 12345678901234.568`,
-    ),
-  ]);
+] as const)('a number that would be rounded is refused: %s %j', async (format, content, column) => {
+  const { problems } = await read(space, content, { format });
+  expect(problems[0]).toMatchObject({
+    column,
+    message: expect.stringContaining('rounded to 12345678901234.568'),
+  });
 });
 
 test.each([
   ['csv', 'id,meta\n1,[1e-400]'],
   ['csv', 'id,ratio\n1,1e-400'],
   ['jsonl', '{"id":1,"ratio":1e-400}'],
-] as const)('a number that becomes 0 gives a warning: %s %j', async (format, content) => {
-  expect((await read(space, content, { format })).warnings).toEqual([
-    expect.stringContaining('"1e-400" to 0'),
+] as const)('a number that becomes 0 is refused: %s %j', async (format, content) => {
+  expect((await read(space, content, { format })).messages).toEqual([
+    expect.stringContaining('rounded to 0'),
   ]);
 });
 
 test.each([
   ['csv', `id,price,ratio,meta\n1,${long},1.50000000000000000,"["": ${long}"", 2.50000000000000000]"`],
   ['jsonl', `{"id":1,"price":${long},"meta":{"a":"${long}","b":"[${long}]","c":2.50000000000000000}}`],
-] as const)('exact values give no warning: %s %j', async (format, content) => {
+  ['csv', 'id,ratio,meta\n1,0.10000000000000001,[0.10000000000000001]'],
+] as const)('exact values are accepted: %s %j', async (format, content) => {
   expect(await read(space, content, { format })).toMatchObject({ warnings: [], messages: [] });
 });
 
-const countWarnings = async (json: string) =>
-  (await read(space, `{"id":1,"meta":${json}}`, { format: 'jsonl' })).warnings.length;
+const countProblems = async (json: string) =>
+  (await read(space, `{"id":1,"meta":${json}}`, { format: 'jsonl' })).problems.length;
 
-test('JSON that JavaScript has printed gives no warning, until a long number follows it', async () => {
+test('JSON that JavaScript has printed is accepted, until a long number follows it', async () => {
   const texts = fc.array(fc.constantFrom('"', '\\', ',', ':', '[', long)).map((parts) => parts.join(''));
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.oneof(texts, fc.double({ min: -1e15, max: 1e15, noNaN: true }))),
       async (values) => {
         const json = JSON.stringify(values);
-        expect([await countWarnings(json), await countWarnings(`[${json},${long}]`)]).toEqual([0, 1]);
+        expect([await countProblems(json), await countProblems(`[${json},${long}]`)]).toEqual([0, 1]);
       },
     ),
   );

@@ -7,7 +7,6 @@ test.each<[string, readonly string[] | null, number]>([
   ['1,x\n2,y', null, 2],
   ['Source,Office,2024\na,b,c,d\nx,1,2,3\ny,4,5,6', ['a', 'b', 'c', 'd'], 2],
   ['Made by,Ann,draft\n\na,b,c\nx,1,2\ny,4,5', ['a', 'b', 'c'], 2],
-  ['Made by,Ann,draft\na,b,c\nx,1,2\ny,4,5', ['Made by', 'Ann', 'draft'], 3],
   ['Country,2019,2020\nPeru,1.5,2.5\nChad,3.5,4', ['Country', '2019', '2020'], 2],
   ['Peru,2019,2020\nChad,2001,2003', null, 2],
   ['Prices, net\n\nname;price;vat\nLamp;1,5;7\nDesk;2,5;7', ['name', 'price', 'vat'], 2],
@@ -20,6 +19,19 @@ test.each<[string, readonly string[] | null, number]>([
 ])('%j has the header %j and %i rows', async (content, expected, rowCount) => {
   const { headers, records } = await readTable(content);
   expect([headers, records.length]).toEqual([expected, rowCount]);
+});
+
+test('a row of units below the header is refused, unless the user confirms the header', async () => {
+  const content = 'item,weight,width\n,kg,cm\nLamp,1.5,20\nDesk,30,120';
+  await expect(readTable(content)).rejects.toMatchObject({ problems: [{ line: 2, message: /"kg"/ }] });
+  expect((await readTable(content, { header: 'yes' })).records).toHaveLength(3);
+  expect((await readTable('zip,floor\nSW1A,1\n10115,2\n75001,3')).records).toHaveLength(3);
+});
+
+test('an empty line of a file with one column is a null only with the option null', async () => {
+  const content = 'score\n1\n\n3\n';
+  await expect(readTable(content)).rejects.toMatchObject({ problems: [{ line: 3 }] });
+  expect((await readTable(content, { null: '' })).cells).toEqual([['1'], [null], ['3']]);
 });
 
 test('cells are as the import gets them', async () => {

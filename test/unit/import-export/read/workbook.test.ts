@@ -158,8 +158,14 @@ test.each([
   expect((await read(space, content)).values).toEqual([[undefined, 'a', price]]);
 });
 
+test('an amount whose format has a second currency is refused', async () => {
+  const rows = [textCells('price'), '<c s="1"><v>10</v></c>', '<c s="2"><v>1000</v></c>'];
+  const formats = ['"$"#,##0', '[$¥-411]#,##0'];
+  const { messages } = await read(space, zipOf(workbookParts({ A: rows }, { formats })));
+  expect(messages).toEqual([expect.stringContaining('3 price: "1000 (¥)" must be a number')]);
+});
+
 test.each([
-  [['"$"#,##0', '[$¥-411]#,##0'], ['"$" and "¥"']],
   [
     ['0" kg"', 'General" g"'],
     ['"kg"', '"g"'],
