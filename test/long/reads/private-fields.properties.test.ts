@@ -215,7 +215,7 @@ test.each(declarations.map((spaces) => ({ spaces })))(
     const worlds = [new World(spaces), new World(spaces)] as const;
     const generator = new OperationGenerator(worlds[0].schema, spaces);
     const permissions = listAllPermissions(spaces);
-    const admin = identityWith(...permissions);
+    const admin = { ...identityWith(...permissions), subject: 'admin' };
     const basic = spaces.flatMap(({ name }) => [`${name}:read`, `${name}:write`]);
     const stories = fc.record({
       numbers: numbersFor(spaces),
