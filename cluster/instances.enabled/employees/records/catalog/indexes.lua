@@ -164,6 +164,20 @@ function indexes.handles(existing)
     return handles
 end
 
+-- The secondary indexes of a space of Tarantool that have the field at a position.
+function indexes.containing(existing, number)
+    local found = {}
+    for _, handle in ipairs(indexes.handles(existing)) do
+        for _, part in ipairs(handle.parts) do
+            if handle.id > 0 and part.fieldno == number then
+                table.insert(found, handle)
+                break
+            end
+        end
+    end
+    return found
+end
+
 -- True if the index has each row once, by the values of whole fields. It may omit nulls in its first `count` parts.
 local function is_plain(handle, count)
     for i, part in ipairs(handle.parts) do

@@ -10,12 +10,11 @@ local memos = {}
 ---@field do_rows_fit boolean? Whether sampled rows fit the sharding key (catalog/samples.lua). Nil while the space is empty.
 ---@field collation_states table<table, 'applied'|'replaced'> Of catalog/collated_fields.lua.
 ---@field values_valid_in table<table, integer|false> The term in which all rows had declared `values` (schema/enums.lua).
----@field times_filled_in table<table, integer> The term in which all rows have got the default `now` (schema/space_schema.lua).
 ---@field keys_valid_in table<string, integer> By the signature of a key: the term in which it held (schema/conditional_duplicates.lua).
 
 ---@return Memo
 function memos.new()
-    return {collation_states = {}, values_valid_in = {}, times_filled_in = {}, keys_valid_in = {}}
+    return {collation_states = {}, values_valid_in = {}, keys_valid_in = {}}
 end
 
 return memos

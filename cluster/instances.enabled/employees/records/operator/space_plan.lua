@@ -15,6 +15,7 @@ local orders = require('records.rebuild.orders')
 local problems = require('records.declaration.problems')
 local schema = require('records.schema.schema')
 local spaces = require('records.catalog.spaces')
+local stored_defaults = require('records.schema.stored_defaults')
 local word_indexes = require('records.catalog.word_indexes')
 
 local space_plan = {}
@@ -192,12 +193,18 @@ local function plan_field_constraints(plan, space, field, running_field)
 end
 
 -- Warns if a nullable field becomes a required field with a default, which then replaces the nulls.
-local function warn_of_replaced_nulls(plan, space, field, running_field)
+local function plan_replaced_nulls(plan, space, field, running_field)
     if not field.has_default or running_field == nil or running_field.is_hidden or not running_field.is_nullable then
         return
     end
     local row_names = contradictions.find_rows(space, function(row) return row[field.number] == nil end)
-    add_problem(plan.warnings, space, field.number, row_names and NULLS_REPLACED:format(field.name, row_names))
+    if row_names == nil then
+        return
+    end
+    add_problem(plan.warnings, space, field.number, NULLS_REPLACED:format(field.name, row_names))
+    if field.is_indexed or stored_defaults.needs_scan(space, field) then
+        add_step(plan, space, {number = field.number, text = 'store the default in the rows without a value', work = 'rewrite'})
+    end
 end
 
 -- Checks the stored rows against the new constraints of single fields.
@@ -206,7 +213,7 @@ local function plan_constraints(plan, space)
     for _, field in ipairs(space.listed) do
         if is_stored(field) then
             plan_field_constraints(plan, space, field, running.fields[field.number])
-            warn_of_replaced_nulls(plan, space, field, running.fields[field.number])
+            plan_replaced_nulls(plan, space, field, running.fields[field.number])
         end
     end
 end

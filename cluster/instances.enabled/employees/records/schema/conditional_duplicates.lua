@@ -49,6 +49,15 @@ function conditional_duplicates.check_rows(declared, found)
     end
 end
 
+--- Makes check_rows() read the rows of a space again, however large it is.
+---@param space BoundSpace
+function conditional_duplicates.forget(space)
+    space.memo.keys_valid_in = {}
+    for _, key in ipairs(space.conditional_keys) do
+        verified_fields.remove_key(space, key)
+    end
+end
+
 --- For when the last gateway with another declaration has gone. Takes a set of parsed spaces.
 function conditional_duplicates.check_again(changed_spaces)
     for declared in pairs(changed_spaces) do

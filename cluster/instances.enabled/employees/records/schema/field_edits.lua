@@ -2,7 +2,6 @@
 -- In each function, `space.name` is the name of a Tarantool space, and `number` is the position of the field.
 local format_changes = require('records.schema.format_changes')
 local formats = require('records.catalog.formats')
-local fun = require('fun')
 local indexes = require('records.catalog.indexes')
 local write_pause = require('records.storage.write_pause')
 
@@ -15,22 +14,10 @@ function field_edits.edit_entry(space, number, change)
     format_changes.apply(box.space[space.name], format)
 end
 
--- Returns the secondary indexes that contain a field.
-local function find_indexes(space, number)
-    local found = {}
-    for _, index in ipairs(indexes.handles(box.space[space.name])) do
-        local has_field = fun.any(function(part) return part.fieldno == number end, index.parts)
-        if index.id > 0 and has_field then
-            table.insert(found, index)
-        end
-    end
-    return found
-end
-
 -- Sets an option, `type` or `is_nullable`, for a field in all secondary indexes. An index restricts the values of its fields as the
 -- format does, so a field accepts more values only after both have changed.
 function field_edits.widen_indexes(space, number, option, value)
-    for _, index in ipairs(find_indexes(space, number)) do
+    for _, index in ipairs(indexes.containing(box.space[space.name], number)) do
         local parts = table.deepcopy(index.parts)
         local is_changed = false
         for _, part in ipairs(parts) do
@@ -50,7 +37,7 @@ end
 
 -- Drops the secondary indexes that contain a field.
 function field_edits.drop_indexes(space, number)
-    for _, index in ipairs(find_indexes(space, number)) do
+    for _, index in ipairs(indexes.containing(box.space[space.name], number)) do
         write_pause.alter(space.name, function() index:drop() end)
     end
 end

@@ -22,7 +22,7 @@ local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
-local verified_fields = require('records.schema.verified_fields')
+local stored_defaults = require('records.schema.stored_defaults')
 local vshard = require('records.catalog.vshard')
 local write_pause = require('records.storage.write_pause')
 
@@ -62,20 +62,6 @@ local function fill_default(space, field)
         backfill.default(space, field, index)
     elseif field.defaults_to_now and box.space[space.name]:format()[field.number].is_pending then
         backfill.default(space, field)
-    end
-end
-
--- For the rows that another program or a leader with an older declaration has added.
-local function fill_times(space)
-    local filled_in = space.memo.times_filled_in
-    for _, field in ipairs(space.fields) do
-        if field.defaults_to_now and not field.is_indexed and not verified_fields.has(space, field) then
-            if filled_in[field.origin] ~= leadership.term() then
-                backfill.default(space, field)
-                filled_in[field.origin] = leadership.term()
-            end
-            verified_fields.add(space, field)
-        end
     end
 end
 
@@ -327,19 +313,19 @@ function space_schema.ensure(declared, found)
     end
 end
 
--- Checks existing rows against references and unique fields, and creates the unique indexes. Adds problems to `found`.
+-- Completes existing rows, checks them against references and unique fields, and creates the unique indexes. Adds problems to `found`.
 function space_schema.check_rows(declared, found)
     -- A new shard waits for the format of the home shard.
     if declared.fields[#declared.fields].entry == nil then
         return
     end
     local space = collated_fields.as_stored(declared)
+    attempts.run(found, space, nil, 'defaults', function() stored_defaults.complete(space) end)
     for number, field in ipairs(space.fields) do
         if field.references ~= nil then
             attempts.run(found, space, number, 'references', function() return check_references(space, field) end)
         end
     end
-    attempts.run(found, space, nil, 'times', function() fill_times(declared) end)
     for i, fields in ipairs(space.unique) do
         attempts.run(found, space, fields[1].number, 'unique ' .. i, function() return ensure_unique(space, fields) end)
     end

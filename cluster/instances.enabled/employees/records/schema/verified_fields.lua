@@ -1,7 +1,8 @@
--- Remembers the fields of large spaces whose rows a leader has read: an enum had only its values, or a `default: now` was stored in
--- each row. So no election, start or unrelated release reads these rows again. Small spaces need no such mark.
+-- Remembers the fields of large spaces whose rows a leader has read: an enum had only its values, or a field with a default had a value
+-- in each row. So no election, start or unrelated release reads these rows again. Small spaces need no such mark.
 --
--- A mark has the values that rows can have. It lasts while the declarations restrict the field, and takes up their values.
+-- The mark of an enum has the values that rows can have. It lasts while the declarations restrict the field, and takes up their values.
+-- The mark of a field with a default lasts while no declaration lets a write store null.
 -- A unique key with a condition gets a mark too, which lasts while all declarations have that key.
 -- A mark knows nothing of the writes of other programs, which `plan --all-constraints` finds.
 local fun = require('fun')
@@ -13,7 +14,7 @@ local write_pause = require('records.storage.write_pause')
 
 local verified_fields = {}
 
---- The stored name of the space, the position of the field or the signature of the key, and the values of an enum.
+--- The stored name of the space; the position of an enum, a result of name_values_mark(), or the signature of a key; the values of an enum.
 ---@alias FieldMark [string, integer|string, string[]]
 
 -- Of a row in _schema: {KEY, list of marks}.
@@ -25,19 +26,33 @@ local function read_marks()
     return row and row[2] or {}
 end
 
+local function name_values_mark(number)
+    return ('values in %d'):format(number)
+end
+
+-- True if the writes of a declaration keep a mark true whose subject is a string.
+---@param space BoundSpace
+---@param subject string
+local function keeps_subject(space, subject)
+    for number, field in ipairs(space.fields) do
+        if name_values_mark(number) == subject then
+            return field.has_default or not field.is_nullable
+        end
+    end
+    return fun.any(function(key) return key.signature == subject end, space.conditional_keys)
+end
+
 -- Adds the values that a declaration allows to a mark. Returns false if it does not restrict the field.
 ---@param mark FieldMark
 ---@param declared table<string, table> The spaces, by their stored names.
 local function widen(mark, declared)
     local name, number, values = mark[1], mark[2], mark[3]
     if type(number) == 'string' then
-        return declared[name] ~= nil and fun.any(function(key) return key.signature == number end, declared[name].conditional_keys)
+        return declared[name] ~= nil and keeps_subject(declared[name], number)
     end
     local field = declared[name] and declared[name].fields[number]
-    if field == nil then
+    if field == nil or field.values == nil then
         return false
-    elseif field.values == nil then
-        return field.defaults_to_now == true
     end
     local is_listed = validation.set(values)
     for _, value in ipairs(field.values) do
@@ -85,12 +100,19 @@ local function find_position(marks, space, subject)
     return nil
 end
 
+---@param mark FieldMark
+local function store_mark(space, mark)
+    local marks = read_marks()
+    marks[find_position(marks, space, mark[2]) or #marks + 1] = mark
+    store_valid_marks(marks)
+end
+
 --- Adapts the marks to the stored declarations, on the leader.
 function verified_fields.refresh()
     store_valid_marks(read_marks())
 end
 
---- True if the rows of a field need not be read.
+--- True if the rows of an enum need not be read.
 ---@param space BoundSpace
 function verified_fields.has(space, field)
     local marks = read_marks()
@@ -106,13 +128,24 @@ function verified_fields.has(space, field)
     return true
 end
 
---- Notes that all rows fit a field now, on the leader.
+--- Notes that all rows fit an enum now, on the leader.
 ---@param space BoundSpace
 function verified_fields.add(space, field)
-    local marks = read_marks()
-    local position = find_position(marks, space, field.number) or #marks + 1
-    marks[position] = {space.name, field.number, table.copy(field.values or {})}
-    store_valid_marks(marks)
+    store_mark(space, {space.name, field.number, table.copy(field.values)})
+end
+
+--- True if each row is known to have a value in a field.
+---@param space BoundSpace
+---@param field BoundField
+function verified_fields.has_values(space, field)
+    return find_position(read_marks(), space, name_values_mark(field.number)) ~= nil
+end
+
+--- Notes that each row has a value in a field now, on the leader.
+---@param space BoundSpace
+---@param field BoundField
+function verified_fields.add_values(space, field)
+    store_mark(space, {space.name, name_values_mark(field.number), {}})
 end
 
 --- True if the rows need not be searched for duplicates in a key.
@@ -124,10 +157,18 @@ end
 --- Notes that no rows violate a key now, on the leader.
 ---@param key ConditionalKey
 function verified_fields.add_key(space, key)
+    store_mark(space, {space.name, key.signature, {}})
+end
+
+--- Removes the mark of a key, on the leader.
+---@param key ConditionalKey
+function verified_fields.remove_key(space, key)
     local marks = read_marks()
-    local position = find_position(marks, space, key.signature) or #marks + 1
-    marks[position] = {space.name, key.signature, {}}
-    store_valid_marks(marks)
+    local position = find_position(marks, space, key.signature)
+    if position ~= nil then
+        table.remove(marks, position)
+        store_valid_marks(marks)
+    end
 end
 
 return verified_fields

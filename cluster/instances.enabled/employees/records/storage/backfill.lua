@@ -4,8 +4,11 @@ local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
+local layout = require('records.catalog.layout')
+local log = require('log')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
+local write_pause = require('records.storage.write_pause')
 
 local backfill = {}
 
@@ -26,8 +29,21 @@ local function set_field(space, number, compute_value, options)
     batches.change_rows(stored_space.index[0], nil, change, options)
 end
 
+-- Returns the index of a unique key of this project that has raised an error, or nil.
+local function find_violated_index(stored_space, err)
+    if type(err) ~= 'cdata' or err.code ~= box.error.TUPLE_FOUND then
+        return nil
+    end
+    -- On Tarantool 2.6, only the message has the name.
+    local index = stored_space.index[err.index or err.message:match("unique index '(.-)'")]
+    return index ~= nil and layout.unique_fields_of(index, stored_space:format()) ~= nil and index or nil
+end
+
 -- Stores the default that the rows without a value have shown so far. Clients see no change, so the log gets none. `select_rows` is
 -- optional.
+--
+-- A unique index ignores null, so it can have admitted rows that clients see as duplicates. They stay, and the index goes: writes then
+-- check the key by its sort index, and schema/space_schema.lua reports the rows until it can build the unique index again.
 function backfill.store_default(space, field, select_rows)
     local function compute_default(row)
         if row[field.number] ~= nil then
@@ -35,7 +51,20 @@ function backfill.store_default(space, field, select_rows)
         end
         return stamps.choose_default(field)
     end
-    set_field(space, field.number, compute_default, {max_rows = MAX_ROWS, is_hidden = true, select_rows = select_rows})
+    local options = {max_rows = MAX_ROWS, is_hidden = true, select_rows = select_rows}
+    while true do
+        local is_done, err = pcall(set_field, space, field.number, compute_default, options)
+        if is_done then
+            return
+        end
+        box.rollback()
+        local index = find_violated_index(box.space[space.name], err)
+        if index == nil then
+            error(err, 0)
+        end
+        log.warn('Dropping the index %s of %s: with the default of %s, rows have equal values', index.name, space.name, field.name)
+        write_pause.alter(space.name, function() index:drop() end)
+    end
 end
 
 -- Stores the default of a field, if it has one, in the rows without a value. An index needs the stored value to sort these rows

@@ -23,9 +23,17 @@ local function with_scale(value, scale)
     return value
 end
 
+-- True if a release is giving a nullable field a default. Newer gateways would show the null of an older gateway as that default, but
+-- their indexes and unique keys find the default only if it is stored.
+function values.replaces_null(field)
+    return field.is_nullable and field.newer ~= nil and field.newer.has_default
+end
+
 -- Returns why a field cannot have this value, or nil; and the value as it is stored.
 function values.check(field, value)
-    if value == nil then
+    if value == nil and values.replaces_null(field) then
+        return nil, stamps.choose_default(field.newer)
+    elseif value == nil then
         -- A missing key is generated, or the write is rejected (write/new_rows.lua).
         return not (field.is_nullable or field.is_key) and 'must not be null' or nil, nil
     end

@@ -71,6 +71,9 @@ local function parse_choices(space, item)
         if stored_rows.is_fixed(space, field) or clears_required_field then
             validation.refuse('this change of %s', name)
         end
+        if not has_value and values.replaces_null(field) then
+            has_value = {box.NULL}
+        end
         choices[field.number] = type(has_value) == 'table' and parse_own_value(field, has_value) or has_value
     end
     return choices
