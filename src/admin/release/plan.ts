@@ -39,6 +39,8 @@ export interface ReleasePlan {
   /** The problems that prevent the release. */
   readonly obstacles: readonly string[];
   readonly warnings: readonly string[];
+  /** For each unique key and reference that the release adds, how a leader's problem begins if rows violate it. */
+  readonly addedConstraints: readonly string[];
   /** For each space, the names and positions under which Tarantool stores it and its fields. See also `applied`. */
   readonly layouts: readonly StoredSpaceLayout[];
   /** The spaces that the leader serves before the release. If no space changes, this is the list of the new file. */
@@ -104,6 +106,7 @@ export async function planRelease(
       ...sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
       ...(startsNodes ? [] : versionWarnings),
     ],
+    addedConstraints: plans.flatMap((plan) => plan.added_constraints ?? []),
     layouts,
     currentSpaces: identifySpaces(running) === identifySpaces(declaration.given) ? spaces : currentSpaces,
     widenings: findWidenings(matches),

@@ -178,7 +178,7 @@ export class Release {
 
   /** Reloads the nodes, and waits until leaders and followers have the changes that gateways with the new file need. */
   async #prepareNodes(): Promise<void> {
-    const { nodes, beforeReload } = this.#options;
+    const { nodes, plan, beforeReload } = this.#options;
     await beforeReload?.();
 
     const followerWaits = nodes.createWaitTracker();
@@ -187,7 +187,7 @@ export class Release {
     let isReplicated = false;
     while (!isReplicated) {
       const leaders = await this.#waitForStage(releaseStages.nodesAgree, isReadyForGateways);
-      const obstacles = leaders.flatMap(listObstacles);
+      const obstacles = leaders.flatMap((progress) => listObstacles(progress, plan));
       if (obstacles.length > 0)
         throw new OperatorError(
           'The nodes have the file, but cannot apply it; correct this, or release the former file',
@@ -376,9 +376,17 @@ const isNeededByGateways = (step: { readonly stage: number }) => step.stage <= r
 const isReadyForGateways = ({ remaining }: LeaderProgress) => !remaining.some(isNeededByGateways);
 
 /** Returns what keeps gateways from serving the new file. After a failed step, any problem of the leader can be the reason. */
-function listObstacles({ remaining, problems, obstacles }: LeaderProgress): readonly string[] {
+function listObstacles(
+  { remaining, problems, obstacles }: LeaderProgress,
+  { addedConstraints }: ReleasePlan,
+): readonly string[] {
   const hasNeededStepFailed = remaining.some((step) => isNeededByGateways(step) && step.has_failed);
-  return hasNeededStepFailed ? problems : obstacles;
+  if (hasNeededStepFailed) return problems;
+  // Clients can have written such rows since the plan, as during a rebuild.
+  const violations = problems.filter((problem) =>
+    addedConstraints.some((start) => problem.startsWith(start)),
+  );
+  return [...obstacles, ...violations];
 }
 
 const describeReloadWait = (node: string) => `${node} to read its file`;

@@ -46,6 +46,8 @@ export const shardPlanSchema = z.object({
   obstacles: z.array(z.string()),
   warnings: z.array(z.string()),
   layouts: z.array(spaceLayoutSchema),
+  /** For each added unique key and reference, how the leader's problem begins if rows violate it. Absent before version 0.11. */
+  added_constraints: z.array(z.string()).optional(),
   /** The key `spaces` of the config.yaml that the leader has now, not yet parsed. Absent for `release.plan_changes`. */
   current: z.unknown().optional(),
   /** The key `access` of that file; absent if the file has none. */

@@ -36,14 +36,16 @@ const findCode = async (mutation: string) => (await post(mutation)).errors?.[0]?
 const listProblems = () =>
   lua(`return require('records.declaration.problems').texts(require('records.schema.schema').problems())`);
 
-test('plan finds the violating rows, which stay and are reported until they are corrected', async () => {
+test('violating rows prevent a release, but stay after a reload, and are reported until they are corrected', async () => {
   await lua(
     `for _, row in ipairs({{1, 'a'}, {2, 'a'}, {3, 'a', 5}, {4, 'b', 5}, {5, 'b', 5}}) do box.space.plans:insert(row) end`,
   );
-  const { output } = await plan(plans(isLive));
+  const { code, output } = await plan(plans(isLive));
+  expect(code).toBe(1);
   expect(output).toContain('build the index code__deleted_at');
-  expect(output).toMatch(/match its condition, but earlier rows have the values of row 2;/);
+  expect(output).toMatch(/match its condition, but rows 1 and 2 have equal values; first correct/);
 
+  for (const name of cluster().running) await cluster().evaluate(name, `require('config'):reload()`);
   expect(await release(plans(isLive))).toContain('rows 1 and 2 have equal values');
   expect(await findCode(add('code: "a"'))).toBe('PLAN_EXISTS');
   expect(await findCode(update('id: 2, isDraft: true'))).toBe('OK');
@@ -109,7 +111,8 @@ test('a release changes the condition under writes, and no duplicate gets in', a
   expect([...codes]).toEqual(['OK,PLAN_EXISTS']);
   expect(await findCode(add('code: "old", isDraft: true'))).toBe('OK');
   expect(await measure(add('code: "old"'))).toEqual({ code: 'PLAN_EXISTS', examined: 4 });
-  expect(await lua(`return #box.space._schema:get('records_verified_fields')[2]`)).toBe(1);
+  // The large space has one mark for the key, and one for the default of is_draft.
+  expect(await lua(`return #box.space._schema:get('records_verified_fields')[2]`)).toBe(2);
 });
 
 const declareUsers = (name: string, keys = {}) => ({
@@ -133,7 +136,7 @@ test('a unique field becomes a key whose condition has a new field, which is the
 
 test.each([
   [{ lowercase: true }, /email is unique, but not in lower case.*rows 1 and 5/s],
-  [{ collation: 'unicode_ci' }, /earlier rows have the values of row 5;/],
+  [{ collation: 'unicode_ci' }, /rows 1 and 5 have equal values/],
 ])('plan finds the rows that %o makes equal', async (email, message) => {
   const status = { default: 'active', renamed_from: 'state' };
   const { output } = await plan({

@@ -1,7 +1,7 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { callerOf } from '../../support/callers.js';
-import { fieldsOf } from '../../support/existing-spaces.js';
+import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway } from '../../support/gateway.js';
 import { needs } from '../../support/needs.js';
 import { patience, useProject } from './project.js';
@@ -21,11 +21,15 @@ const project = useProject(declare(), {
   settings: { rebuild_min_rows: 1 },
   expectedErrors: /spaces\.books/,
 });
-const { cluster, lua, plan, release, save } = project;
+const { cluster, command, lua, plan, release, save } = project;
 
 beforeAll(async () => {
   await lua(`box.space.books:insert({1, 'A', 100}) box.space.books:insert({2, 'A'})
-    box.space.shelves:insert({1}) box.space.racks:insert({1}) box.space.racks:insert({2}) box.space.boxes:insert({1, 1})`);
+    box.space.shelves:insert({1}) box.space.racks:insert({1}) box.space.racks:insert({2}) box.space.boxes:insert({7, 1})
+    local visits = box.schema.space.create('visits', {format = {{'id', 'unsigned'}, {'shelf_id', 'unsigned'}}})
+    visits:create_index('id')
+    visits:create_index('shelf_id', {parts = {'shelf_id'}, unique = false})
+    for id, shelf_id in ipairs({1, 9, 1}) do visits:insert({id, shelf_id}) end`);
 });
 
 test('a release does not end with a bare "Released" while rows violate a limit', async () => {
@@ -33,7 +37,76 @@ test('a release does not end with a bare "Released" while rows violate a limit',
   expect(output).toMatch(/^Released \w+, but stored rows violate a constraint/m);
 });
 
-test('a release does not end with a bare "Released" while a unique key has duplicates', async () => {
+const books = (lines: string, keys: Readonly<Record<string, object>>, more: object = {}) => ({
+  books: {
+    fields: fieldsOf(`id:unsigned code:string pages:unsigned? price:decimal? ${lines}`.trim(), keys),
+    ...more,
+  },
+});
+const boxes = (place: object) => ({ fields: fieldsOf('id:unsigned place_id:unsigned', { place_id: place }) });
+const toRooms = boxes({ references: 'rooms' });
+const rooms = (...rows: readonly object[]) => ({ fields: fieldsOf('id:unsigned'), rows });
+const visits = (keys: Readonly<Record<string, object>> = {}) => ({
+  visits: existing(fieldsOf('id:unsigned shelf_id:unsigned', keys)),
+});
+
+test.each([
+  ['a unique key', unique, 'code is unique, but rows 1 and 2 have equal values'],
+  [
+    'a unique key with a new field that has a default',
+    books('shop:string', { shop: { default: 'main' } }, { unique: [['code', 'shop']] }),
+    'code with shop is unique, but rows 1 and 2 have equal values',
+  ],
+  ['a reference', { boxes: boxes({ references: 'boxes' }) }, 'place_id of row 7 refers to no row of boxes'],
+  [
+    'a new reference with a default',
+    books('rack_id:unsigned', { rack_id: { references: 'racks', default: 9 } }),
+    'rack_id of rows 1 and 2 refers to no row of racks',
+  ],
+  [
+    'a reference to a new space',
+    { boxes: toRooms, rooms: rooms({ id: 2 }) },
+    'place_id of row 7 refers to no row of rooms',
+  ],
+  [
+    'a reference in the space of another program',
+    visits({ shelf_id: { references: 'shelves' } }),
+    'shelf_id of row 2 refers to no row of shelves',
+  ],
+  [
+    'a unique key in the space of another program',
+    visits({ shelf_id: { unique: true } }),
+    'shelf_id is unique, but rows 1 and 3 have equal values',
+  ],
+])('a release is refused if stored rows violate %s', async (_, spaces, message) => {
+  const readHash = () => lua(`return require('records.releases.own_file').hash`);
+  const formerHash = await readHash();
+  await save(spaces);
+  expect(await command('release')).toEqual({ code: 1, output: expect.stringContaining(message) });
+  expect(await readHash()).toBe(formerHash);
+});
+
+test('a reference can lead to the initial rows of a new space', async () => {
+  expect(await plan({ boxes: toRooms, rooms: rooms({ id: 1 }) })).toMatchObject({ code: 0 });
+});
+
+test('a default is refused if it would make rows equal in a unique key, or refer to no row', async () => {
+  const declareWith = (keys: object) =>
+    books(
+      'rack_id:unsigned?',
+      { rack_id: { references: 'racks', ...keys } },
+      { unique: [['code', 'rack_id']] },
+    );
+  await release(declareWith({}));
+  const { code, output } = await plan(declareWith({ is_nullable: false, default: 9 }));
+  expect(code).toBe(1);
+  expect(output).toContain('code with rack_id is unique, but rows 1 and 2 have equal values');
+  expect(output).toContain('rack_id of rows 1 and 2 refers to no row of racks');
+});
+
+test('duplicates in a key that the nodes have loaded by themselves stop no release, which still tells of them', async () => {
+  await save(unique);
+  await lua(`require('config'):reload()`);
   expect(await release(unique)).toMatch(/^Released \w+, but the spaces do not match the file/m);
 });
 

@@ -133,6 +133,7 @@ const plan = {
   layouts: [],
   currentSpaces: [],
   spacesWithFirstRule: [],
+  addedConstraints: [],
   widenings: [],
   takenNames: [],
   grantChanges: [],

@@ -63,18 +63,22 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     });
   });
 
-  test('lets clients write duplicates of a new unique key, and reports them', async () => {
+  test('lets clients write duplicates of a new unique key, which then stop the release', async () => {
+    for (const id of [rowCount + 1, rowCount + 2]) await update(`id: ${id}, pages: ${id}`);
     const { resume } = await beginRelease(books({ pages: { unique: true } }));
     await lua(
       `box.atomic(function() for id = 1001, 1300 do box.space.books:update(id, {{'=', 'pages', 9000 + id % 20}}) end end)`,
     );
     const rows = await readRows();
 
-    expect((await resume()).output).toMatch(/pages is unique, but .* \(21 groups in all\)$/m);
+    expect(await resume()).toEqual({
+      code: 1,
+      output: expect.stringMatching(/cannot apply it.*pages is unique, but .* \(20 groups in all\)$/ms),
+    });
 
     expect(await readRows()).toBe(rows);
     expect(await lua(`return box.space._schema:count('records_failed_builds')`)).toBe(0);
-    expect(await listIndexes()).toEqual(['id', 'pages']);
+    expect(await listIndexes()).toEqual(['id', 'title:ci', 'code', 'code_unique', 'pages']);
   });
 
   test('stores the default of a new indexed field, also in rows that are written meanwhile', async () => {

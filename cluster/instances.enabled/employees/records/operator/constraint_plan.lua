@@ -2,9 +2,7 @@
 -- can stay, so they are only a warning. `immutable` and `transitions` are about changes, so no stored row can contradict them.
 local agreement = require('records.schema.agreement')
 local buckets = require('records.catalog.buckets')
-local collated_fields = require('records.catalog.collated_fields')
 local compilation = require('records.constraints.compilation')
-local conditional_keys = require('records.constraints.conditional_keys')
 local contradictions = require('records.schema.contradictions')
 local fun = require('fun')
 local indexes = require('records.catalog.indexes')
@@ -166,25 +164,6 @@ local function test_enums_and_times(plan, space)
     end
 end
 
----@param key ConditionalKey
-local function test_conditional_key(plan, space, key)
-    local stored_space = box.space[space.name]
-    if stored_space.engine == 'vinyl' then
-        return warn(plan, space, ('the stored rows were not tested against %s, because they are in vinyl'):format(key.name))
-    end
-    local matches = conditional_keys.compile_condition(space, key)
-    local index = indexes.find_for_conditional_key(stored_space, key)
-    local message
-    if index ~= nil then
-        message = contradictions.in_unique(space, key.fields, index, matches)
-    else
-        message = contradictions.in_unique_by_scan(space, key.fields, matches)
-    end
-    if message ~= nil then
-        warn(plan, space, message .. '; such rows stay until you correct or remove them')
-    end
-end
-
 -- Returns the unique keys with a condition that one bound space has, and another lacks. Each space can be nil.
 local function list_other_keys(space, other_space)
     local is_shared = {}
@@ -194,10 +173,10 @@ local function list_other_keys(space, other_space)
     return fun.filter(function(key) return not is_shared[key.signature] end, space and space.conditional_keys or {}):totable()
 end
 
--- operator/space_plan.lua plans the indexes of these keys. A changed condition can need no other index.
-local function plan_conditional_keys(plan, declared, add_step, tests_all)
-    local running = spaces.declared()[declared.name]
-    local space = #declared.conditional_keys > 0 and collated_fields.copy_as_declared(declared) or declared
+-- operator/space_plan.lua plans the indexes of these keys, and operator/integrity_plan.lua tests the rows. A changed condition can need
+-- no other index.
+local function plan_conditional_keys(space, add_step)
+    local running = spaces.declared()[space.name]
     local new_keys = list_other_keys(space, running)
     local is_replaced = {}
     for _, key in ipairs(new_keys) do
@@ -207,12 +186,6 @@ local function plan_conditional_keys(plan, declared, add_step, tests_all)
     for _, key in ipairs(list_other_keys(running, space)) do
         if not is_replaced[indexes.stored_names_of(key.fields, ' ')] then
             add_step(('drop the unique key %s with its condition'):format(indexes.names_of(key.fields, ', ')))
-        end
-    end
-    -- With an obstacle, the stored values may not have the declared types.
-    if #plan.obstacles == 0 then
-        for _, key in ipairs(tests_all and space.conditional_keys or new_keys) do
-            test_conditional_key(plan, space, key)
         end
     end
 end
@@ -259,7 +232,7 @@ function constraint_plan.add(plan, space, new_spaces, tests_all)
             end
         end
     end
-    plan_conditional_keys(plan, space, add_step, tests_all)
+    plan_conditional_keys(space, add_step)
     test_limits(plan, space, tests_all)
     if tests_all then
         test_enums_and_times(plan, space)

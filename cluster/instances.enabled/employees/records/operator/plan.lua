@@ -9,6 +9,7 @@ local catalog = require('records.catalog.catalog')
 local constraint_plan = require('records.operator.constraint_plan')
 local expiry_plan = require('records.operator.expiry_plan')
 local hash = require('records.declaration.hash')
+local integrity_plan = require('records.operator.integrity_plan')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
 local own_file = require('records.releases.own_file')
@@ -24,6 +25,13 @@ local validation = require('records.values.validation')
 
 local SPACE_NOT_DECLARED = 'spaces: %s is no longer declared, and keeps its rows. To rename it, add "renamed_from: %s" to the new space. '
     .. 'To drop it, add "removed_spaces: [%s]" beside "spaces"'
+
+---@class PlanContext
+---@field new_spaces table<string, BoundSpace>
+---@field catalogs_in_use Catalog[] Those of each config.yaml that is still served.
+---@field is_unchanged table<string, boolean> The set of the names of the spaces that the command knows to be unchanged.
+---@field tests_all boolean? True to test the stored rows against the constraints that are not new, too.
+---@field integrity IntegrityFindings
 
 -- Marks a table to be encoded as a JSON array, even if it is empty.
 local function as_array(items)
@@ -55,16 +63,21 @@ local function is_stored_as_declared(space)
 end
 
 -- Reports where a space of another program does not fit its declaration. A release never changes such a space.
-local function add_foreign_conflicts(plan, space)
+---@param context PlanContext
+local function add_foreign_conflicts(plan, space, context)
     local box_space = box.space[space.name]
     -- A missing space is only a warning, because the other program can create it later.
     local list = box_space == nil and plan.warnings or plan.obstacles
-    for _, conflict in ipairs(needs.conflicts(space, box_space)) do
+    local conflicts = needs.conflicts(space, box_space)
+    for _, conflict in ipairs(conflicts) do
         table.insert(list, problems.text(conflict))
+    end
+    if #conflicts == 0 then
+        integrity_plan.test(context.integrity, space, context)
     end
 end
 
----@param context {catalogs_in_use: Catalog[], is_unchanged: table<string, boolean>}
+---@param context PlanContext
 local function add_space(plan, space, context)
     -- Only the home shard stores the spaces without a sharding key.
     if space.sharding_key == nil and not buckets.is_home() then
@@ -73,16 +86,24 @@ local function add_space(plan, space, context)
 
     local belongs_to_other_program = ownership.is_existing(space)
     if belongs_to_other_program then
-        add_foreign_conflicts(plan, space)
+        add_foreign_conflicts(plan, space, context)
         return
     end
 
-    space_plan.add(plan, space, context.catalogs_in_use)
+    space_plan.add(plan, space, context)
     -- Without a layout, a command matches the fields by their declared positions.
     local needs_layout = not context.is_unchanged[space.declared_name] or not is_stored_as_declared(space)
     if needs_layout then
         table.insert(plan.layouts, describe_layout(space))
     end
+end
+
+-- These are added last, because other tests of the rows are skipped once the plan has an obstacle.
+---@param findings IntegrityFindings
+local function add_integrity_findings(plan, findings)
+    table.move(findings.obstacles, 1, #findings.obstacles, #plan.obstacles + 1, plan.obstacles)
+    table.move(findings.warnings, 1, #findings.warnings, #plan.warnings + 1, plan.warnings)
+    plan.added_constraints = as_array(findings.added)
 end
 
 ---@param removals Removals
@@ -152,7 +173,14 @@ local function make_plan(given, options)
 
     -- During a release, gateways can use other declarations than that of this node.
     local catalogs_in_use = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
-    local context = {catalogs_in_use = catalogs_in_use, is_unchanged = validation.set(options.unchanged_names or {})}
+    ---@type PlanContext
+    local context = {
+        new_spaces = new_spaces,
+        catalogs_in_use = catalogs_in_use,
+        is_unchanged = validation.set(options.unchanged_names or {}),
+        tests_all = options.tests_all,
+        integrity = integrity_plan.new_findings(),
+    }
     local removal_obstacles = referrers.find_removal_obstacles(new_spaces)
     for _, space in pairs(new_spaces) do
         local first_step = #plan.steps + 1
@@ -164,6 +192,7 @@ local function make_plan(given, options)
         expiry_plan.add(plan, space, removal_obstacles)
         pause()
     end
+    add_integrity_findings(plan, context.integrity)
     add_removals(plan, removed_spaces.match(options.removed_spaces, given))
 
     -- A space with a mistake is missing from `new_spaces` although the file declares it, and would get a false warning.

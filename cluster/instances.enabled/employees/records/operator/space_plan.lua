@@ -10,8 +10,8 @@ local comparisons = require('records.catalog.comparisons')
 local contradictions = require('records.schema.contradictions')
 local format_changes = require('records.schema.format_changes')
 local fun = require('fun')
+local integrity_plan = require('records.operator.integrity_plan')
 local layout = require('records.catalog.layout')
-local orders = require('records.rebuild.orders')
 local problems = require('records.declaration.problems')
 local schema = require('records.schema.schema')
 local spaces = require('records.catalog.spaces')
@@ -22,7 +22,6 @@ local space_plan = {}
 
 local FIELD_NOT_DECLARED = 'spaces.%s: %s is no longer declared, and keeps its values. '
     .. 'To rename it, add "renamed_from: %s" to the new field. To erase its values, add "removed: [%s]" to the space'
-local DUPLICATES_STAY = '%s. `check` fails until you correct them. Only then the leader builds the index %s%s'
 local NULLS_REPLACED = '%s gets its default in place of null in %s; to keep the nulls, declare is_nullable: true'
 
 -- The last argument of comparisons.conflicts(). A plan ignores the conflicts that the release itself resolves, such as a changed type.
@@ -129,35 +128,8 @@ local function is_stored(field)
     return field.entry ~= nil and not field.is_incompatible
 end
 
--- Returns a message that names rows with equal values in a unique key, or nil. With the sort index, the leader finds the same rows.
-local function find_duplicates(space, fields)
-    local sorted = layout.find_index(box.space[space.name], layout.sort_index(space, fields))
-    if sorted ~= nil then
-        return contradictions.in_unique(space, fields, sorted)
-    end
-    return contradictions.in_unique_by_scan(space, fields)
-end
-
--- Warns of duplicates in the new unique keys. They can stay, but prevent the unique index. Returns the set of the names of such indexes.
-local function warn_of_duplicates(plan, space)
-    local box_space = box.space[space.name]
-    local is_prevented = {}
-    for _, fields in ipairs(space.unique) do
-        local index = layout.unique_index(fields)
-        local is_new = fun.all(is_stored, fields) and layout.find_index(box_space, index) == nil
-        local duplicates = is_new and find_duplicates(space, fields)
-        if duplicates then
-            local consequence = orders.is_large_here(box_space) and ', which takes a rebuild of its own' or ''
-            add_problem(plan.warnings, space, fields[1].number, DUPLICATES_STAY:format(duplicates, index.name, consequence))
-            is_prevented[index.name] = true
-        end
-    end
-    return is_prevented
-end
-
--- Plans the indexes that schema/space_schema.lua would build.
-local function plan_new_indexes(plan, space)
-    local is_prevented = warn_of_duplicates(plan, space)
+-- Plans the indexes that schema/space_schema.lua would build. `is_prevented` is the set of the names of those that duplicates prevent.
+local function plan_new_indexes(plan, space, is_prevented)
     for _, index in ipairs(layout.list_missing_indexes(space)) do
         if not is_prevented[index.name] then
             add_step(plan, space, {text = 'build the index ' .. index.name, work = 'pause', index_numbers = index.numbers})
@@ -175,8 +147,7 @@ local function narrows_enum(field, running_field)
     return fun.any(function(value) return not field.has_value[value] end, running_field.values)
 end
 
--- Checks the stored values against a new enum or reference. A value outside an enum could not be read, so it is an obstacle.
--- A row with a dangling reference can stay, so it is only a warning.
+-- Plans the checks of a new enum or reference. A value outside an enum could not be read, so it is an obstacle.
 local function plan_field_constraints(plan, space, field, running_field)
     if narrows_enum(field, running_field) then
         add_step(plan, space, {number = field.number, text = 'check its values', work = 'scan', refuses_older_gateways = true})
@@ -186,9 +157,6 @@ local function plan_field_constraints(plan, space, field, running_field)
     local has_new_reference = field.references ~= nil and field.references ~= field.entry.references
     if has_new_reference then
         add_step(plan, space, {number = field.number, text = 'check its references', work = 'scan'})
-        if box.space[field.references] ~= nil then
-            add_problem(plan.warnings, space, field.number, contradictions.in_reference(space, field))
-        end
     end
 end
 
@@ -271,15 +239,16 @@ local function plan_alterations(plan, space, changes)
     end
 end
 
--- Adds all changes of a space to the plan. `catalogs_in_use` has the spaces of each config.yaml that is still served.
-function space_plan.add(plan, space, catalogs_in_use)
-    if schema.is_settled(space) then
+--- Adds all changes of a space to the plan.
+---@param context PlanContext
+function space_plan.add(plan, space, context)
+    if schema.is_settled(space) and not context.tests_all then
         -- The leader builds full-text indexes apart from the other changes.
         plan_word_index(plan, space)
         return
     end
 
-    local changes = alterations.list_steps(space, function() return catalogs_in_use end)
+    local changes = alterations.list_steps(space, function() return context.catalogs_in_use end)
     local is_recreated = changes[1] ~= nil and changes[1].is_drop
     if not is_recreated then
         for _, conflict in ipairs(comparisons.conflicts(space, IGNORE_RESOLVABLE)) do
@@ -294,7 +263,7 @@ function space_plan.add(plan, space, catalogs_in_use)
         add_step(plan, space, {text = 'create the space'})
     elseif #comparisons.conflicts(space, IGNORE_RESOLVABLE) == 0 then
         plan_new_fields(plan, space)
-        plan_new_indexes(plan, space)
+        plan_new_indexes(plan, space, integrity_plan.test(context.integrity, space, context))
         plan_word_index(plan, space)
         plan_constraints(plan, space)
         warn_of_hidden_fields(plan, space)

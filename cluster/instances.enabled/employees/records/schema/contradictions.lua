@@ -4,11 +4,13 @@ local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
 local cursors = require('records.read.cursors')
 local digest_set = require('records.values.digest_set')
+local fun = require('fun')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
 local row_progress = require('records.storage.row_progress')
 local spaces = require('records.catalog.spaces')
+local stamps = require('records.values.stamps')
 local utf8 = require('utf8')
 local values = require('records.values.values')
 
@@ -70,7 +72,7 @@ end
 
 -- Reads all rows of a space, unless `keys` is empty. For each of the keys that key_of(row) returns for several rows, returns a text
 -- that names these rows.
-function contradictions.find_groups(space, keys, key_of)
+local function name_groups(space, keys, key_of)
     if #keys == 0 then
         return {}
     end
@@ -123,17 +125,36 @@ local function belongs_here(name, id)
     return bucket == nil and buckets.has_all() or buckets.readable().has[bucket]
 end
 
--- Returns a message if rows refer to a row that is missing on this shard, or nil.
-function contradictions.in_reference(space, field)
+-- True if the row that a reference with this id leads to would be on this shard, but is missing.
+function contradictions.lacks_target(field, id)
     local target = box.space[field.references]
-    if target == nil then
-        return buckets.is_home() and ('%s refers to %s, which does not exist yet'):format(field.name, field.references) or nil
+    local is_found = target ~= nil and target.index[0] ~= nil and indexes.has_id(target.name, values.for_index(field, id))
+    return not is_found and belongs_here(field.references, id)
+end
+
+-- Returns a message that names the rows with an id in a reference for which is_missing(id) holds, or nil. A default counts as an id.
+function contradictions.find_dangling(space, field, is_missing)
+    local default = stamps.choose_default(field)
+    local stored_space = box.space[space.name]
+    local dangling, count
+    if default ~= nil and is_missing(default) and stored_space.engine ~= 'vinyl' then
+        dangling, count = find_by_scan(stored_space.index[0], function(row)
+            local id = row[field.number]
+            return id == nil or (field.type.has(id) and is_missing(id))
+        end)
+    else
+        dangling, count = find_values(space, field, function(id) return field.type.has(id) and is_missing(id) end)
     end
-    local dangling, count = find_values(space, field, function(id)
-        return not indexes.has_id(target.name, values.for_index(field, id)) and belongs_here(target.name, id)
-    end)
     return count > 0
         and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
+end
+
+-- Returns a message if rows refer to a row that is missing on this shard, or nil.
+function contradictions.in_reference(space, field)
+    if box.space[field.references] == nil then
+        return buckets.is_home() and ('%s refers to %s, which does not exist yet'):format(field.name, field.references) or nil
+    end
+    return contradictions.find_dangling(space, field, function(id) return contradictions.lacks_target(field, id) end)
 end
 
 -- Returns a message if rows have a value that the enum of a field lacks, or nil.
@@ -145,7 +166,7 @@ end
 
 -- Returns a string that is the same for rows with equal values in a unique key, with the texts of a collation in lower case. Returns nil
 -- if a value is null. Here and below, `matches(row)` is the condition of the key, if it has one.
-function contradictions.encode_key(fields, row, matches)
+local function encode_key(fields, row, matches)
     if matches ~= nil and not matches(row) then
         return nil
     end
@@ -153,8 +174,9 @@ function contradictions.encode_key(fields, row, matches)
     for _, field in ipairs(fields) do
         local value = row[field.number]
         if value == nil then
-            value = field.default
-        elseif field.collation ~= nil and type(value) == 'string' then
+            value = stamps.choose_default(field)
+        end
+        if field.collation ~= nil and type(value) == 'string' then
             value = utf8.lower(value)
         end
         compared[field.number] = value
@@ -163,8 +185,22 @@ function contradictions.encode_key(fields, row, matches)
     return values.key_of(fields, compared)
 end
 
-local function describe_key(fields, matches)
-    return ('%s is unique%s'):format(indexes.names_of(fields, ' with '), matches and ' among the rows that match its condition' or '')
+-- Returns the words with which each message about the duplicates of a key begins.
+function contradictions.describe_key(fields)
+    return indexes.names_of(fields, ' with ') .. ' is unique'
+end
+
+-- Returns a message about groups of equal rows, or nil. `named` has a text for each of the first groups.
+local function describe_groups(fields, matches, named)
+    while #named > 1 and #table.concat(named) > MAX_GROUPS_BYTES do
+        table.remove(named)
+    end
+    if #named == 0 then
+        return nil
+    end
+    local scope = matches and ' among the rows that match its condition' or ''
+    named[1] = ('%s%s, but %s have equal values'):format(contradictions.describe_key(fields), scope, named[1])
+    return table.concat(named, '; so do ')
 end
 
 -- Returns a message that names the first groups of rows with equal values, or nil. `index` begins with the fields.
@@ -195,22 +231,43 @@ function contradictions.in_unique(space, fields, index, matches)
         pace()
     end
     end_group()
-    while #named > 1 and #table.concat(named) > MAX_GROUPS_BYTES do
-        table.remove(named)
-    end
-    named[1] = named[1] and ('%s, but %s have equal values'):format(describe_key(fields, matches), named[1])
-    return named[1] and table.concat(named, '; so do ') .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
+    local message = describe_groups(fields, matches, named)
+    return message and message .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
 end
 
--- The same before there is such an index. It names each row whose values an earlier one has; texts with a collation in lower case.
-function contradictions.in_unique_by_scan(space, fields, matches)
+-- Searches without an index, and compares the values that the rows will have: with their defaults, and with the texts of a collation in
+-- lower case. Returns a text for each of the first groups of equal rows, and the number of the rows that repeat an earlier row.
+function contradictions.find_equal_rows(space, fields, matches)
+    local function encode_row(row)
+        return encode_key(fields, row, matches)
+    end
     -- With room for the rows that arrive during the scan.
-    local add = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)
-    local rows = contradictions.find_rows(space, function(row)
-        local key = contradictions.encode_key(fields, row, matches)
-        return key ~= nil and add(tostring(key))
-    end, {can_borrow = true})
-    return rows and ('%s, but earlier rows have the values of %s'):format(describe_key(fields, matches), rows)
+    local add_to_seen = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)
+    local repeated_keys = {}
+    local repetition_count = 0
+    local function note_repetition(row)
+        local key = encode_row(row)
+        if key ~= nil and add_to_seen(tostring(key)) then
+            repetition_count = repetition_count + 1
+            if #repeated_keys < MAX_GROUPS and fun.index(key, repeated_keys) == nil then
+                table.insert(repeated_keys, key)
+            end
+        end
+        return false
+    end
+    -- The rows without a `default: now` can all get the same time.
+    local named = stamps.with_time(nil, function()
+        contradictions.find_rows(space, note_repetition, {can_borrow = true})
+        return name_groups(space, repeated_keys, encode_row)
+    end)
+    return named, repetition_count
+end
+
+-- Like in_unique(), by find_equal_rows().
+function contradictions.in_unique_by_scan(space, fields, matches)
+    local named, repetition_count = contradictions.find_equal_rows(space, fields, matches)
+    local message = describe_groups(fields, matches, named)
+    return message and message .. (repetition_count > #named and (' (%d rows repeat an earlier row)'):format(repetition_count) or '')
 end
 
 return contradictions

@@ -22,7 +22,13 @@ function field_alterations.plan_default(space, field, add_step)
     local stored_default = field.entry.implied
     local declared_default = field.given_default
     local function record_default()
-        field_edits.edit_entry(space, field.number, function(entry) entry.implied = declared_default end)
+        field_edits.edit_entry(space, field.number, function(entry)
+            -- A first default can turn null into the id of a missing row.
+            if entry.references ~= nil and entry.implied == nil then
+                entry.has_unchecked_rows = true
+            end
+            entry.implied = declared_default
+        end)
     end
 
     if stored_default == nil and declared_default ~= nil then

@@ -57,25 +57,7 @@ end
 -- Returns a message that names the first groups of rows which would violate a unique key after the conversion, or nil.
 -- `matches` is the condition of the key, if it has one.
 local function find_collisions_in_key(space, fields, matches)
-    local function encode_key(row)
-        return contradictions.encode_key(fields, row, matches)
-    end
-    -- With room for the rows that arrive during the scan.
-    local add_to_seen = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)
-    local repeated_values = {}
-    local repetition_count = 0
-    contradictions.find_rows(space, function(row)
-        local encoded = encode_key(row)
-        if encoded ~= nil and add_to_seen(encoded) then
-            repetition_count = repetition_count + 1
-            if #repeated_values < MAX_GROUPS and fun.index(encoded, repeated_values) == nil then
-                table.insert(repeated_values, encoded)
-            end
-        end
-        return false
-    end)
-
-    local groups = contradictions.find_groups(space, repeated_values, encode_key)
+    local groups, repetition_count = contradictions.find_equal_rows(space, fields, matches)
     if #groups == 0 then
         return nil
     end

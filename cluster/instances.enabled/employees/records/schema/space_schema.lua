@@ -113,6 +113,13 @@ function space_schema.forget_first_rows(space)
     box.space._schema:delete(first_rows_mark(space))
 end
 
+-- True if the leader has yet to insert the initial rows of a space.
+function space_schema.awaits_first_rows(space)
+    local existing = box.space[space.name]
+    local is_empty = existing == nil or existing.index[0] == nil or existing:len() == 0
+    return is_empty and box.space._schema:get(first_rows_mark(space)) == nil
+end
+
 -- Inserts the initial rows that belong to this shard, only once and only into an empty space.
 local function ensure_first_rows(space)
     local mark = first_rows_mark(space)
