@@ -43,6 +43,7 @@ import { loadProject } from './extensions/load.js';
 import { createNodeOpener } from './select-only/select-only-node.js';
 import { listPresetErrorCodes } from './records/model/errors.js';
 import { buildPollArguments } from './records/protocol/declaration.js';
+import type { GatewayCode } from './tarantool/node-status.js';
 import { ReleaseFollower } from './admin/release/follower.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import { createClusterSource } from './shards/cluster-source.js';
@@ -115,6 +116,11 @@ export async function createGateway(
 
   const { loadExtensions, importedFiles, operationWarnings } = createExtensionLoader();
   const extensions = await loadExtensions(cluster);
+  let { codeDigest } = extensions;
+  // A test gateway gets its configuration as a string, and has no file to watch.
+  const hasConfigFile = configuration.configText === undefined;
+  // A gateway with local nodes follows no releases: `employee-gateway start` calls `reload` whenever a file is saved.
+  const followsReleases = hasConfigFile && !runsLocalNodes;
 
   // A function, because a reload replaces the spaces and `access`. It is not called before `server`, which is created below, exists.
   const getServedProject = (): AccessSource => server.api.current;
@@ -142,8 +148,9 @@ export async function createGateway(
     ...login,
     cluster,
     createNodeOpener: () => createNodeOpener(cluster),
-    // Each status poll tells the node which spaces this gateway serves.
-    pollArguments: (node) => buildPollArguments(getServedProject().spaces, node),
+    // Each status poll tells the node which spaces and which custom code this gateway serves.
+    pollArguments: (node) =>
+      buildPollArguments(getServedProject().spaces, { ...node, served: describeServedCode() }),
     clock,
     log: logger,
   });
@@ -203,10 +210,16 @@ export async function createGateway(
   });
   const cleanups = new DisposeStack();
 
+  function describeServedCode(): Omit<GatewayCode, 'hosts'> {
+    if (!followsReleases) return { code: codeDigest };
+    return { code: codeDigest, release: releaseFollower.followedId ?? '' };
+  }
+
   async function reload(next: ClusterDefinition, reloadNodes: () => Promise<void>): Promise<void> {
     assertRulesTestIssuer(next.spaces, settings);
     const nextExtensions = await loadExtensions(next);
     await server.api.replace({ spaces: next.spaces, access: next.access, ...nextExtensions }, reloadNodes);
+    codeDigest = nextExtensions.codeDigest;
     tasks.serve({ ...next, tasks: nextExtensions.tasks });
     metrics?.operations.addErrorCodes(listPresetErrorCodes(next.spaces));
   }
@@ -221,13 +234,10 @@ export async function createGateway(
 
   function watchForChanges(): void {
     cleanups.push(() => configWatcher.stop());
-    // A test gateway gets its configuration as a string, and has no file to watch.
-    const hasConfigFile = configuration.configText === undefined;
     if (!hasConfigFile) return;
     configWatcher.start();
 
-    // A gateway with local nodes follows no releases: `employee-gateway start` calls `reload` whenever a file is saved.
-    if (runsLocalNodes) return;
+    if (!followsReleases) return;
     const stopFollowing = followReleases(shards, releaseFollower);
     cleanups.push(stopFollowing);
   }

@@ -6,6 +6,7 @@ import { checkOptions } from '../admin/checks/option-checks.js';
 import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
 import type { NodeSteps } from '../admin/node-steps.js';
 import { findSchemaBreaks } from '../admin/release/breaks.js';
+import { describeCodeVersions } from '../admin/release/gateway-code.js';
 import type { ReleasedCode } from '../admin/release/newer-code.js';
 import { reportPlanProgress } from '../admin/release/leader-progress.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
@@ -41,6 +42,7 @@ interface ProjectReport extends ReleasedCode {
   /** What the gateways would refuse, if they have the settings of this command. */
   readonly obstacles: readonly string[];
   readonly hasOperations: boolean;
+  readonly codeDigest: string;
   readonly tasks: readonly TaskKind[];
 }
 
@@ -63,7 +65,7 @@ export function runPlanCommand(args: CommandArguments, { signal }: Shutdown): Pr
 
 /** `employee-gateway release`: prints the plan, and carries it out. */
 export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
-  return runWithPrintedPlan(args, signal, async (plan, { nodes, connection, terminal }) => {
+  return runWithPrintedPlan(args, signal, async (plan, { nodes, connection, terminal }, { codeDigest }) => {
     if (plan.obstacles.length > 0)
       throw new OperatorError('Nothing was released', ['first remove what is in the way']);
 
@@ -78,7 +80,7 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
       replicationMs: workTimeoutMs,
       isTotal: args.has('--timeout'),
     };
-    const release = new Release({ nodes, hash, variant, plan, timeouts });
+    const release = new Release({ nodes, hash, variant, plan, timeouts, codeDigest });
     await showReportedProgress(terminal, 'Preparing the nodes', (onProgress) => release.begin(onProgress));
     await showReportedProgress(terminal, 'Switching the gateways', (onProgress) =>
       release.switchGateways(onProgress),
@@ -88,17 +90,23 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
     );
 
     const remainingWork = describeRemainingWork(release, outcome, nodes);
+    const codeDifferences = describeCodeDifferences(outcome, codeDigest);
     const locate = await readMessageLocator(connection.configuration.cluster);
     for (const line of [
       ...outcome.problems.map(locate),
       ...describeUnseenGateways(outcome),
       ...remainingWork,
+      ...codeDifferences,
     ])
       terminal.say(terminal.paint('yellow', line));
     if (remainingWork.length > 0) {
       terminal.say(
         `Released ${hash} in part. The remaining steps run automatically when all nodes and gateways have the file`,
       );
+      return exitCodes.failure;
+    }
+    if (codeDifferences.length > 0) {
+      terminal.say(`Released ${hash} in part. It is complete when all gateways run the same custom code`);
       return exitCodes.failure;
     }
     const reservation = describeReservation(plan, outcome);
@@ -162,11 +170,31 @@ function describeRemainingWork(
   return lines;
 }
 
+/** Returns a line for the gateways that have not loaded their files, and one for those that run other custom code. */
+function describeCodeDifferences(
+  { unreloadedHosts, otherCode, gateways }: ReleaseOutcome,
+  codeDigest: string,
+): readonly string[] {
+  const lines: string[] = [];
+  // The gateways with another declaration have a line of their own.
+  if (unreloadedHosts.length > 0 && gateways.length === 0)
+    lines.push(
+      `Gateways on ${unreloadedHosts.join(', ')} have not loaded their files: see their logs, and release again`,
+    );
+  if (otherCode.length > 0) {
+    const versions = describeCodeVersions(otherCode).join('; ');
+    lines.push(
+      `The custom code of this project is ${codeDigest}, but gateways run ${versions}. Put the same operations and plugins on their hosts, or see their logs; then release again`,
+    );
+  }
+  return lines;
+}
+
 /** Connects, prints the plan, and runs `command`. With `--positions`, it only prints the positions of the fields. */
 function runWithPrintedPlan(
   args: CommandArguments,
   signal: AbortSignal,
-  command: (plan: ReleasePlan, session: OperatorSession) => Promise<number>,
+  command: (plan: ReleasePlan, session: OperatorSession, project: ProjectReport) => Promise<number>,
 ): Promise<number> {
   return runAsOperator(args, { signal }, async (session) => {
     const { connection, terminal } = session;
@@ -194,7 +222,7 @@ function runWithPrintedPlan(
     const breaks = await runInSlices(findSchemaBreaks(plan.currentSpaces, cluster.spaces));
     terminal.say(`Plan for ${cluster.path}\n`);
     terminal.say(renderPlan(plan, { breaks, spaces: cluster.spaces, paint: terminal.paint }));
-    return command(plan, { ...session, nodes });
+    return command(plan, { ...session, nodes }, project);
   });
 }
 
@@ -214,7 +242,7 @@ async function showProgressIfSlow(
 async function inspectProject(configuration: Configuration): Promise<ProjectReport> {
   const { cluster, settings } = configuration;
   const warnings = [...configuration.warnings];
-  const { operations, routes, tasks, plugins } = await loadProject(cluster, {
+  const { operations, routes, tasks, plugins, codeDigest } = await loadProject(cluster, {
     warn: (text) => warnings.push(text),
   });
   checkPlugins(plugins, settings);
@@ -231,7 +259,7 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   const obstacles = findRulesWithoutIssuer(cluster.spaces, settings).map(
     (text) => `${text}; ${issuerRuleAdvice}`,
   );
-  return { warnings, obstacles, operations, routes, tasks, hasOperations };
+  return { warnings, obstacles, operations, routes, tasks, hasOperations, codeDigest };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */

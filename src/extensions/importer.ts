@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire, type Module } from 'node:module';
 import { dirname, join, relative, resolve, sep } from 'node:path';
@@ -66,6 +67,10 @@ const jitiOptions: JitiOptions = {
   virtualModules: { 'employee-gateway': api },
 };
 
+/** As long as the hash of a declaration. */
+const digestLength = 12;
+const digestText = (text: string): string => createHash('sha256').update(text).digest('hex');
+
 /** Imports one version of a project. To reload the project, create a new importer. */
 export class ProjectImporter {
   readonly #projectFolder: string;
@@ -76,6 +81,8 @@ export class ProjectImporter {
   /** The module cache by path, which jiti fills. */
   readonly #modules: Record<string, CachedModule> = {};
   readonly #compiledProjectFiles = new Set<string>();
+  /** A digest of the text of each project file that has been read, by its path. */
+  readonly #fileDigests = new Map<string, string>();
   readonly #jiti: Jiti;
 
   /** `projectFolder` must be a real path, without symbolic links. */
@@ -109,6 +116,12 @@ export class ProjectImporter {
     }
   }
 
+  /** Identifies the project files that have been imported so far. It ignores their paths, which can differ between hosts. */
+  computeDigest(): string {
+    const digests = [...this.#fileDigests.values()].toSorted();
+    return digestText(digests.join()).slice(0, digestLength);
+  }
+
   /** Returns `file:line` for the innermost project file in the stack of an error. Without such a file, names `fallbackFile`. */
   locateError(error: Error, fallbackFile: string): string {
     if (error instanceof CompileError) return this.#formatLocation(error.file, error.line);
@@ -140,8 +153,14 @@ export class ProjectImporter {
     if (this.#isProjectFile(filename)) this.#compiledProjectFiles.add(filename);
     const babel = nodeRequire(resolveJitiFile('babel.cjs'));
     // The file is read again, because jiti assumes UTF-8, and the file can be UTF-16.
-    const source = decodeText(readFileSync(filename));
-    return compileModule(babel, { ...file, source });
+    return compileModule(babel, { ...file, source: this.#read(filename) });
+  }
+
+  #read(path: string): string {
+    const text = decodeText(readFileSync(path));
+    // A checkout on Windows has other line ends.
+    if (this.#isProjectFile(path)) this.#fileDigests.set(path, digestText(text.replaceAll('\r\n', '\n')));
+    return text;
   }
 
   /**
@@ -203,7 +222,7 @@ export class ProjectImporter {
   /** Reads and watches a JSON file, without Node's cache. */
   #loadJson(path: string): unknown {
     this.#watchedFiles?.add(path);
-    const value: unknown = JSON.parse(decodeText(readFileSync(path)));
+    const value: unknown = JSON.parse(this.#read(path));
     if (!value || typeof value === 'object') return value;
     // jiti fails on a truthy primitive, such as a number or a string. `Object.assign` boxes the value into an object.
     return Object.assign(value, { __esModule: true, default: value });

@@ -74,7 +74,12 @@ interface ProjectCode {
   readonly tasks: readonly TaskKind[];
   readonly routes: readonly Route[];
   readonly plugins: readonly object[];
+  /** Identifies the files of the operations and plugins, with the files that they import, except for installed packages. */
+  readonly codeDigest: string;
 }
+
+/** The digest of a project without custom code. */
+export const noCodeDigest = 'none';
 
 const maxMessageLength = 4_000;
 
@@ -97,7 +102,7 @@ export async function loadProject(
   const hasPlugins = pluginFile !== undefined;
   if (sources.size === 0 && !hasPlugins) {
     checkCustomPermissions([], project);
-    return { operations: [], tasks: [], routes: [], plugins: [] };
+    return { operations: [], tasks: [], routes: [], plugins: [], codeDigest: noCodeDigest };
   }
 
   // Plugins can import their own copy of the package graphql. `shareGraphQL` makes that copy accept the gateway's schema.
@@ -106,7 +111,7 @@ export async function loadProject(
   const { operations, tasks, routes } = await loadOperations([...sources.keys()], project, context);
   checkCustomPermissions([...operations, ...routes], project);
   const plugins = hasPlugins ? await loadPlugins(pluginFile, context) : [];
-  return { operations, tasks, routes, plugins };
+  return { operations, tasks, routes, plugins, codeDigest: context.importer.computeDigest() };
 }
 
 async function loadPlugins(file: string, { importer, warn }: LoadContext): Promise<readonly object[]> {
@@ -130,7 +135,7 @@ async function loadOperations(
   files: readonly string[],
   project: ProjectConfig,
   context: LoadContext,
-): Promise<Omit<ProjectCode, 'plugins'>> {
+): Promise<Omit<ProjectCode, 'plugins' | 'codeDigest'>> {
   const { exported, problems } = await importOperations(files, context);
   warnOfNestedOperations(exported, context.warn);
 

@@ -107,6 +107,8 @@ export interface DeclarationStatus {
   readonly olderGatewayHosts?: readonly string[] | undefined;
   /** The recent gateways with another version than the node. Absent if there are none, and from nodes before version 0.7. */
   readonly gatewayVersions?: readonly { readonly host: string; readonly version: string }[] | undefined;
+  /** The custom code of the recent gateways. Absent if there are none, and before version 0.11. */
+  readonly gatewayCode?: readonly GatewayCode[] | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: {
     readonly id: string;
@@ -117,6 +119,15 @@ export interface DeclarationStatus {
   readonly needsOutline: boolean;
   /** The variant with which this gateway has polled, if a complete release has replaced its rules or permissions. */
   readonly refused?: string | undefined;
+}
+
+/** The gateways that run the same custom code, and have followed the same release. */
+export interface GatewayCode {
+  /** The digest of the code. */
+  readonly code: string;
+  /** The id of the last release for which they have loaded their files; empty before the first. Absent if they follow no releases. */
+  readonly release?: string | undefined;
+  readonly hosts: readonly string[];
 }
 
 /** A new node whose attempts to join have failed: each time it finished copying the data, another program had a write in flight. */
@@ -252,6 +263,10 @@ const declarationSchema = z
       .array(z.object({ host: text, version: text }))
       .max(100)
       .optional(),
+    gateway_code: z
+      .array(z.object({ code: text, release: z.string().optional(), hosts: z.array(text).max(100) }))
+      .max(100)
+      .optional(),
     release: orNull(z.object({ id: text, hash: text, variant: text.optional() })),
     needs_outline: z.boolean().default(false),
     refused: text.optional(),
@@ -265,6 +280,7 @@ const declarationSchema = z
       has_gateways,
       older_gateways,
       gateway_versions,
+      gateway_code,
       needs_outline,
       ...otherFields
     }) => ({
@@ -276,6 +292,7 @@ const declarationSchema = z
       hasGateways: has_gateways,
       olderGatewayHosts: older_gateways,
       gatewayVersions: gateway_versions,
+      gatewayCode: gateway_code,
       needsOutline: needs_outline,
     }),
   );

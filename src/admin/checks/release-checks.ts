@@ -2,6 +2,7 @@ import { groupBy } from '../../base/group-by.js';
 import { type DeclarationId, isSameDeclaration } from '../../records/declaration/variant.js';
 import { joinItemNames } from '../../config/instances.js';
 import { listOtherDeclarations } from '../../observability/other-declarations.js';
+import { describeCodeVersions, listGatewayCode } from '../release/gateway-code.js';
 import { type ClusterFacts, type ReachableNode, listReachableNodes } from './cluster-facts.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
@@ -13,12 +14,13 @@ const releaseAdvice = 'put the same config.yaml on the hosts, and run employee-g
 /** Checks that the nodes of all shards run the same code and the same declaration. A declaration is identified by its hash. */
 export const releaseChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   release: {
-    rule: 'All nodes run one version of the package. Nodes, gateways and this `config.yaml` declare the same spaces.',
+    rule: 'All nodes run one version of the package. Nodes, gateways and this `config.yaml` declare the same spaces. All gateways run the same custom code.',
     run: (facts) => {
       const nodes = listReachableNodes(facts);
       const problems = [
         ...findDifferentPackages(nodes),
         ...findDifferentDeclarations(nodes),
+        ...findDifferentCode(nodes),
         ...warnOfUnreleasedFile(nodes, facts.cluster.declaration),
       ];
       if (problems.length > 0) return problems;
@@ -70,6 +72,18 @@ function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Ch
     findings.push(createFinding(text, releaseAdvice));
   }
   return findings;
+}
+
+/** Only a warning, because the code also differs while gateways are replaced one at a time. */
+function findDifferentCode(nodes: readonly ReachableNode[]): readonly CheckVerdict[] {
+  const versions = describeCodeVersions(listGatewayCode(nodes.map(({ status }) => status)));
+  if (versions.length <= 1) return [];
+  return [
+    warning(
+      `the gateways run different custom code: ${versions.join('; ')}`,
+      'put the same operations and plugins on their hosts, and run employee-gateway release',
+    ),
+  ];
 }
 
 /** Warns if no node runs the declaration of the local config.yaml. */

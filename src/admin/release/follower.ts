@@ -29,6 +29,7 @@ export class ReleaseFollower {
   #fileCheckedForId: string | null = null;
   /** The id of the last release for which a reload was started. */
   #reloadedForId: string | null = null;
+  #followedId: string | null = null;
   /** The last variant whose refusal was logged. */
   #refusedVariant: string | undefined;
   /** The last file that was loaded because of a refusal. */
@@ -39,6 +40,11 @@ export class ReleaseFollower {
   constructor(options: ReleaseFollowerOptions) {
     this.#options = options;
     this.#served = options.watcher.cluster.declaration;
+  }
+
+  /** The id of the last release for which this gateway has loaded its files, or has failed to. Null before the first. */
+  get followedId(): string | null {
+    return this.#followedId;
   }
 
   /**
@@ -59,6 +65,7 @@ export class ReleaseFollower {
     if (release.id === this.#idAtStart) {
       const isServed = isSameDeclaration(release, this.#served);
       const isSuperseded = !isSameDeclaration(release, leaderDeclaration);
+      if (isServed) this.#followedId = release.id;
       if (isServed || isSuperseded) return;
     }
 
@@ -69,7 +76,7 @@ export class ReleaseFollower {
       void watcher.checkNow().then(() => this.observe(view));
     } else if (isSameDeclaration(watcher.cluster.declaration, release)) {
       this.#reloadedForId = release.id;
-      void this.reload();
+      void this.reload().then(() => (this.#followedId = release.id));
     }
   }
 

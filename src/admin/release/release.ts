@@ -4,9 +4,11 @@ import type { ReportProgress } from '../../base/terminal.js';
 import type { DeclarationId } from '../../records/declaration/variant.js';
 import { getUsedMemory, listAllNodes } from '../../shards/observed-shards.js';
 import { hasFeature } from '../../tarantool/node-features.js';
+import type { GatewayCode } from '../../tarantool/node-status.js';
 import type { NodeSteps } from '../node-steps.js';
 import { type CommandWait, describeTimeout, WaitTracker } from '../waits.js';
 import { ConfigRollout, type OutdatedCallers } from './config-rollout.js';
+import { findOtherCode, listGatewayCode, listHosts } from './gateway-code.js';
 import { describeWork, hasFailedStep, type LeaderProgress, readLeaderProgress } from './leader-progress.js';
 import { releaseStages, type ReleasePlan } from './plan.js';
 import { ProcessedRows } from './processed-rows.js';
@@ -39,6 +41,8 @@ interface ReleaseOptions extends DeclarationId {
   readonly nodes: NodeSteps;
   readonly plan: ReleasePlan;
   readonly timeouts: ReleaseTimeouts;
+  /** The digest of the custom code that the gateways must run. Absent if the caller reloads its own gateway. */
+  readonly codeDigest?: string;
   /** Called before the first node reads its file. */
   readonly beforeReload?: () => Promise<void>;
 }
@@ -57,6 +61,10 @@ interface ReleaseRemainder extends OutdatedCallers {
   readonly waiting: readonly string[];
   readonly problems: readonly string[];
   readonly silentGateways: readonly SilentGateway[];
+  /** The hosts of the gateways that have not loaded their files for this release. */
+  readonly unreloadedHosts: readonly string[];
+  /** The gateways that have loaded other custom code than the released one. */
+  readonly otherCode: readonly GatewayCode[];
   /** False if a node is too old to refuse a gateway that has missed the release. */
   readonly refusesOutdatedGateways: boolean;
 }
@@ -69,6 +77,8 @@ export class Release {
   readonly #options: ReleaseOptions;
   readonly #rollout: ConfigRollout;
   readonly #waits: WaitTracker;
+  /** The id of the last announcement, which each gateway reports when it has loaded its files. */
+  #announcedId: string | undefined;
   /** Takes the progress of the method that is running. */
   #onProgress: ReportProgress | undefined;
 
@@ -114,6 +124,7 @@ export class Release {
     const { nodes, hash, variant } = this.#options;
     const announcement = { id: randomUUID(), hash, variant };
     for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'release.announce', announcement);
+    this.#announcedId = announcement.id;
   }
 
   /** Waits for the steps of the last stage. Resolves to what is not done, and why. */
@@ -125,6 +136,7 @@ export class Release {
     await this.#waitForStragglers();
 
     const outdatedCallers = this.#rollout.listOutdatedCallers();
+    const codeRemainder = this.#compareCode();
     const refusesOutdatedGateways = listAllNodes(this.#options.nodes.shards).every(
       ({ status }) => status === null || hasFeature(status, 'retiredDeclarations'),
     );
@@ -137,7 +149,21 @@ export class Release {
       silentGateways,
       refusesOutdatedGateways,
       ...outdatedCallers,
+      ...codeRemainder,
     };
+  }
+
+  #compareCode(): Pick<ReleaseRemainder, 'unreloadedHosts' | 'otherCode'> {
+    const { nodes, codeDigest } = this.#options;
+    if (codeDigest === undefined) return { unreloadedHosts: [], otherCode: [] };
+
+    const reachableNodes = listAllNodes(nodes.shards).filter(({ reach }) => reach === 'reachable');
+    const gateways = listGatewayCode(reachableNodes.flatMap(({ status }) => status ?? []));
+    const unreloaded = gateways.filter(
+      ({ release }) => release !== undefined && release !== this.#announcedId,
+    );
+    const reloaded = gateways.filter((gateway) => !unreloaded.includes(gateway));
+    return { unreloadedHosts: listHosts(unreloaded), otherCode: findOtherCode(reloaded, codeDigest) };
   }
 
   /**
@@ -335,7 +361,11 @@ export class Release {
   #listGatewayWaits(): readonly CommandWait[] {
     const timeoutMs = this.#options.timeouts.agreementMs;
     const hashes = this.#rollout.listOutdatedCallers().gateways;
-    return hashes.map((hash) => ({ text: `the gateways that have the declaration ${hash}`, timeoutMs }));
+    const texts = hashes.map((hash) => `the gateways that have the declaration ${hash}`);
+    // A gateway with another declaration has not loaded its files either.
+    if (texts.length === 0 && this.#compareCode().unreloadedHosts.length > 0)
+      texts.push('the gateways to load their files');
+    return texts.map((text) => ({ text, timeoutMs }));
   }
 
   #listCommandWaits(): readonly CommandWait[] {

@@ -1,4 +1,5 @@
 import { readPackageVersion } from '../../base/package-root.js';
+import type { GatewayCode } from '../../tarantool/node-status.js';
 import { snakeCase } from '../model/names.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
 
@@ -20,19 +21,32 @@ export function buildCallArguments(
   return options === undefined ? [request] : [request, options];
 }
 
+interface PollOptions {
+  readonly needsOutline: boolean;
+  readonly isCommand?: boolean;
+  /** The custom code of a gateway: releases/gateway_code.lua. */
+  readonly served?: Omit<GatewayCode, 'hosts'>;
+}
+
 /**
  * Builds the arguments of a status poll, which carry the hash of the declaration and the version of the package. A node
  * that does not know the hash asks for an outline (`needsOutline`): the names and references of the declared spaces and fields.
  */
 export function buildPollArguments(
   spaces: readonly Space[],
-  { needsOutline, isCommand = false }: { needsOutline: boolean; isCommand?: boolean },
+  { needsOutline, isCommand = false, served }: PollOptions,
 ): readonly unknown[] {
   // All spaces of a declaration have the same hash.
   const hash = spaces[0]?.declarationHash;
   if (hash === undefined) return [];
   const variant = spaces[0]?.declarationVariant;
-  const poll = { hash, variant, version: readPackageVersion(), ...(isCommand && { is_command: true }) };
+  const poll = {
+    hash,
+    variant,
+    version: readPackageVersion(),
+    ...(isCommand && { is_command: true }),
+    ...served,
+  };
   if (!needsOutline) return [poll];
 
   const outline = listDeclaredSpaces(spaces).map(outlineSpace);

@@ -50,6 +50,8 @@ const visits = (keys: Readonly<Record<string, object>> = {}) => ({
   visits: existing(fieldsOf('id:unsigned shelf_id:unsigned', keys)),
 });
 
+const readHash = () => lua(`return require('records.releases.own_file').hash`);
+
 test.each([
   ['a unique key', unique, 'code is unique, but rows 1 and 2 have equal values'],
   [
@@ -79,7 +81,6 @@ test.each([
     'shelf_id is unique, but rows 1 and 3 have equal values',
   ],
 ])('a release is refused if stored rows violate %s', async (_, spaces, message) => {
-  const readHash = () => lua(`return require('records.releases.own_file').hash`);
   const formerHash = await readHash();
   await save(spaces);
   expect(await command('release')).toEqual({ code: 1, output: expect.stringContaining(message) });
@@ -90,15 +91,16 @@ test('a reference can lead to the initial rows of a new space', async () => {
   expect(await plan({ boxes: toRooms, rooms: rooms({ id: 1 }) })).toMatchObject({ code: 0 });
 });
 
+const booksInRacks = (keys: object) =>
+  books(
+    'rack_id:unsigned?',
+    { rack_id: { references: 'racks', ...keys } },
+    { unique: [['code', 'rack_id']] },
+  );
+
 test('a default is refused if it would make rows equal in a unique key, or refer to no row', async () => {
-  const declareWith = (keys: object) =>
-    books(
-      'rack_id:unsigned?',
-      { rack_id: { references: 'racks', ...keys } },
-      { unique: [['code', 'rack_id']] },
-    );
-  await release(declareWith({}));
-  const { code, output } = await plan(declareWith({ is_nullable: false, default: 9 }));
+  await release(booksInRacks({}));
+  const { code, output } = await plan(booksInRacks({ is_nullable: false, default: 9 }));
   expect(code).toBe(1);
   expect(output).toContain('code with rack_id is unique, but rows 1 and 2 have equal values');
   expect(output).toContain('rack_id of rows 1 and 2 refers to no row of racks');

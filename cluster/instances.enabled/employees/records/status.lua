@@ -5,6 +5,7 @@ local capacity = require('records.storage.capacity')
 local clock = require('clock')
 local fiber = require('fiber')
 local former_fields = require('records.catalog.former_fields')
+local gateway_code = require('records.releases.gateway_code')
 local gateways = require('records.releases.gateways')
 local own_file = require('records.releases.own_file')
 local preparation = require('records.schema.preparation')
@@ -126,6 +127,7 @@ end)
 
 local function declaration(caller, comparison)
     local needs_outline = gateways.note_poll(caller)
+    gateway_code.note_poll(caller)
     return {
         hash = own_file.hash,
         variant = own_file.variant,
@@ -138,6 +140,7 @@ local function declaration(caller, comparison)
         has_gateways = gateways.any_agrees(),
         older_gateways = gateways.older_hosts(),
         gateway_versions = gateways.other_versions(),
+        gateway_code = gateway_code.list(),
         former_fields = comparison.former_fields,
         release = stored.announced(),
     }

@@ -75,9 +75,15 @@ function gateways.other_versions()
     return list
 end
 
-local function note_other_version(version)
+-- Returns the address of the caller, without its port.
+---@return string
+function gateways.get_calling_host()
     local address = box.session.peer() or 'an unknown host'
-    local host = address:gsub(':%d+$', '')
+    return (address:gsub(':%d+$', ''))
+end
+
+local function note_other_version(version)
+    local host = gateways.get_calling_host()
     local key = version .. ' ' .. host
     if other_version_callers[key] ~= nil or #(gateways.other_versions() or {}) < MAX_OTHER_VERSION_HOSTS then
         other_version_callers[key] = {host = host, version = version, called_at = fiber.clock()}
