@@ -8,7 +8,8 @@ local fibers = require('replicaset.fibers')
 
 local linearizable = {}
 
--- Seconds. By then a leader without a quorum is fenced, and the gateway should find the next one.
+-- Seconds. By then a leader without a quorum is fenced, and the gateway should find the next one. A leader that is still writable has
+-- a slow majority, and asks for as long as a read waits.
 local MAJORITY_TIMEOUT = 0.5
 -- In 3.3.0, one request in a hundred is lost until the next heartbeat (0.25 s). So it is repeated after this time,
 -- which is doubled each time for slow networks.
@@ -16,12 +17,12 @@ local FIRST_TIMEOUT = 0.02
 -- errcode.h. UNSUPPORTED: no MVCC.
 local UNSUPPORTED = 5
 
--- The next transaction: {ended, has_ended, code, problem}.
+-- The next transaction: {ended, has_ended, code, problem, awaited_until}.
 local upcoming
 local is_running = false
 
 -- Returns nothing on success; else an error code and a message.
-local function ask_majority()
+local function ask_majority(round)
     local deadline = fiber.clock() + MAJORITY_TIMEOUT
     local timeout = FIRST_TIMEOUT
     while true do
@@ -36,7 +37,8 @@ local function ask_majority()
         end
         -- A node that stops cancels its fibers. Nothing waits in a cancelled fiber, so fiber.clock() would stand still.
         local is_cancelled = not pcall(fiber.testcancel)
-        if is_cancelled or fiber.clock() >= deadline then
+        local is_worth_waiting = not box.info.ro and fiber.clock() < round.awaited_until
+        if is_cancelled or (fiber.clock() >= deadline and not is_worth_waiting) then
             return 'TRY_AGAIN', ('No majority has confirmed that this node is up to date: %s'):format(err)
         end
         timeout = 2 * timeout
@@ -47,7 +49,7 @@ local function run_rounds()
     while upcoming ~= nil do
         local round = upcoming
         upcoming = nil
-        local done, code, problem = fibers.attempt(ask_majority)
+        local done, code, problem = fibers.attempt(ask_majority, round)
         round.code, round.problem = code, problem
         if not done then
             round.code, round.problem = 'TRY_AGAIN', 'The majority could not be asked: see the log of the node'
@@ -58,9 +60,10 @@ local function run_rounds()
     is_running = false
 end
 
--- Returns the transaction that starts after this call.
-local function next_round()
-    upcoming = upcoming or {ended = fiber.cond(), has_ended = false}
+-- Returns the transaction that starts after this call, for a read that waits until `deadline`.
+local function next_round(deadline)
+    upcoming = upcoming or {ended = fiber.cond(), has_ended = false, awaited_until = deadline}
+    upcoming.awaited_until = math.max(upcoming.awaited_until, deadline)
     if not is_running then
         is_running = true
         fibers.start('linearizable', run_rounds)
@@ -71,7 +74,7 @@ end
 -- Runs `read`, which must not yield, and returns its result; or nil, an error code and a message.
 function linearizable.read(read, timeout)
     local deadline = fiber.clock() + timeout
-    local round = next_round()
+    local round = next_round(deadline)
     while not round.has_ended do
         local left = deadline - fiber.clock()
         if left <= 0 then

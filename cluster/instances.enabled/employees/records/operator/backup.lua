@@ -19,7 +19,8 @@ local EXPIRY_CHECK_SECONDS = 0.1
 local MOVE_TIMEOUT_SECONDS = 30
 -- A snapshot can take minutes.
 local SNAPSHOT_TIMEOUT_SECONDS = 300
-local MAJORITY_TIMEOUT_SECONDS = 5
+-- For a slow majority. A leader that has lost its majority is fenced, which ends the wait much sooner.
+local MAJORITY_TIMEOUT_SECONDS = 30
 -- Each chunk costs a connection and a login. But all requests wait while a chunk is encoded.
 local CHUNK_BYTES = 2 ^ 20
 -- Commands before version 0.8 do not accept a plain result, and the encoding of their replies is much slower.
