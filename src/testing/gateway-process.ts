@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import type { DevelopmentViewer } from '../auth/viewer.js';
-import { runWithTimeout } from '../base/clock.js';
 import { findParentDeathWrapper } from '../local/parent-death-signal.js';
 import { packageRoot } from '../base/package-root.js';
+import { runWithRealTimeout } from './real-timeout.js';
 
 /** A request from a test to the process of its gateway. Each result is a string. */
 export type TestProcessCall =
@@ -125,7 +125,7 @@ export class GatewayProcess {
 
   #killAndWait(signal: NodeJS.Signals): Promise<unknown> {
     this.#child.kill(signal);
-    return runWithTimeout(
+    return runWithRealTimeout(
       () => this.#exitReason,
       blockedAfterMs,
       () => new Error('The test gateway does not stop'),
@@ -153,7 +153,7 @@ export class GatewayProcess {
 
   async #waitForReply(id: number): Promise<string> {
     const reply = new Promise<TestProcessMessage>((resolveReply) => this.#pendingCalls.set(id, resolveReply));
-    const outcome = await runWithTimeout(
+    const outcome = await runWithRealTimeout(
       () => Promise.race([reply, this.#exitReason]),
       callTimeoutMs,
       () =>

@@ -2,7 +2,6 @@
  * The public module `employee-gateway/testing` (docs/testing.md), with which a project's tests start a real gateway and its
  * Tarantool nodes. The type declarations of this file are published alone, so its exports must not use imported types.
  */
-import { createTimeoutSignal } from '../base/clock.js';
 import { parseJsonExactly } from '../client/escaped-keys.js';
 import { GatewayProcess } from './gateway-process.js';
 
@@ -245,7 +244,8 @@ function createClient(child: GatewayProcess, user: ClientIdentity): TestClient {
 }
 
 async function postToGateway(child: GatewayProcess, headers: Headers, body: string): Promise<Response> {
-  const signal = createTimeoutSignal(child.responseTimeoutMs);
+  // Mocks of the global timers do not reach this signal.
+  const signal = AbortSignal.timeout(child.responseTimeoutMs);
   try {
     return await fetch(child.url, { method: 'POST', headers, body, signal });
   } catch (cause) {
