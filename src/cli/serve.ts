@@ -4,6 +4,7 @@ import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
 import { waitForAcceptedLogin } from '../admin/login-check.js';
 import type { Configuration } from '../config/configuration.js';
 import type { Settings } from '../config/settings.js';
+import { surviveUnhandledRejections } from '../extensions/unhandled-rejections.js';
 import { createGateway } from '../gateway.js';
 import { type LoggerWithOutput, openLog } from '../observability/log.js';
 import type { CommandArguments } from './command-arguments.js';
@@ -35,6 +36,7 @@ async function serveUntilShutdown(
   const { signal } = shutdown;
   for (const warning of mergeRepeatedWarnings(configuration.warnings, cluster.spaces)) logger.warn(warning);
 
+  surviveUnhandledRejections((err, message) => logger.error({ err }, message));
   const gateway = await createGateway(configuration, logger, { logOutput: output });
   // At a terminal, SIGHUP means that the terminal was closed, and stops the gateway. For a service, it means "reload".
   if (!process.stdout.isTTY) shutdown.onHangUp = () => void gateway.readConfigAgain();

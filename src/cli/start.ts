@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { ConfigError } from '../base/errors.js';
+import { surviveUnhandledRejections } from '../extensions/unhandled-rejections.js';
 import { type ClusterServiceFactory, launchLocalCluster, type StartBackup } from '../local/launch.js';
 import { describeLoggedError } from '../local/messages.js';
 import { waitForViews } from '../shards/observed-shards.js';
@@ -35,6 +36,7 @@ const gatewayFactory: ClusterServiceFactory = {
       terminal.say(terminal.paint('yellow', describeLoggedError(loggedError, logPath))),
     );
 
+    surviveUnhandledRejections((err, message) => logger.error({ err }, message));
     const showWarning = (text: string): void => terminal.say(terminal.paint('yellow', text));
     const gateway = await createGateway(configuration, logger, {
       localNodes,

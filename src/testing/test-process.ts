@@ -14,6 +14,7 @@ import { decideAccessMode, servesVisitors } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
 import { DisposeStack } from '../base/dispose-stack.js';
 import { getErrorMessage } from '../base/errors.js';
+import { surviveUnhandledRejections } from '../extensions/unhandled-rejections.js';
 import type { LocalNodes } from '../local/local-nodes.js';
 import { createNodeExitError, listProjectStackLines } from '../local/messages.js';
 import { NodeControl } from '../local/node-control.js';
@@ -120,6 +121,7 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
     import('../observability/log.js'),
   ]);
   const logger = createLog({ logLevel: 'error' }, { write: recordLoggedError });
+  surviveUnhandledRejections((err, message) => logger.error({ err }, message));
   // The empty callback discards the progress output.
   const localNodes = new NodeControl(nodes, () => {});
   const gateway = await createGateway(configuration, logger, { clock, localNodes, startsTasks: false });

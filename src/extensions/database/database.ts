@@ -29,7 +29,8 @@ import { refuseExtraArguments, type Method } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
 import { ReadBudget } from './read-budget.js';
 import { createReadMethods, type DatabaseContext } from './reads.js';
-import { markAsReported, warnOfRefusedWrite, type WriteCall } from './refused-writes.js';
+import { markAsReported } from '../unhandled-rejections.js';
+import { warnOfRefusedWrite, type WriteCall } from './refused-writes.js';
 import { createWriteMethods, type ParentStep } from './writes.js';
 
 /** What a function has asked for, to be applied in one transaction. */
