@@ -2,8 +2,6 @@
 roles: [roles.records, roles.failover]
 roles_cfg:
   roles.records:
-    isolation: serializable
-    read_own_writes: true
     access:
       visitors: []
       users: ['*:read', 'profiles:write']
@@ -121,77 +119,21 @@ roles_cfg:
 # These passwords are for one machine.
 credentials:
   users:
-    admin:
-      password: 'admin'
-      roles: [super]
-    replicator:
-      password: 'topsecret'
-      roles: [replication]
-      privileges:
-        - permissions: [execute]
-          functions: [replicaset.is_leader_down, replicaset.yield_candidacy]
-        - permissions: [execute]
-          functions: [replicaset.can_take_over, replicaset.start_election, replicaset.is_transferring]
-    gateway:
-      password: 'gateway'
-      privileges:
-        - permissions: [execute]
-          functions:
-            - replicaset.status
-            - records.get
-            - records.pages
-            - records.count
-            - records.write
-            - records.diagnosis
-            - replicaset.transfer_leadership
-
+    admin: { password: 'admin', roles: [super] }
+    replicator: { password: 'topsecret', roles: [replication] }
+    gateway: { password: 'gateway' }
 iproto:
-  # A gateway sends the reads of many requests in one call, which can exceed the default of 16 kB.
-  readahead: 131072
   advertise:
     peer:
       login: replicator
-  net_msg_max: 16384
-
 replication:
   failover: election
-  timeout: 0.25
-  election_timeout: 1
-  connect_timeout: 5
-  sync_lag: 31536000
-  election_fencing_mode: strict
-  synchro_quorum: N / 2 + 1
-
-compat:
-  replication_synchro_timeout: new
-
-database:
-  use_mvcc_engine: true
-
-feedback:
-  enabled: false
-
-memtx:
-  memory: 536870912
-
-snapshot:
-  by:
-    wal_size: 536870912
 
 groups:
   group001:
     replicasets:
       replicaset001:
         instances:
-          instance001:
-            iproto:
-              listen:
-                - uri: '127.0.0.1:3301'
-          instance002:
-            iproto:
-              listen:
-                - uri: '127.0.0.1:3302'
-          instance003:
-            iproto:
-              listen:
-                - uri: '127.0.0.1:3303'
+          instance001: { iproto: { listen: [{ uri: '127.0.0.1:3301' }] } }
+          instance002: { iproto: { listen: [{ uri: '127.0.0.1:3302' }] } }
+          instance003: { iproto: { listen: [{ uri: '127.0.0.1:3303' }] } }

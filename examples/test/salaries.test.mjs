@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { after, beforeEach, test } from 'node:test';
 import { startTestGateway } from 'employee-gateway/testing';
 
-// With oneClock, gateway.advanceClock() also moves Date in your operations, and the timestamps in rows.
-const gateway = await startTestGateway({ oneClock: true });
+const gateway = await startTestGateway();
 beforeEach(() => gateway.reset());
 after(() => gateway.stop());
 

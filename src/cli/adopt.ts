@@ -54,7 +54,7 @@ export async function runAdoptCommand(args: CommandArguments, { signal }: Shutdo
   // `entries` has the proposed entry of config.yaml for each space that can be served.
   if (adoption.entries.size === 0) throw new OperatorError('No space can be served', []);
 
-  process.stderr.write(`${await renderWriteSteps(adoption, spaces)}\n\n`);
+  process.stderr.write(`${renderWriteSteps(adoption, spaces)}\n\n`);
   process.stdout.write(renderConfig(adoption));
   return exitCodes.success;
 }

@@ -1,3 +1,4 @@
+import type { WritingCode } from '../admin/checks/changed-defaults.js';
 import { clusterChecks } from '../admin/checks/cluster-checks.js';
 import {
   type ClusterFacts,
@@ -38,10 +39,8 @@ import { checkAccessMode } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
 import type { LocateMessage } from '../config/message-locations.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
-import type { CustomOperation } from '../extensions/declaration.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
-import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { findOtherProjectWarnings } from '../local/locks.js';
 import type { CommandArguments } from './command-arguments.js';
@@ -64,7 +63,7 @@ export async function runCheckCommand(args: CommandArguments): Promise<number> {
   const settingsFindings = runChecks(settingsChecks, facts);
   const { clusterFindings, statuses } = args.has('--settings')
     ? { clusterFindings: runChecks(optionChecks, { cluster: facts.cluster, versions: [] }), statuses: [] }
-    : await checkRunningNodes(facts, facts.tasks, args.has('--rows') ? 'contents' : 'counts');
+    : await checkRunningNodes(facts, args.has('--rows') ? 'contents' : 'counts');
   const findings = [...clusterFindings, ...settingsFindings];
 
   const terminal = openTerminal(process.stdout, process.env);
@@ -96,37 +95,18 @@ async function readSettingsFacts(args: CommandArguments) {
   checkPlugins(plugins, settings);
 
   warnings.push(...warnOfMixedWrites([...operations, ...routes]));
-  const mutations = operations.filter(({ root }) => root === 'Mutation');
-  const writingRoutes = routes.filter(({ writes }) => writes.length > 0);
-  warnings.push(...warnOfMissingIsolation([...mutations, ...writingRoutes]));
   warnings.push(...(await findStaleTypesWarnings(cluster)));
   const settingsFacts = await gatherSettingsFacts({ ...configuration, warnings });
-  return { ...settingsFacts, tasks, unsafeTasks, hasPublicRoutes: routes.some(({ isPublic }) => isPublic) };
+  const hasPublicRoutes = routes.some(({ isPublic }) => isPublic);
+  return { ...settingsFacts, operations, routes, tasks, unsafeTasks, hasPublicRoutes };
 }
 
-/** Returns a warning if the project has custom mutations or writing routes without an isolation level. */
-function warnOfMissingIsolation(
-  writers: readonly Pick<CustomOperation, 'name' | 'isolation'>[],
-): readonly string[] {
-  const unisolated = writers.filter(({ isolation }) => !isolation);
-  if (unisolated.length === 0) return [];
-
-  const names = unisolated.map(({ name }) => name).join(', ');
-  return [
-    `The reads of ${names} can be outdated when the writes are applied: add "isolation: serializable" to roles_cfg["roles.records"] when all nodes have version 0.5, or "isolation: none" to keep that (docs/own-operations.md)`,
-  ];
-}
-
-async function checkRunningNodes(
-  configuration: Configuration,
-  tasks: readonly TaskKind[],
-  depth: ComparisonDepth,
-) {
+async function checkRunningNodes(configuration: Configuration & WritingCode, depth: ComparisonDepth) {
   const [warning] = await findOtherProjectWarnings(configuration.cluster);
   if (warning !== undefined) throw new OperatorError('These nodes cannot be checked', [warning]);
 
   const facts = await gatherClusterFacts(configuration, systemClock);
-  const taskFacts = await gatherTaskFacts(configuration, facts, tasks);
+  const taskFacts = await gatherTaskFacts(configuration, facts, configuration.tasks);
   const clusterFindings = [
     ...checkEachReplicaSet(facts),
     ...(await checkRows(facts, depth)),

@@ -85,12 +85,10 @@ function defineLocalNodes({ instances }: ConfiguredReplicaSet, path: string): re
 
 function renderGroups({ name, instances }: ConfiguredReplicaSet, nodes: readonly NodeDefinition[]): string {
   const groupName = instances[0]?.variables['group_name'];
-  const nodeLines = nodes.flatMap((node) => [
-    `          ${toInlineYaml(node.name)}:`,
-    '            iproto:',
-    '              listen:',
-    `                - uri: '${formatAddress(node)}'`,
-  ]);
+  const nodeLines = nodes.map(
+    (node) =>
+      `          ${toInlineYaml(node.name)}: { iproto: { listen: [{ uri: '${formatAddress(node)}' }] } }`,
+  );
   return [
     'groups:',
     `  ${toInlineYaml(groupName)}:`,

@@ -47,11 +47,10 @@ export async function buildProjectConfigText({
 }: ProjectChoices = {}): Promise<string> {
   const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
   const ownText = await replacePorts(await replacePasswords(shippedText, resolve(folder)));
-  const projectText = moveSpacesToTop(addNewerSettings(ownText));
   const packagePath = findInstalledPackage(folder) ?? installedPackage;
   // Makes editors complete and check the file.
   const schemaComment = `# yaml-language-server: $schema=${packagePath}/config.schema.json\n`;
-  const text = schemaComment + projectText.replaceAll('docs/', `${packagePath}/docs/`);
+  const text = schemaComment + ownText.replaceAll('docs/', `${packagePath}/docs/`);
 
   return text.replace(declaredSpaces, (shippedSpaces, indentation: string) => {
     const indent = (lines: readonly string[]) => lines.map((line) => `${indentation}  ${line}\n`).join('');
@@ -60,7 +59,7 @@ export async function buildProjectConfigText({
 }
 
 /** Matches a password, and captures its user. */
-export const userPassword = /(?<=^ +(\w+):\n(?: *#.*\n)* +password: ')[^']+/gm;
+export const userPassword = /(?<=^ +(\w+): \{ password: ')[^']+/gm;
 
 /** The nodes of an earlier `start` have stored their passwords. With other passwords, they could not connect to elect a leader. */
 async function replacePasswords(configText: string, folder: string): Promise<string> {
@@ -105,20 +104,4 @@ async function choosePortBlock(): Promise<number> {
     // A process that may not listen at all still gets its project.
     if (areFree.every(Boolean) || attempt === maxPortAttempts) return blockStart;
   }
-}
-
-/** Adds the settings that the package's own config.yaml must lack, because nodes of older versions read that file during an upgrade. */
-function addNewerSettings(configText: string): string {
-  const lines = ['# Tasks and routes see their own writes, as mutations do.', 'read_own_writes: true'];
-  return configText.replace(/^( +)isolation: .*$/m, (isolationLine, indentation: string) =>
-    [isolationLine, ...lines].join(`\n${indentation}`),
-  );
-}
-
-/** Moves the section from `roles:` to the next blank line to the top of the file. It has the spaces, which users edit most. */
-function moveSpacesToTop(configText: string): string {
-  return configText.replace(
-    /^(?<earlierSections>.*?\n\n)(?<rolesSection>roles:.*?\n\n)/s,
-    '$<rolesSection>$<earlierSections>',
-  );
 }

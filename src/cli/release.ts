@@ -17,6 +17,7 @@ import { showReportedProgress, type Terminal } from '../base/terminal.js';
 import { closedToVisitorsWarning } from '../config/access-mode.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
+import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import { warnOfDoubledFields } from '../extensions/database/plain-rows.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
@@ -171,6 +172,7 @@ function runWithPrintedPlan(
   return runAsOperator(args, { signal }, async (session) => {
     const { connection, terminal } = session;
     const { cluster } = connection.configuration;
+    assertSafeOptions(cluster);
     const nodes = session.nodes.withTimeout(parseTimeoutMs(args, 'release'));
     const project = await readOrReport(() => inspectProject(connection.configuration));
     if (project === null) return exitCodes.invalidUsage;

@@ -27,6 +27,7 @@ import { defaultIdempotencyTtl } from './role-keys.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';
+import { type DefaultedOption, defaultOptions, listDefaultedOptions } from './options/default-options.js';
 import { type DoubtfulOption, findDoubtfulOptions, warnOfOption } from './options/doubtful-options.js';
 import { findUnsafeOptions, type UnsafeOption } from './options/unsafe-options.js';
 import { type ConfigMap, asText, fillTemplate, hasTemplate, valueAt } from './scopes.js';
@@ -64,7 +65,7 @@ export interface ClusterContent {
   readonly readOwnWrites?: boolean | undefined;
   /** The lowest `rebuild_min_rows` of the nodes; undefined if a node lacks that key. */
   readonly rebuildMinRows?: number | undefined;
-  /** Likewise for `memtx.memory`, in bytes. */
+  /** The lowest `memtx.memory` of the nodes, in bytes; undefined if a node has a size with a unit. */
   readonly memtxMemory?: number | undefined;
   /** True if config.yaml has `changes: false` for any node. */
   readonly isChangeLogOff?: boolean | undefined;
@@ -72,6 +73,8 @@ export interface ClusterContent {
   readonly isSelectOnly: boolean;
   /** Options that at least one release or edition of Tarantool 3 refuses. */
   readonly doubtfulOptions: readonly DoubtfulOption[];
+  /** Options that config.yaml leaves to the defaults of the role. */
+  readonly defaultedOptions: readonly DefaultedOption[];
   /** Options with which the nodes can lose rows or differ. */
   readonly unsafeOptions: readonly UnsafeOption[];
   /** Warnings about the declaration, and about unknown options. */
@@ -105,7 +108,10 @@ export function* defineCluster(document: unknown): SlicedWork<DefinitionResult> 
   const optionWarnings = doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []);
   const warnings = [...definition.cluster.warnings, ...optionWarnings];
   const unsafeOptions = findUnsafeOptions(document);
-  return { kind: 'valid', cluster: { ...definition.cluster, doubtfulOptions, unsafeOptions, warnings } };
+  const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
+  const defaultedOptions = listDefaultedOptions(instances.filter(({ options }) => hasRecordsRole(options)));
+  const optionLists = { doubtfulOptions, defaultedOptions, unsafeOptions };
+  return { kind: 'valid', cluster: { ...definition.cluster, ...optionLists, warnings } };
 }
 
 /** A section of `conditional` may change `memtx.memory`, which serves only the advice of `plan`. */
@@ -118,7 +124,9 @@ type ReportProblem = (problem: string) => void;
 
 function* interpretDocument(
   document: ConfigMap,
-): SlicedWork<DefinitionResult<Omit<ClusterContent, 'doubtfulOptions' | 'unsafeOptions'>>> {
+): SlicedWork<
+  DefinitionResult<Omit<ClusterContent, 'doubtfulOptions' | 'defaultedOptions' | 'unsafeOptions'>>
+> {
   const allReplicaSets = findReplicaSets(document);
   if (allReplicaSets.length === 0)
     return failWith('no instances: list them under groups.<group>.replicasets.<name>.instances');
@@ -145,7 +153,7 @@ function* interpretDocument(
   if (problems.length > 0) return { kind: 'invalid', problems: [...new Set(problems)] };
 
   const users = collectPasswords(instances);
-  const timing = computeTiming(instances);
+  const timing = computeTiming(instances, role.isSelectOnly ? timeoutsOfTarantool : defaultOptions);
   const shardingWarnings = isSharded ? [] : warnOfShardingKeys(role.spaces);
   const warnings = [...role.warnings, ...shardingWarnings];
   return { kind: 'valid', cluster: { replicaSets, bucketCount, nodes, users, timing, ...role, warnings } };
@@ -245,7 +253,9 @@ function* interpretRoleSettings(
     isolation: isolations.find((level) => level !== undefined),
     readOwnWrites: ownWrites.every((value) => value === undefined) ? undefined : ownWrites.includes(true),
     rebuildMinRows: findLowest(instances.map((instance) => getSetting(instance, 'rebuild_min_rows'))),
-    memtxMemory: findLowest(instances.map(({ options }) => valueAt(options, 'memtx', 'memory'))),
+    memtxMemory: findLowest(
+      instances.map(({ options }) => valueAt(options, 'memtx', 'memory') ?? defaultOptions['memtx.memory']),
+    ),
     isChangeLogOff: instances.some((instance) => getSetting(instance, 'changes') === false),
   };
 }
@@ -326,9 +336,8 @@ function collectPasswords(instances: readonly Instance[]): ReadonlyMap<string, s
   return passwords;
 }
 
-/** Tarantool's defaults for `replication.timeout` and `replication.election_timeout`, in seconds. */
-const defaultTimeout = 1;
-const defaultElectionTimeout = 5;
+/** The defaults of nodes without the role, in seconds. */
+const timeoutsOfTarantool = { 'replication.timeout': 1, 'replication.election_timeout': 5 };
 
 /**
  * Returns the longest time to replace a frozen leader. A follower gives up on a silent leader after four missed
@@ -345,11 +354,11 @@ export function estimateFailoverMs(
 }
 
 /** Returns the worst case among the instances: the slowest failover, and the shortest time for which results of writes are kept. */
-function computeTiming(instances: readonly Instance[]): ClusterTiming {
+function computeTiming(instances: readonly Instance[], defaults: typeof timeoutsOfTarantool): ClusterTiming {
   const failoversMs = instances.map(({ options }) => {
-    const timeout = findNumber(options, ['replication', 'timeout']) ?? defaultTimeout;
+    const timeout = findNumber(options, ['replication', 'timeout']) ?? defaults['replication.timeout'];
     const electionTimeout =
-      findNumber(options, ['replication', 'election_timeout']) ?? defaultElectionTimeout;
+      findNumber(options, ['replication', 'election_timeout']) ?? defaults['replication.election_timeout'];
     return estimateFailoverMs(timeout, electionTimeout);
   });
   const ttlsMs = instances.map(({ options }) => {

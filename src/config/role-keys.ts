@@ -45,16 +45,16 @@ export const roleKeys = {
     since: '0.5.0',
     type: 'string',
     shape: oneOf(isolationLevels),
-    default: '`none`',
+    default: '`serializable`',
     description:
-      'The [isolation](own-operations.md#isolation) of custom mutations, routes and tasks that do not declare their own. `init` writes `serializable`.',
+      'The [isolation](own-operations.md#isolation) of custom mutations, routes and tasks that do not declare their own.',
   },
   read_own_writes: {
     since: '0.7.0',
     type: 'boolean',
-    default: '`false`',
+    default: '`true`',
     description:
-      'With `true`, tasks and routes [see their own writes](own-operations.md#forms-of-custom-code), unless they declare `readOwnWrites: false`. `init` writes `true`.',
+      'With `false`, tasks, routes and mutations with two functions [read the rows as they were before their writes](own-operations.md#code-that-does-not-see-its-writes).',
   },
   rebuild_min_rows: {
     since: '0.8.0',

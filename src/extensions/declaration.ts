@@ -35,6 +35,24 @@ export type ProjectFunction = (...args: unknown[]) => unknown;
 export const isolationLevels = ['serializable', 'none'] as const;
 export type Isolation = (typeof isolationLevels)[number];
 
+/** The settings of config.yaml for custom code. Undefined stands for a missing key. */
+export interface CodeSettings {
+  readonly isolation?: Isolation | undefined;
+  readonly readOwnWrites?: boolean | undefined;
+  readonly isSelectOnly?: boolean | undefined;
+}
+
+/** Returns what mutations, routes and tasks have unless they declare otherwise. Nodes in select-only mode have no transactions. */
+export function decideCodeDefaults({ isolation, readOwnWrites, isSelectOnly = false }: CodeSettings): {
+  readonly isolation: Isolation;
+  readonly readOwnWrites: boolean;
+} {
+  return {
+    isolation: isolation ?? (isSelectOnly ? 'none' : 'serializable'),
+    readOwnWrites: readOwnWrites ?? !isSelectOnly,
+  };
+}
+
 /** A validated query, mutation or computed field of the project. */
 export interface CustomOperation {
   readonly root: 'Query' | 'Mutation' | 'Field';
@@ -55,10 +73,12 @@ export interface CustomOperation {
   readonly rows?: 'all' | 'visible' | { readonly all: readonly Space[] } | undefined;
   /** The limit for the total cost of the reads in one call. Without it, their rows are limited: database/read-budget.ts. */
   readonly cost?: number | undefined;
-  /** The isolation that the operation declares, or for a mutation the project's default. Undefined if neither is declared. */
+  /** The isolation that the operation declares, or for a mutation the project's default. */
   readonly isolation?: Isolation | undefined;
   /** True if the reads of `run` see its earlier writes. */
   readonly readOwnWrites?: boolean | undefined;
+  /** True if a read that would miss an earlier write fails. The commit of a mutation with two functions cannot verify a read between its writes. */
+  readonly refusesStaleReads?: boolean | undefined;
   /** The spaces that a mutation can change. Empty for other operations. */
   readonly writes: readonly Space[];
   readonly run: ProjectFunction;
@@ -75,7 +95,15 @@ export interface DatabaseUser
     NamedCode,
     Pick<
       CustomOperation,
-      'args' | 'hasDefaultPermissions' | 'rows' | 'cost' | 'writes' | 'isolation' | 'readOwnWrites' | 'run'
+      | 'args'
+      | 'hasDefaultPermissions'
+      | 'rows'
+      | 'cost'
+      | 'writes'
+      | 'isolation'
+      | 'readOwnWrites'
+      | 'refusesStaleReads'
+      | 'run'
     > {
   readonly root: CustomOperation['root'] | 'Task' | 'Route' | 'GetRoute';
   /** Set for a task that runs for each row of a space. */
@@ -285,7 +313,7 @@ export function describeProblems({ issues }: z.ZodError, { name, place }: NamedC
 /** Validates what `query`, `mutation` or `field` has returned. Returns the operation, or a message for each problem. */
 export function parseCustomOperation(
   given: Pick<CustomOperation, 'root' | 'name' | 'origin' | 'place'>,
-  project: { readonly spaces: readonly Space[]; readonly isolation?: Isolation | undefined },
+  project: CodeSettings & { readonly spaces: readonly Space[] },
 ): CustomOperation | string[] {
   const { root, origin, place } = given;
   const { data, error } = operationSchemas[root](project.spaces).safeParse(given);
@@ -293,12 +321,16 @@ export function parseCustomOperation(
 
   const { declaration, ...operation } = data;
   const { permission, writes = [], ...options } = declaration;
+  const defaults = decideCodeDefaults(project);
+  const hasTwoFunctions = root === 'Mutation' && operation.result !== undefined;
+  const writesExistingSpace = writes.some(({ isExisting }) => isExisting);
   return {
     ...operation,
     ...options,
     // A query that was written without isolation could exceed its limits.
-    isolation: options.isolation ?? (root === 'Mutation' ? project.isolation : undefined),
-    readOwnWrites: root === 'Mutation' && operation.result === undefined,
+    isolation: options.isolation ?? (root === 'Mutation' ? defaults.isolation : undefined),
+    readOwnWrites: root === 'Mutation' && !hasTwoFunctions,
+    refusesStaleReads: hasTwoFunctions && defaults.readOwnWrites && !writesExistingSpace,
     root,
     origin,
     place,

@@ -8,7 +8,7 @@ import { checkCustomPermissions } from './custom-permissions.js';
 import {
   copyFieldsToRenamedTypes,
   parseCustomOperation,
-  type Isolation,
+  type CodeSettings,
   type CustomOperation,
 } from './declaration.js';
 import { findExportedOperations } from './exported-operations.js';
@@ -27,14 +27,9 @@ import { findNameConflicts } from './type-defs.js';
  * operations in the folder operations/, and Apollo Server plugins in plugins.ts.
  */
 
-export interface ProjectConfig extends AccessSource {
+export interface ProjectConfig extends AccessSource, CodeSettings {
   /** The absolute path of config.yaml. */
   readonly path: string;
-  /** The default for mutations that declare no isolation. */
-  readonly isolation?: Isolation | undefined;
-  /** The default for tasks and routes. */
-  readonly readOwnWrites?: boolean | undefined;
-  readonly isSelectOnly?: boolean | undefined;
   readonly isChangeLogOff?: boolean | undefined;
 }
 

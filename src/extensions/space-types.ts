@@ -97,7 +97,7 @@ export function printSpaceTypes(
 function* printTypesInSlices(
   spaces: readonly Space[],
   customPermissions: readonly string[],
-  { readOwnWrites = false }: Pick<ProjectConfig, 'readOwnWrites'>,
+  { readOwnWrites }: Pick<ProjectConfig, 'readOwnWrites'>,
 ): SlicedWork<string> {
   const rowInterfaces = (yield* mapInSlices(spaces, (space) => ['', ...printRowInterface(space)])).flat();
   const spaceEntries = (yield* mapInSlices(spaces, (space) => printSpaceEntry(space, spaces))).flat();
@@ -112,7 +112,9 @@ function* printTypesInSlices(
     ...printBlock("declare module 'employee-gateway'", [
       'interface Spaces extends _Spaces {}',
       ...printCustomPermissions(customPermissions),
-      ...(readOwnWrites ? printBlock('interface ProjectDefaults', ['readOwnWrites: true;']) : []),
+      ...(readOwnWrites === undefined
+        ? []
+        : printBlock('interface ProjectDefaults', [`readOwnWrites: ${readOwnWrites};`])),
     ]),
     '',
   ].join('\n');

@@ -6,6 +6,7 @@ import { checkAccessMode, decideWebFeatures } from '../config/access-mode.js';
 import type { Address } from '../base/address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { loadDotEnv } from '../config/dot-env.js';
+import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import type { Settings } from '../config/settings.js';
 import { DisposeStack } from '../base/dispose-stack.js';
 import { getErrorMessage } from '../base/errors.js';
@@ -114,6 +115,7 @@ export async function launchLocalCluster(
 
   const configuration = await readConfiguration(process.env);
   checkClusterIsLocal(configuration, backup?.folder);
+  assertSafeOptions(configuration.cluster);
   checkLogin(configuration);
 
   const hasGateway = factory.getListenAddress(configuration.settings) !== null;

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import type { Address } from '../base/address.js';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
+import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import type { DisposeStack } from '../base/dispose-stack.js';
 import { OperatorError } from '../base/errors.js';
 import type { Terminal } from '../base/terminal.js';
@@ -85,6 +86,7 @@ export async function addNewNodes(
   const { path, bucketCount } = plan.configuration.cluster;
   const text = await readConfigText(path);
   const cluster = parseClusterConfig(path, text);
+  assertSafeOptions(cluster);
   if (cluster.bucketCount !== bucketCount)
     throw new OperatorError(`The sharding has changed in ${path}`, ['stop, and start again']);
 

@@ -5,6 +5,7 @@ import { parseClusterConfig, readConfigText } from '../config/cluster-config.js'
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { loadDotEnv } from '../config/dot-env.js';
 import { findReplicaSets } from '../config/instances.js';
+import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import type { DisposeStack } from '../base/dispose-stack.js';
 import { OperatorError } from '../base/errors.js';
@@ -25,6 +26,8 @@ const removedOptions = [
   'replication.peers',
   'log',
   'process',
+  // The top level gets the mode of tests.
+  'wal.mode',
   'iproto.advertise.client',
   'iproto.advertise.peer.uri',
   'iproto.advertise.peer.params',
@@ -55,6 +58,7 @@ export async function readTestConfiguration(dataDir: string, releases: DisposeSt
   const testSettings = { HOST: '127.0.0.1', PORT: '0', TRUSTED_PROXIES: '', METRICS_ADDRESS: '' };
   const original = await readConfiguration({ ...process.env, ...testSettings, DATA_DIR: dataDir });
   checkProjectIsTestable(original);
+  assertSafeOptions(original.cluster);
   checkLogin(original);
 
   const configText = await buildTestConfigText(original, releases);
@@ -101,6 +105,9 @@ async function buildTestConfigText({ cluster }: Configuration, releases: Dispose
     document.setIn([...instancePath, 'iproto', 'listen'], listen);
   }
 
+  // The data of a test need not survive a power failure.
+  if (!isMap(document.get('wal'))) document.set('wal', document.createNode({}));
+  document.setIn(['wal', 'mode'], 'write');
   if (cluster.bucketCount !== null) {
     const bucketCount = bucketsPerShard * cluster.replicaSets.length;
     document.setIn(['sharding', 'bucket_count'], String(bucketCount));

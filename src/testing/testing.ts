@@ -23,8 +23,8 @@ export interface TestGatewayOptions {
    */
   readonly env?: Readonly<Record<string, string>>;
   /**
-   * If true, `advanceClock` also moves `Date` in the project's code, the timestamps in rows, and the times of changes. Tokens and
-   * deadlines keep the real time. Default: false.
+   * With false, `advanceClock` moves only the time of tasks, schedules and `expires`: `Date` in the project's code, the timestamps in
+   * rows, and the times of changes keep the real time. Default: true.
    */
   readonly oneClock?: boolean;
 }
@@ -73,8 +73,8 @@ export interface TestGateway {
    */
   runTasks(): Promise<readonly TaskAttempt[]>;
   /**
-   * Moves the clock of tasks, schedules and `expires` ahead, and removes the rows that have expired. Runs no task. With the option
-   * `oneClock`, also moves `Date` in the project's code, and timestamps.
+   * Moves the clock of tasks, schedules, `expires`, timestamps and `Date` in the project's code ahead, and removes the rows that have
+   * expired. Runs no task. Tokens and deadlines keep the real time.
    */
   advanceClock(milliseconds: number): Promise<void>;
   /** Resolves to the time of the clock that `advanceClock` moves. `Date` in the process of the test keeps the real time. */
@@ -169,12 +169,12 @@ export class RequestError extends Error {
 
 /**
  * Starts the nodes and the gateway of a project, on free ports and with new data. The nodes ignore their configured hosts,
- * `log`, `process` and `replication.peers`. A failed start or migration cleans up, and rejects.
+ * `log`, `process` and `replication.peers`, and do not flush their log. A failed start or migration cleans up, and rejects.
  */
 export async function startTestGateway({
   project,
   env,
-  oneClock = false,
+  oneClock = true,
 }: TestGatewayOptions = {}): Promise<TestGateway> {
   if (typeof oneClock !== 'boolean') throw new TypeError('oneClock must be true or false');
 

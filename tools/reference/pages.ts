@@ -9,6 +9,7 @@ import { accessKeys } from '../../src/auth/declared-access.js';
 import { inputErrorCodes } from '../../src/base/errors.js';
 import { upgradeChecks } from '../../src/admin/checks/upgrade-check.js';
 import { replicaSetChecks, wholeClusterChecks } from '../../src/cli/check.js';
+import { defaultOptions } from '../../src/config/options/default-options.js';
 import { changeLogKeys, roleKeys } from '../../src/config/role-keys.js';
 import { type ErrorCodeDefinition, errorCodeGroups } from '../../src/graphql/errors/error-codes.js';
 import { derivedKeys } from '../../src/records/declaration/derived-keys.js';
@@ -20,7 +21,7 @@ import { recordErrorKinds } from '../../src/records/model/errors.js';
 import { transferRefusals } from '../../src/replicaset/errors.js';
 import { taskFailureCodes } from '../../src/tasks/failure-codes.js';
 import { renderCommands } from './commands.js';
-import { listAsCode, type Parts, renderGroups, renderTable } from './markdown.js';
+import { code, listAsCode, type Parts, renderGroups, renderTable } from './markdown.js';
 import { renderMetrics } from './metrics.js';
 import { renderSettings } from './settings.js';
 
@@ -30,11 +31,16 @@ const usefulPrimaryKeyKeys = Object.keys(primaryKeyKeys).filter((key) => key !==
 export const renderersByPage: Readonly<Record<string, () => Parts>> = {
   'docs/checks.md': renderChecks,
   'docs/commands.md': renderCommands,
-  'docs/configuration.md': renderSettings,
+  'docs/configuration.md': renderConfiguration,
   'docs/declaration.md': renderDeclaration,
   'docs/errors.md': renderErrors,
   'docs/metrics.md': renderMetrics,
 };
+
+function renderConfiguration(): Parts {
+  const options = renderTable(['Option', 'Default'], defaultOptions, (value) => [code(String(value))]);
+  return { ...renderSettings(), 'default options': options };
+}
 
 function renderChecks(): Parts {
   return {

@@ -1,20 +1,33 @@
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { asObject, isObject } from '../../src/base/json.js';
+import { isObject } from '../../src/base/json.js';
 import { packageRoot } from '../../src/base/package-root.js';
+import { mergeScopes } from '../../src/config/scopes.js';
 
 type Config = Record<string, unknown>;
 
 /** Changes the default configuration. */
 export type Adjust = (config: Config) => void;
 
-/** The map at a path of the configuration, to be changed. @throws Error if there is none */
+/** The map at a path of the configuration, to be changed. Missing maps are added. @throws Error if the path has another value */
 export function sectionOf(config: Config, ...path: readonly string[]): Config {
-  const section = path.reduce<unknown>((parent, key) => asObject(parent)[key], config);
-  if (!isObject(section)) throw new Error(`The configuration has no ${path.join('.')}`);
+  let section = config;
+  for (const key of path) {
+    section[key] ??= {};
+    const child = section[key];
+    if (!isObject(child)) throw new Error(`${path.join('.')} of the configuration is no map`);
+    section = child;
+  }
   return section;
 }
+
+/**
+ * The `wal.mode` of private clusters. No test simulates a power failure, so they do without the default, `fsync`, unless WAL_MODE asks for
+ * it.
+ */
+export const readWalMode = (): string => process.env['WAL_MODE'] ?? 'write';
 
 /** Ports on which the nodes listen, and through which they reach each other. */
 export interface Addresses {
@@ -46,10 +59,26 @@ export async function writePrivateConfig(
   config['groups'] = {
     group001: { replicasets: { replicaset001: { instances: Object.fromEntries(instances) } } },
   };
+  config['wal'] = { mode: readWalMode() };
   adjust?.(config);
   // A node that is starting must not find an empty file.
   await writeFile(`${path}~`, stringify(config));
   await rename(`${path}~`, path);
+}
+
+const releasedConfig = join(packageRoot, 'test/compatibility/releases/0.10.0/tarantool3/config.yaml');
+
+/** Adds the options and grants that a configuration lacks for nodes up to version 0.10.0, which have no defaults of their own. */
+export function spellOutOptions(path: string): void {
+  const config: Config = parse(readFileSync(path, 'utf8'));
+  const {
+    roles: _roles,
+    roles_cfg: _spaces,
+    groups: _nodes,
+    ...released
+  }: Config = parse(readFileSync(releasedConfig, 'utf8'));
+  writeFileSync(`${path}~`, stringify(mergeScopes(released, config)));
+  renameSync(`${path}~`, path);
 }
 
 /** Puts custom operations beside a configuration, for the gateways that start later. */

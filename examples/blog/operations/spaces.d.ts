@@ -263,7 +263,4 @@ interface _Spaces {
 
 declare module 'employee-gateway' {
   interface Spaces extends _Spaces {}
-  interface ProjectDefaults {
-    readOwnWrites: true;
-  }
 }

@@ -360,7 +360,4 @@ declare module 'employee-gateway' {
   interface CustomPermissions {
     'organizations:found': true;
   }
-  interface ProjectDefaults {
-    readOwnWrites: true;
-  }
 }

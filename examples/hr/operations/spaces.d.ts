@@ -276,7 +276,4 @@ interface _Spaces {
 
 declare module 'employee-gateway' {
   interface Spaces extends _Spaces {}
-  interface ProjectDefaults {
-    readOwnWrites: true;
-  }
 }

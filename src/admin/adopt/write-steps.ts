@@ -1,9 +1,4 @@
-import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { Document, isSeq, visit } from 'yaml';
-import { asObject } from '../../base/json.js';
-import { valueAt } from '../../config/scopes.js';
-import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 import { getDefaultClusterConfigPath, packageRoot } from '../../base/package-root.js';
 import { hasVersionAtLeast } from '../../select-only/session.js';
 import type { AdoptionFindings } from './config-text.js';
@@ -23,10 +18,7 @@ type StepLines = readonly string[];
  * Renders the instructions that the command `adopt` prints: what an operator must change in an existing cluster
  * before the gateway can write to it. docs/existing-data.md has the same steps.
  */
-export async function renderWriteSteps(
-  findings: AdoptionFindings,
-  spaces: readonly SurveyedSpace[],
-): Promise<string> {
+export function renderWriteSteps(findings: AdoptionFindings, spaces: readonly SurveyedSpace[]): string {
   const introduction = [
     'Reads and leadershipChanged work now: save the output as config.yaml in a new folder, and run employee-gateway serve there.',
     'The output has no password: set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD.',
@@ -35,8 +27,7 @@ export async function renderWriteSteps(
   const isSharded = findings.bucketCount !== null;
   if (isSharded) introduction.push(shardingNote);
 
-  const configLines = await renderRequiredOptions();
-  const steps = [...listPreparationSteps(findings, spaces), ...listInstallationSteps(configLines)];
+  const steps = [...listPreparationSteps(findings, spaces), ...listInstallationSteps()];
   const numberedSteps = steps.map((lines, index) => `${index + 1}. ${lines.join('\n   ')}`);
   return [...introduction, '', ...numberedSteps].join('\n');
 }
@@ -82,12 +73,13 @@ function listPreparationSteps(
 }
 
 /** Returns the steps that install our Lua roles on the nodes, which every cluster needs. */
-function listInstallationSteps(configLines: readonly string[]): readonly StepLines[] {
+function listInstallationSteps(): readonly StepLines[] {
   return [
     [
       "In the nodes' config.yaml, remove leader and database.mode, and add the printed roles_cfg and these lines.",
-      'Any node can then become the master. With MVCC, a transaction can fail with a conflict, and must be repeated.',
-      ...configLines.map((line) => `  ${line}`),
+      'Keep your own replication.timeout. If the user of replication has privileges, add those of replicaset/default_options.lua.',
+      'Any node can then become the master. The role turns on fsync and MVCC: a transaction can fail with a conflict, and must be repeated.',
+      ...requiredLines.map((line) => `  ${line}`),
     ],
     [
       'Restart the replicas one by one, with this at the start of LUA_PATH. The role adds spaces and functions of its own.',
@@ -103,36 +95,15 @@ function listInstallationSteps(configLines: readonly string[]): readonly StepLin
   ];
 }
 
-/** Renders, as lines of YAML, the options of the package's own config.yaml that safe writes and failovers depend on. */
-async function renderRequiredOptions(): Promise<readonly string[]> {
-  const text = await readFile(shippedConfigPath, 'utf8');
-  const config = asObject(parseTarantoolYaml(text).value);
-
-  const getPrivileges = (user: string) => valueAt(config, 'credentials', 'users', user, 'privileges');
-  const users = {
-    gateway: { password: '<a new password>', privileges: getPrivileges('gateway') },
-    '<the user of replication>': { privileges: getPrivileges('replicator') },
-  };
-  const document = new Document({
-    roles: ['<your roles>', config['roles']].flat(),
-    replication: {
-      failover: 'election',
-      election_timeout: valueAt(config, 'replication', 'election_timeout'),
-      election_fencing_mode: 'strict',
-    },
-    database: config['database'],
-    compat: config['compat'],
-    iproto: { net_msg_max: valueAt(config, 'iproto', 'net_msg_max') },
-    credentials: { users },
-  });
-
-  // Lists of scalars are printed on one line: `[a, b]`.
-  visit(document, {
-    Scalar: (_key, _node, path) => {
-      const parent = path.at(-1);
-      if (isSeq(parent)) parent.flow = true;
-    },
-  });
-  const yaml = document.toString({ lineWidth: 0, flowCollectionPadding: false });
-  return yaml.trimEnd().split('\n');
-}
+/** What the nodes need besides the defaults that come with the role. */
+const requiredLines = [
+  'roles: [<your roles>, roles.records, roles.failover]',
+  'replication:',
+  '  failover: election',
+  // Tarantool's default. A restarted node with our shorter default would give up on the heartbeats of the other nodes.
+  '  timeout: 1',
+  'credentials:',
+  '  users:',
+  '    gateway:',
+  '      password: <a new password>',
+];

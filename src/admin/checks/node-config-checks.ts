@@ -71,10 +71,10 @@ function checkStartHook(facts: ClusterFacts): readonly CheckVerdict[] {
   if (nodes.length === 0) return [];
   return [
     warning(
-      `${joinItemNames(nodes)} started without internal/config/extras.lua: nodes without data can found a new replica set, ` +
+      `${joinItemNames(nodes)} started without internal/config/extras.lua: the default options are missing, nodes without data can found a new replica set, ` +
         'a joining node can pause writes, and a nearly full node can fail to restart',
       "run require('internal.config.extras') on the Lua console, correct its error, and restart the node. " +
-        'Tarantool Enterprise cannot load this file, because it has its own',
+        'Tarantool Enterprise cannot load this file, because it has its own: copy replicaset/default_options.lua into config.yaml',
     ),
   ];
 }

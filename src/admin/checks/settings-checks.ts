@@ -198,7 +198,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     run: ({ cluster: { unsafeOptions } }) => {
       if (unsafeOptions.length === 0) return ok('config.yaml has none');
       return unsafeOptions.map(({ risk, fix }) =>
-        warning(risk, `${fix} in config.yaml, and restart the nodes one at a time`),
+        error(risk, `${fix} in config.yaml, and restart the nodes one at a time`),
       );
     },
   },

@@ -26,6 +26,7 @@ import {
   type SpaceField,
 } from '../../records/model/space.js';
 import { toInlineYaml } from '../adopt/inline-yaml.js';
+import { listChangedDefaults, type WritingCode } from './changed-defaults.js';
 import { type ClusterFacts, listReachableNodes } from './cluster-facts.js';
 import { type CheckVerdict, type DeploymentCheck, ok, warning } from './findings.js';
 import { listVisitorPermissions, mapRolesToPermissions } from './permission-checks.js';
@@ -37,12 +38,14 @@ import { listVisitorPermissions, mapRolesToPermissions } from './permission-chec
 
 const previousVersion = '0.10.0';
 
-export const upgradeChecks: Readonly<Record<string, DeploymentCheck<Configuration & ClusterFacts>>> = {
+export const upgradeChecks: Readonly<
+  Record<string, DeploymentCheck<Configuration & ClusterFacts & WritingCode>>
+> = {
   upgrade: {
-    rule: 'While nodes or gateways of the previous version run: this version denies nothing that they allow.',
+    rule: 'While nodes or gateways of the previous version run: this version denies nothing that they allow, and the files rely on no changed default.',
     run: (facts) => {
       if (!runsPreviousVersion(facts)) return [];
-      const warnings = listNewDenials(facts);
+      const warnings = [...listNewDenials(facts), ...listChangedDefaults(facts)];
       return warnings.length > 0 ? warnings : ok(`the files give the same access as in ${previousVersion}`);
     },
   },

@@ -1,6 +1,7 @@
 import { type Document, isMap, type YAMLMap } from 'yaml';
 import { ConfigError } from '../../base/errors.js';
 import { isObject } from '../../base/json.js';
+import { defaultOptions } from '../../config/options/default-options.js';
 import { hasTemplate } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 import {
@@ -9,6 +10,7 @@ import {
   mergePatch,
   parseEditable,
   removePath,
+  removesPath,
   renameKeys,
   setString,
 } from './yaml-edits.js';
@@ -38,18 +40,11 @@ const localOptions = [
   'iproto.advertise.sharding.uri',
   'iproto.advertise.sharding.password',
   'replication.peers',
+  // A faster mode on a developer's machine must not cost production its durability.
   'wal.mode',
 ];
 
 const directoryOptions = ['process.work_dir', 'snapshot.dir', 'wal.dir', 'vinyl.dir'];
-
-/** Tarantool's default of `memtx.memory`. */
-const tarantoolMemoryLimit = 256 * 2 ** 20;
-
-const productionOptions = `
-wal:
-  mode: fsync
-`;
 
 /** The config.yaml for production, while it is derived from the config.yaml of the project. */
 export class ProductionConfig {
@@ -57,6 +52,8 @@ export class ProductionConfig {
   readonly hasOwnListenAddress: boolean;
   readonly #document: Document;
   readonly #root: YAMLMap;
+  /** For each instance, the scopes of the overrides that apply to it. */
+  readonly #overrideScopes: ReadonlyMap<YAMLMap, readonly unknown[]>;
 
   /**
    * Takes a valid config.yaml, and the content of deploy/overrides.yaml.
@@ -70,9 +67,9 @@ export class ProductionConfig {
       for (const option of localOptions) removePath(scope, option.split('.'));
     }
     this.listenOn('0.0.0.0');
-    mergePatch(this.#root, getRoot(parseEditable(productionOptions)));
     const overrides = parseOverrides(overridesText);
     if (overrides !== null) mergePatch(this.#root, overrides);
+    this.#overrideScopes = this.#findOverrideScopes(overrides);
     const innerScopes = this.#listScopes().filter((scope) => scope !== this.#root);
     this.hasOwnListenAddress = [overrides, ...innerScopes].some((scope) =>
       scope?.hasIn(['iproto', 'listen']),
@@ -95,11 +92,11 @@ export class ProductionConfig {
     );
   }
 
-  /** The largest `memtx.memory` of the file, in bytes. */
+  /** The largest `memtx.memory` of the file, or else the default, in bytes. */
   findMemoryLimit(): number {
     const values = this.#listScopes().map((scope) => Number(scope.getIn(['memtx', 'memory'])));
     const limits = values.filter((value) => value > 0);
-    return limits.length > 0 ? Math.max(...limits) : tarantoolMemoryLimit;
+    return limits.length > 0 ? Math.max(...limits) : defaultOptions['memtx.memory'];
   }
 
   /** Removes all other nodes. */
@@ -121,7 +118,7 @@ export class ProductionConfig {
       renameKeys(ensureMap(replicaSet, 'instances'), chooseName);
   }
 
-  /** Sets the addresses at which gateways, nodes and shards connect to each node. An address that the overrides give a node stays. */
+  /** Sets the addresses at which gateways, nodes and shards connect to each node. An address that the overrides give or remove stays so. */
   advertise(findHost: (node: string) => string): void {
     // A login for shards without an address would make Tarantool use the address of `listen`, which names no host.
     const hasShardLogin = this.#listScopes().some((scope) =>
@@ -130,11 +127,15 @@ export class ProductionConfig {
     for (const [name, instance] of this.#listInstances()) {
       const uri = `${findHost(name)}:${nodePort}`;
       instance.flow = false;
-      const advertise = ensureMap(instance, 'iproto', 'advertise');
-      if (!advertise.has('client')) setString(advertise, 'client', uri);
-      for (const kind of hasShardLogin ? ['peer', 'sharding'] : ['peer']) {
-        if (!advertise.hasIn([kind, 'uri'])) setString(ensureMap(advertise, kind), 'uri', uri);
-      }
+      const overrideScopes = this.#overrideScopes.get(instance) ?? [];
+      const provide = (mapPath: readonly string[], key: string): void => {
+        const path = [...mapPath, key];
+        const isRemoved = overrideScopes.some((scope) => removesPath(scope, path));
+        if (!isRemoved && !instance.hasIn(path)) setString(ensureMap(instance, ...mapPath), key, uri);
+      };
+      provide(['iproto', 'advertise'], 'client');
+      provide(['iproto', 'advertise', 'peer'], 'uri');
+      if (hasShardLogin) provide(['iproto', 'advertise', 'sharding'], 'uri');
     }
   }
 
@@ -178,6 +179,21 @@ export class ProductionConfig {
       setString(source, 'env', variable);
       setString(user, 'password', `{{ context.${contextName} }}`);
     }
+  }
+
+  #findOverrideScopes(overrides: YAMLMap | null): ReadonlyMap<YAMLMap, readonly unknown[]> {
+    const scopesByInstance = new Map<YAMLMap, readonly unknown[]>();
+    for (const [groupName, group] of listChildMaps(this.#root, 'groups')) {
+      for (const [replicaSetName, replicaSet] of listChildMaps(group, 'replicasets')) {
+        const groupPath = ['groups', groupName];
+        const replicaSetPath = [...groupPath, 'replicasets', replicaSetName];
+        for (const [name, instance] of listChildMaps(replicaSet, 'instances')) {
+          const paths = [groupPath, replicaSetPath, [...replicaSetPath, 'instances', name]];
+          scopesByInstance.set(instance, [overrides, ...paths.map((path) => overrides?.getIn(path))]);
+        }
+      }
+    }
+    return scopesByInstance;
   }
 
   #listUsers(): readonly (readonly [name: string, user: YAMLMap])[] {

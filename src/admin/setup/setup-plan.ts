@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { ConfigError } from '../../base/errors.js';
 import { findExposedNodeHost } from '../../config/access-mode.js';
 import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
+import { assertSafeOptions } from '../../config/options/unsafe-options.js';
 import { findNearestProject } from '../../config/project-config.js';
 import { readProjectName } from '../../config/project-name.js';
 import {
@@ -134,6 +135,7 @@ async function readProjectConfig(cwd: string): Promise<GeneratedFile & { readonl
     throw new ConfigError('The nodes lack the role roles.records', [
       'setup does not work in select-only mode. Run `employee-gateway serve` beside the existing nodes',
     ]);
+  assertSafeOptions(cluster);
   return { path, text, declarationHash: cluster.declaration.hash };
 }
 
@@ -141,13 +143,14 @@ async function preferExisting(project: ProjectFiles, file: GeneratedFile): Promi
   return { path: file.path, text: (await project.read(file.path)) ?? file.text };
 }
 
-/** @throws ConfigError if the overrides have made the file invalid, or have changed its declaration */
+/** @throws ConfigError if the overrides have made the file invalid or unsafe, or have changed its declaration */
 function parseProductionConfig({ path, text }: GeneratedFile, declarationHash: string): ClusterDefinition {
   const cluster = parseClusterConfig(`${path} (config.yaml with deploy/overrides.yaml)`, text);
   if (cluster.declaration.hash !== declarationHash)
     throw new ConfigError('deploy/overrides.yaml changes spaces or access', [
       'declare both only in the config.yaml of the project',
     ]);
+  assertSafeOptions({ ...cluster, path: 'deploy/overrides.yaml' });
   return cluster;
 }
 

@@ -78,6 +78,12 @@ export function mergePatch(target: YAMLMap, patch: YAMLMap): void {
   }
 }
 
+/** True if a patch has null at the path, or at a map on the way. */
+export function removesPath(patch: unknown, [key, ...rest]: readonly string[]): boolean {
+  if (isNull(patch)) return true;
+  return key !== undefined && isMap(patch) && removesPath(patch.get(key, true), rest);
+}
+
 export function renameKeys(map: YAMLMap, chooseName: (index: number) => string): void {
   for (const [index, pair] of map.items.entries()) pair.key = new Scalar(chooseName(index));
 }

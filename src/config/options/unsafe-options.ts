@@ -1,4 +1,5 @@
-/* Finds the options of config.yaml that Tarantool accepts, but with which the nodes can lose rows or differ. */
+/* Finds the options of config.yaml that Tarantool accepts, but with which the nodes can lose rows, differ, or return lost rows. */
+import { ConfigError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { formatMebibytes } from '../../base/quantities.js';
 import { findReplicaSets } from '../instances.js';
@@ -19,32 +20,106 @@ type ReadOption = (section: string, name: string) => unknown;
  */
 const minQueueBytes = 64 * 2 ** 20;
 
+/** Values that replace a safe default. */
+const unsafeValues = [
+  {
+    section: 'compat',
+    name: 'replication_synchro_timeout',
+    values: ['old'],
+    // tarantool/tarantool#13085
+    effect: 'a leader rolls back a write whose quorum is late, and the nodes can then differ',
+  },
+  {
+    section: 'database',
+    name: 'use_mvcc_engine',
+    values: [false],
+    effect: 'reads return rows that no majority has confirmed',
+  },
+  {
+    section: 'database',
+    name: 'txn_isolation',
+    values: ['read-committed'],
+    effect: 'transactions read rows that no majority has confirmed',
+  },
+  {
+    section: 'replication',
+    name: 'election_fencing_mode',
+    values: ['soft', 'off'],
+    effect: 'two nodes can be writable at the same time',
+  },
+  {
+    section: 'replication',
+    name: 'skip_conflict',
+    values: [true],
+    effect: 'a node that differs drops the rows of the leader in silence',
+  },
+  {
+    section: 'wal',
+    name: 'mode',
+    values: ['none'],
+    effect: 'a restart loses all writes since the last snapshot',
+  },
+];
+
 /** Returns each risk once. Instances without the role promise nothing, and are left out. */
 export function findUnsafeOptions(document: ConfigMap): readonly UnsafeOption[] {
   const { conditional } = document;
+  // A section of `conditional` applies to some release of Tarantool, so its values must be safe too.
   const sections = Array.isArray(conditional) ? conditional.map(asObject) : [];
-  const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
 
-  const found = instances
-    .filter(({ options }) => hasRecordsRole(options))
-    .flatMap(({ options }) => {
-      // A section of `conditional` is taken to apply: such sections usually hide a new option from older releases.
-      const scopes = [options, ...sections];
-      const read: ReadOption = (section, name) =>
-        scopes.map((scope) => valueAt(scope, section, name)).findLast((value) => value != null);
-      return [checkRollback(read), checkQueueLimit(read), checkSkippedConflicts(read)];
-    })
-    .filter((option) => option !== null);
+  const found = findReplicaSets(document).flatMap(({ instances }) => {
+    const voters = instances.filter(({ options }) => valueAt(options, 'replication', 'anon') !== true);
+    return instances
+      .filter(({ options }) => hasRecordsRole(options))
+      .flatMap(({ options }) => [options, ...sections])
+      .flatMap((scope) => checkOptions(scope, voters.length));
+  });
   return [...new Map(found.map((option) => [option.risk, option])).values()];
 }
 
-/** The nodes can differ through tarantool/tarantool#13085. */
-function checkRollback(read: ReadOption): UnsafeOption | null {
-  if (read('compat', 'replication_synchro_timeout') === 'new') return null;
+/**
+ * For the commands that give a file to nodes. The nodes themselves start with any value, so that their data stays available.
+ * @throws ConfigError with each unsafe option
+ */
+export function assertSafeOptions(config: {
+  readonly path: string;
+  readonly unsafeOptions: readonly UnsafeOption[];
+}): void {
+  const problems = config.unsafeOptions.map(({ risk, fix }) => `${risk}; ${fix}`);
+  if (problems.length > 0) throw new ConfigError(`Unsafe options in ${config.path}`, problems);
+}
+
+function checkOptions(options: ConfigMap, voterCount: number): readonly UnsafeOption[] {
+  const read: ReadOption = (section, name) => valueAt(options, section, name) ?? undefined;
+  const found = [...checkValues(read), checkQueueLimit(read), checkQuorum(read, voterCount)];
+  return found.filter((option) => option !== null);
+}
+
+function checkValues(read: ReadOption): readonly UnsafeOption[] {
+  return unsafeValues.flatMap(({ section, name, values, effect }) => {
+    const value = values.find((unsafe) => unsafe === read(section, name));
+    if (value === undefined) return [];
+    return { risk: `${section}.${name} is ${String(value)}: ${effect}`, fix: 'remove the option' };
+  });
+}
+
+function checkQuorum(read: ReadOption, voterCount: number): UnsafeOption | null {
+  const formula = asText(read('replication', 'synchro_quorum'));
+  const quorum = computeQuorum(formula, voterCount);
+  if (quorum === null || quorum > voterCount / 2) return null;
   return {
-    risk: 'compat.replication_synchro_timeout is not new: a leader rolls back a write whose quorum is late, and the nodes can then differ',
-    fix: 'set compat.replication_synchro_timeout: new',
+    risk: `replication.synchro_quorum is ${formula}, which is no majority of ${voterCount} nodes: a failover can lose acknowledged writes`,
+    fix: 'remove the option',
   };
+}
+
+/** Evaluates a number, or a formula such as `N / 2 + 1`. Returns null for other formulas, whose result `check` gets from the nodes. */
+function computeQuorum(formula: string, voterCount: number): number | null {
+  const match = /^(N|\d+)(?:\/(\d+))?([+-]\d+)?$/.exec(formula.replaceAll(' ', ''));
+  if (match === null) return null;
+  const [, dividend, divisor = '1', addend = '0'] = match;
+  const share = (dividend === 'N' ? voterCount : Number(dividend)) / Number(divisor);
+  return Math.floor(share) + Number(addend);
 }
 
 function checkQueueLimit(read: ReadOption): UnsafeOption | null {
@@ -56,14 +131,6 @@ function checkQueueLimit(read: ReadOption): UnsafeOption | null {
   return {
     risk: `replication.synchro_queue_max_size is ${asText(limit)}: large writes can fill that queue, and a snapshot or a join can then lose rows`,
     fix: `remove the option, or raise it to ${minQueueBytes} (${formatMebibytes(minQueueBytes)})`,
-  };
-}
-
-function checkSkippedConflicts(read: ReadOption): UnsafeOption | null {
-  if (read('replication', 'skip_conflict') !== true) return null;
-  return {
-    risk: 'replication.skip_conflict is true: a node that differs drops the rows of the leader in silence',
-    fix: 'remove the option',
   };
 }
 

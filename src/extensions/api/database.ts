@@ -291,10 +291,12 @@ export type Transaction<Written extends SpaceName = never> = { readonly [Name in
   readonly [Name in Written]: Writes<Name, Promise<Id<Name>>, Promise<void>>;
 };
 
-export type ReadsOwnWritesByDefault = ProjectDefaults extends { readonly readOwnWrites: true } ? true : false;
+export type ReadsOwnWritesByDefault = ProjectDefaults extends { readonly readOwnWrites: false }
+  ? false
+  : true;
 
 export interface OwnWritesOption<ReadsOwnWrites extends boolean> {
-  /** True if reads see the earlier writes of the same run. The default is `read_own_writes` of config.yaml. */
+  /** True if reads see the earlier writes of the same run. Default: true, unless config.yaml has `read_own_writes: false`. */
   readonly readOwnWrites?: ReadsOwnWrites;
 }
 

@@ -98,7 +98,7 @@ export function field<Name extends SpaceName, Result, const Returned extends Res
 export interface MutationOptions<Written extends SpaceName> {
   /** The spaces that the mutation can change. */
   readonly writes: readonly Written[];
-  /** With `serializable`, `run` is repeated if what it has read has changed. The default is in config.yaml. */
+  /** With `serializable`, `run` is repeated if what it has read has changed. Default: `serializable`, unless config.yaml has `isolation: none`. */
   readonly isolation?: 'serializable' | 'none';
 }
 
@@ -138,8 +138,8 @@ export function mutation<
   ) => Returned | IfId<TypeName> | Promise<Returned | IfId<TypeName>>,
 ): Operation;
 /**
- * Declares a mutation whose `run` does not see its own writes. After the commit, `result` builds the result from the written rows of
- * each space, as the leader has stored them.
+ * Declares a mutation whose writes return nothing. After the commit, `result` builds the result from the written rows of each space, as
+ * the leader has stored them. `run` cannot read what it has written, so read before you write.
  *
  * In a retry with the same idempotency key, `run` is called again, but its writes are not applied. `result` then gets
  * the rows of the first attempt.

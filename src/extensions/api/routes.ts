@@ -39,7 +39,7 @@ export interface RouteDeclaration<Path extends string, Written extends SpaceName
   readonly rows?: Rows;
   /** The spaces that the route can change. */
   readonly writes?: readonly Written[];
-  /** With `serializable`, the handler is repeated if what it has read has changed. The default is in config.yaml. */
+  /** With `serializable`, the handler is repeated if what it has read has changed. That is the default, unless config.yaml has `isolation: none`. */
   readonly isolation?: 'serializable' | 'none';
   /** The limit for the total cost of the reads in one call. By default, the rows that they examine and return are limited instead. */
   readonly cost?: number;

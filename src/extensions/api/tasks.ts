@@ -23,7 +23,7 @@ export interface TaskOptions<
 > extends OwnWritesOption<ReadsOwnWrites> {
   /** The spaces that the task can change. */
   readonly writes?: readonly Written[];
-  /** With `serializable`, an attempt fails if what it has read has changed. The default is in config.yaml. */
+  /** With `serializable`, an attempt fails if what it has read has changed. That is the default of a task that writes, unless config.yaml has `isolation: none`. */
   readonly isolation?: 'serializable' | 'none';
   /** With `false`, updates leave the fields with `on_update` as they are, as a backfill should. */
   readonly touch?: boolean;

@@ -19,7 +19,7 @@ import {
 } from '../../records/query/write.js';
 import { ReadPatterns } from '../../records/query/read-patterns.js';
 import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
-import { ClusterUnavailableError } from '../../replicaset/errors.js';
+import { ClusterUnavailableError, NotAvailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
 import type { Claim } from '../contention/claims.js';
 import { getCodeKind, type DatabaseUser } from '../declaration.js';
@@ -93,7 +93,7 @@ export class UnitOfWork {
       codeKind: getCodeKind(operation),
       inputAt: this.#findInputPath,
       onRefusal: (stepIndex, error) => this.#locateRefusal(error, this.#writeCalls[stepIndex]),
-      onStaleRead: (space) => warnOfStaleRead(operation, space),
+      onStaleRead: (space) => reportStaleRead(operation, space),
     });
     this.#transaction = transaction;
     this.db = this.#createDatabase({ ...context, store: commit === undefined ? meteredStore : store });
@@ -315,15 +315,13 @@ export class UnitOfWork {
   }
 }
 
-function warnOfStaleRead({ root, run, place, name }: DatabaseUser, space: Space): void {
-  if (!claimFirstOccurrence(run, 'stale read')) return;
-  const fix =
-    root === 'Mutation'
-      ? 'Return the result from the first function, and remove the second'
-      : 'Declare readOwnWrites: true';
-  process.emitWarning(
-    `${place}: ${name} reads ${space.name} after a write, and does not see that write. ${fix}`,
-  );
+/** @throws NotAvailableError unless the code has chosen not to see its writes, or cannot see them */
+function reportStaleRead({ root, run, place, name, refusesStaleReads }: DatabaseUser, space: Space): void {
+  const mutationFix = 'Read first, or return the result from the first function and remove the second';
+  const fix = root === 'Mutation' ? mutationFix : 'Declare readOwnWrites: true';
+  const problem = `${name} reads ${space.name} after a write, and does not see that write. ${fix}`;
+  if (refusesStaleReads === true) throw new NotAvailableError({ message: problem });
+  if (claimFirstOccurrence(run, 'stale read')) process.emitWarning(`${place}: ${problem}`);
 }
 
 function generateRandomId(space: Space): number | string {

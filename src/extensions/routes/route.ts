@@ -8,12 +8,13 @@ import {
   buildWritableSpaceSchema,
   describeProblems,
   isolationLevels,
+  type CodeSettings,
+  decideCodeDefaults,
   listDefaultPermissions,
   nameSchema,
   buildRowsSchema,
   permissionsSchema,
   type CustomOperation,
-  type Isolation,
   type NamedCode,
 } from '../declaration.js';
 import { findPathProblem, toPathShape } from './paths.js';
@@ -51,11 +52,8 @@ export interface Route
   readonly callerHeaders: readonly string[];
 }
 
-interface RouteProject {
+interface RouteProject extends CodeSettings {
   readonly spaces: readonly Space[];
-  readonly isolation?: Isolation | undefined;
-  readonly readOwnWrites?: boolean | undefined;
-  readonly isSelectOnly?: boolean | undefined;
 }
 
 const pathSchema = z.string("must be a path, such as '/invoices/:id'").superRefine((path, context) => {
@@ -120,6 +118,7 @@ export function parseRoute(given: NamedCode, project: RouteProject): Route | str
 
   const { method, public: isPublic, permission, writes, isolation, ...options } = data.declaration;
   const defaultPermissions = isPublic ? [] : listDefaultPermissions(writes, project.spaces);
+  const defaults = decideCodeDefaults(project);
   return {
     ...options,
     name: given.name,
@@ -130,8 +129,8 @@ export function parseRoute(given: NamedCode, project: RouteProject): Route | str
     callerHeaders: sortDistinct(options.callerHeaders ?? []),
     hasDefaultPermissions: permission === undefined && !isPublic,
     permissions: permission ?? defaultPermissions,
-    isolation: isolation ?? project.isolation,
-    readOwnWrites: options.readOwnWrites ?? project.readOwnWrites,
+    isolation: isolation ?? defaults.isolation,
+    readOwnWrites: options.readOwnWrites ?? defaults.readOwnWrites,
     writes: [...new Set(writes)],
   };
 }

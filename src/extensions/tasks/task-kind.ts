@@ -18,6 +18,8 @@ import {
   hasBypassedFilter,
   type Isolation,
   isolationLevels,
+  type CodeSettings,
+  decideCodeDefaults,
   listFilterShapes,
   type NamedCode,
   nameSchema,
@@ -42,7 +44,7 @@ export interface TaskKind extends DatabaseUser, QueueLimits {
   /** An object that is unique to the declaration. */
   readonly origin: Error;
   readonly run: ProjectFunction;
-  readonly isolation: Isolation | undefined;
+  readonly isolation: Isolation;
   readonly timeoutMs: number;
   readonly concurrency: number;
   readonly retryForMs: number;
@@ -219,11 +221,8 @@ function buildScheduleSchema(spaces: readonly Space[]) {
 
 const declarationSchemas = { Task: memoize(buildTaskSchema), Schedule: memoize(buildScheduleSchema) };
 
-interface TaskProject {
+interface TaskProject extends CodeSettings {
   readonly spaces: readonly Space[];
-  readonly isolation?: Isolation | undefined;
-  readonly readOwnWrites?: boolean | undefined;
-  readonly isSelectOnly?: boolean | undefined;
   readonly isChangeLogOff?: boolean | undefined;
 }
 
@@ -259,8 +258,7 @@ export function parseTaskKind(
   if (recordingProblem !== null) return [`${place}: ${name}: on ${recordingProblem}`];
 
   const { each, retryForMs = defaults.retryForMs } = options;
-  // The rows of `each` are read long before their commit, so they need more protection than other reads.
-  const defaultIsolation = project.isolation ?? (each && 'serializable');
+  const codeDefaults = decideCodeDefaults(project);
   const kind: TaskKind = {
     ...options,
     each: each && { ...each, retryForMs: options.retryForMs ?? 0 },
@@ -273,8 +271,8 @@ export function parseTaskKind(
     run: data.run,
     rows: 'as' in options && options.as === 'caller' ? (options.rows ?? 'visible') : 'all',
     // Without writes, a conflict would protect nothing, and only repeat the outside effects.
-    isolation: options.isolation ?? (options.writes.length > 0 ? defaultIsolation : 'none'),
-    readOwnWrites: options.readOwnWrites ?? project.readOwnWrites,
+    isolation: options.isolation ?? (options.writes.length > 0 ? codeDefaults.isolation : 'none'),
+    readOwnWrites: options.readOwnWrites ?? codeDefaults.readOwnWrites,
     maxQueuedBytes: options.maxQueuedBytes,
     writes: [...new Set(options.writes)],
   };

@@ -49,20 +49,19 @@ function readByGateway(path: string, text: string): string {
   }
 }
 
-const listen = "- uri: '127.0.0.1:3301'";
+const firstUri = "{ uri: '127.0.0.1:3301' }";
 
 test.each<[string, (text: string) => string, string]>([
   ['as it is', (text) => text, '127.0.0.1:3301'],
   ['with IPv6 in upper case', (text) => text.replace('127.0.0.1', '[FD00::A]'), '[fd00::a]:3301'],
   [
     'with a unix socket for peers',
-    (text) =>
-      text.replace(listen, `${listen}\n              advertise: { peer: { uri: 'unix/:/run/a.sock' } }`),
+    (text) => text.replace(`${firstUri}]`, `${firstUri}], advertise: { peer: { uri: 'unix/:/run/a.sock' } }`),
     '127.0.0.1:3301',
   ],
   [
     'with a unix socket before the address',
-    (text) => text.replace(listen, `- uri: unix/:/run/a.sock\n                ${listen}`),
+    (text) => text.replace(firstUri, `{ uri: 'unix/:/run/a.sock' }, ${firstUri}`),
     '127.0.0.1:3301',
   ],
   [
@@ -88,21 +87,15 @@ test.each<[string, (text: string) => string, string]>([
 test.each<[string, (text: string) => string]>([
   [
     'replication.timeout must be a number of seconds',
-    (text) => text.replace('timeout: 0.25', 'timeout: 250ms'),
+    (text) => text.replace('failover: election', 'failover: election\n  timeout: 250ms'),
   ],
   ['credentials.users.gateway.password must be a string', (text) => text.replace("'gateway'", '0x1f')],
   ['credentials.users.admin.password must be a string', (text) => text.replace("'admin'", 'yes')],
-  [
-    'the instance instance001 must be a map',
-    (text) => text.replace(/(instance001:)\n +iproto:\n +listen:\n +- uri: \S+/, '$1'),
-  ],
+  ['the instance instance001 must be a map', (text) => text.replace(/(instance001:).*/, '$1')],
   ['include: ', (text) => `${text}\ninclude: [other.yaml]\n`],
   ['config.etcd: ', (text) => `${text}\nconfig: { etcd: { prefix: /a } }\n`],
   ['config.storage: ', (text) => `${text}\nconfig: { storage: { prefix: /a } }\n`],
-  [
-    'iproto.listen must be a list',
-    (text) => text.replace(/listen:\n +- uri: '127.0.0.1:3301'/, 'listen: 3301'),
-  ],
+  ['iproto.listen must be a list', (text) => text.replace(`[${firstUri}]`, '3301')],
 ])('nodes and gateway refuse it with the same reason: %s', async (reason, change) => {
   expect(change(shipped)).not.toBe(shipped);
   const { node, gateway } = await readByBoth(change(shipped));

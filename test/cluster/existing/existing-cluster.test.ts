@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import type { Adjust } from '../../../tools/testkit/private-config.js';
+import { type Adjust, spellOutOptions } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
@@ -50,6 +50,8 @@ const readCatalog = `
 async function startNode(adjust: Adjust) {
   const cluster = await TestCluster.prepare({ names: [node] });
   onTestFinished(() => cluster.stop());
+  // A node that starts without the roles does not get their options and grants.
+  spellOutOptions(cluster.definition.path);
   const edit = async (change: Adjust) => {
     const config = parse(await readFile(cluster.definition.path, 'utf8'));
     change(config);
@@ -121,7 +123,10 @@ test('nothing that exists is changed, nor planned for a release; what is missing
 });
 
 test.each<[string, Adjust]>([
-  ['database.use_mvcc_engine: true', (config) => Object.assign(config, { database: {} })],
+  [
+    'database.use_mvcc_engine: true',
+    (config) => Object.assign(config, { database: { use_mvcc_engine: false } }),
+  ],
   [
     'replication.failover: election',
     (config) => {

@@ -39,7 +39,9 @@ const declared = route(
 
 let gateway: GatewayUnderTest;
 beforeAll(async () => {
-  const parsed = parseRoute({ ...declared, name: 'read', place: 'routes.ts:1' }, { spaces });
+  // The fake nodes have no transactions.
+  const project = { spaces, isolation: 'none', readOwnWrites: false } as const;
+  const parsed = parseRoute({ ...declared, name: 'read', place: 'routes.ts:1' }, project);
   if (Array.isArray(parsed)) throw new Error(parsed.join());
   gateway = await startGateway({
     spaces,

@@ -6,15 +6,21 @@ import { startGateway, type GatewayUnderTest } from './gateway-under-test.js';
 
 /* docs/routes.md, "Retries". */
 
+/** The fake nodes have no transactions. */
+const withoutTransaction = { isolation: 'none', readOwnWrites: false } as const;
+
 /** The header `x-fail` has a status to return, or the code of an error to throw. */
 const createRoute = (path: string, options: object) =>
-  route({ method: 'POST', path, public: true, writes: ['employees'], ...options }, ({ headers }, db) => {
-    const failure = headers.get('x-fail');
-    db.employees.add({ name: 'Ann', position: 'Clerk', salary: 1 });
-    if (failure === null) return new Response(`for ${headers.get('x-api-key')}`);
-    if (/^\d+$/.test(failure)) return new Response(null, { status: Number(failure) });
-    throw failure === 'defect' ? new Error('A defect') : new OperationError(failure, 'Failed');
-  });
+  route(
+    { method: 'POST', path, public: true, writes: ['employees'], ...withoutTransaction, ...options },
+    ({ headers }, db) => {
+      const failure = headers.get('x-fail');
+      db.employees.add({ name: 'Ann', position: 'Clerk', salary: 1 });
+      if (failure === null) return new Response(`for ${headers.get('x-api-key')}`);
+      if (/^\d+$/.test(failure)) return new Response(null, { status: Number(failure) });
+      throw failure === 'defect' ? new Error('A defect') : new OperationError(failure, 'Failed');
+    },
+  );
 
 let gateway: GatewayUnderTest;
 beforeAll(async () => {

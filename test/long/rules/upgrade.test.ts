@@ -73,6 +73,8 @@ import { t, task } from 'employee-gateway';
 export const purge = task({ args: { id: t.id }, writes: ['articles'], ${lines.task ?? ''} }, ({ id }, db) =>
   db.articles.remove(id));`;
 
+const safeSettings = { isolation: 'serializable', read_own_writes: true };
+
 const settings = { ANONYMOUS_PERMISSIONS: 'messages:write' };
 const editAnnsArticle = (caller: Caller) =>
   caller.codesOf('mutation { updateArticle(input: { id: 1, views: 1 }) { bookmark } }');
@@ -106,11 +108,15 @@ test(
     expect(await editAnnsArticle(bob)).toEqual([]);
 
     const findings = await listFindings(cluster);
-    for (const [safe, keeping] of Object.values(places)) {
+    const settingLines = [
+      ['isolation: serializable', 'isolation: none'],
+      ['read_own_writes: true', 'read_own_writes: false'],
+    ];
+    for (const [safe, keeping] of [...Object.values(places), ...settingLines]) {
       const hasBothInOrder = (text: string) => text.split(`\`${safe}\``)[1]?.includes(`\`${keeping}\``);
       expect(findings.filter(hasBothInOrder), `${safe} in ${findings.join('\n')}`).toHaveLength(1);
     }
-    expect(findings).toHaveLength(8);
+    expect(findings).toHaveLength(10);
 
     let acknowledged = 0;
     const errorCodes: string[] = [];
@@ -124,7 +130,7 @@ test(
       }
     })();
 
-    await cluster.reconfigure(withSettings({ spaces: buildSpaces(safeLines) }));
+    await cluster.reconfigure(withSettings({ spaces: buildSpaces(safeLines), ...safeSettings }));
     await writeOperations(path, buildOperations(safeLines));
     const olderProgram = join(olderRoot, 'dist/src/cli/employee-gateway.js');
     const release = new Launched([process.execPath, olderProgram, 'release'], { CLUSTER_CONFIG: path });

@@ -187,8 +187,8 @@ async function checkRealTimesAndFailovers(gateway: TestGateway): Promise<void> {
   }
 }
 
-test('with oneClock, a project has one present, while tokens and stored results keep the real time', async () => {
-  const gateway = await startProject(['a1', 'a2', 'a3'], { oneClock: true });
+test('a project has one present, while tokens and stored results keep the real time', async () => {
+  const gateway = await startProject(['a1', 'a2', 'a3'], {});
   const checks = [checkDailyLimitAndHold, checkTasks, checkChanges, checkImport, checkRealTimesAndFailovers];
   for (const check of checks) {
     await check(gateway);
@@ -197,8 +197,8 @@ test('with oneClock, a project has one present, while tokens and stored results 
   expect(await readPresent(gateway)).toEqual(everywhere(0));
 });
 
-test('without oneClock, only the clock of tasks and expiry moves', async () => {
-  const gateway = await startProject(['a1'], {});
+test('with oneClock: false, only the clock of tasks and expiry moves', async () => {
+  const gateway = await startProject(['a1'], { oneClock: false });
   await send(gateway, 'mutation { postDaily }');
   await gateway.advanceClock(2 * dayMs);
   await expect(send(gateway, 'mutation { postDaily }')).rejects.toMatchObject({ code: 'DAILY_LIMIT' });

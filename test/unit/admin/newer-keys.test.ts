@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { listNewerKeys } from '../../../src/admin/release/newer-keys.js';
 import { checkVersionsKnowKeys } from '../../../src/admin/release/required-versions.js';
-import { buildProjectConfigText } from '../../../src/cli/project-config-text.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 
 const declaring = (space: object) => ({ declaration: { given: { rooms: space }, givenAccess: undefined } });
@@ -148,14 +147,6 @@ test('a refusal names only what the oldest version does not know', () => {
   expect(checkBeside('0.6.1')).toThrow('needs version 0.7.0');
   expect(checkBeside('0.6.1')).not.toThrow('checks');
   expect(checkBeside('0.10.0')).not.toThrow();
-});
-
-test('a new project has read_own_writes, with the example or with other spaces', async () => {
-  for (const text of [
-    await buildProjectConfigText(),
-    await buildProjectConfigText({ spaceLines: ['rooms: {}'] }),
-  ])
-    expect(parse(text).roles_cfg['roles.records'].read_own_writes).toBe(true);
 });
 
 test('text, scale, the default of a nullable field, and before need version 0.7.0', () => {

@@ -82,6 +82,11 @@ test('the record of a killed start is ignored', async () => {
   expect(await findRunningStart()).toBeNull();
 });
 
+test('the config.yaml of a new project has at most 60 lines', async () => {
+  const text = await buildProjectConfigText();
+  expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(60);
+});
+
 test('new projects share no password, and their passwords still count as unfit for production', async () => {
   const { cluster, login } = await readConfiguration({});
   const other = parseClusterConfig('config.yaml', await buildProjectConfigText());

@@ -155,14 +155,14 @@ test('a configuration of version 0.1 has the space of the default configuration,
 });
 
 describe('the timing of a configuration', () => {
-  test('has the defaults of Tarantool and of our role', () => {
-    expect(timingOf({})).toEqual({ failoverMs: 9_500, idempotencyTtlMs: 600_000 });
+  test('has the defaults of our role', () => {
+    expect(timingOf({})).toEqual({ failoverMs: 2_100, idempotencyTtlMs: 600_000 });
   });
 
   test('has the slowest failover and the shortest storage time of all nodes', () => {
     const slow = { replication: { ...replication, timeout: 2, election_timeout: 1 } };
     const forgetful = { roles_cfg: { 'roles.records': { idempotency_ttl: 10 } } };
-    expect(timingOf(slow, forgetful)).toEqual({ failoverMs: 9_500, idempotencyTtlMs: 10_000 });
+    expect(timingOf(slow, forgetful)).toEqual({ failoverMs: 9_100, idempotencyTtlMs: 10_000 });
     expect(timingOf(slow)).toEqual({ failoverMs: 9_100, idempotencyTtlMs: 600_000 });
   });
 });

@@ -1,15 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
+import { calledFunctions } from '../../../src/admin/checks/node-config-checks.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 
 const read = (path: string): string => readFileSync(join(packageRoot, path), 'utf8');
 
-test('docs/protocol.md has a section for exactly the functions that config.yaml grants to the gateway', () => {
+test('docs/protocol.md has a section for exactly the functions that the gateway calls', () => {
   const functions = read('docs/protocol.md').match(/(?<=^## `)\w+\.\w+(?=`$)/gm);
-  const config: unknown = parse(read('cluster/instances.enabled/employees/config.yaml'));
-  expect(config).toHaveProperty('credentials.users.gateway.privileges', [
-    { permissions: ['execute'], functions },
-  ]);
+  expect(functions).toEqual(calledFunctions);
 });

@@ -4,7 +4,7 @@ import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
 import { encodeList } from '../../../src/records/query/cursor.js';
 import { PrivateCluster } from '../../testkit/private-cluster.js';
-import { sectionOf, type Adjust } from '../../testkit/private-config.js';
+import { readWalMode, sectionOf, type Adjust } from '../../testkit/private-config.js';
 import {
   groupByShard,
   nodeNames,
@@ -63,7 +63,7 @@ export class BenchCluster {
     tarantool: TarantoolBinary,
     directory: string,
     {
-      walMode = 'write',
+      walMode = readWalMode(),
       memoryBytes,
       names,
       ...settings

@@ -8,6 +8,7 @@ import { OperatorError } from '../../../src/base/errors.js';
 import { type NodeProcess, startNode } from '../../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
 import { findFreePorts } from '../../testkit/free-ports.js';
+import { readWalMode } from '../../testkit/private-config.js';
 import { waitFor } from '../../testkit/wait-for.js';
 
 interface Instance {
@@ -32,8 +33,12 @@ interface PostgresOptions {
 const timeoutMs = 120_000;
 /** The user and group `nobody`. PostgreSQL refuses to run as root. */
 const unprivilegedId = 65_534;
-/** Tarantool does not call fsync either, and the JIT of PostgreSQL slows down short queries. */
-const commonSettings = ['--fsync=off', '--jit=off', '--listen_addresses=127.0.0.1'];
+/** PostgreSQL calls fsync only if the nodes do. Its JIT slows down short queries. */
+const listCommonSettings = (): readonly string[] => [
+  `--fsync=${readWalMode() === 'fsync' ? 'on' : 'off'}`,
+  '--jit=off',
+  '--listen_addresses=127.0.0.1',
+];
 
 const isRoot = (): boolean => process.getuid?.() === 0;
 
@@ -81,7 +86,7 @@ async function startServer(
   const command = {
     name: 'PostgreSQL',
     program: join(programFolder, 'postgres'),
-    args: ['-D', 'data', '-k', directory, '-p', port, ...commonSettings, ...settings],
+    args: ['-D', 'data', '-k', directory, '-p', port, ...listCommonSettings(), ...settings],
     cwd: directory,
     environment: { PATH: process.env['PATH'] },
     logPath: join(directory, 'postgres.log'),

@@ -1,6 +1,7 @@
 import { copyFile, mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { defaultOptions } from '../../../src/config/options/default-options.js';
 import type { NodeProcess } from '../../../src/local/node-process.js';
 import { PrivateCluster } from '../../testkit/private-cluster.js';
 import { type Adjust, sectionOf } from '../../testkit/private-config.js';
@@ -29,8 +30,7 @@ const transactionTimeoutMs = 60_000;
 export const configure =
   (rows: number, changes: FieldChanges): Adjust =>
   (config) => {
-    const memtx = sectionOf(config, 'memtx');
-    memtx['memory'] = Number(memtx['memory']) + rows * bytesPerRow;
+    sectionOf(config, 'memtx')['memory'] = defaultOptions['memtx.memory'] + rows * bytesPerRow;
     Object.assign(sectionOf(config, 'roles_cfg', 'roles.records', 'spaces'), declareSpaces(changes));
   };
 

@@ -126,7 +126,7 @@ local function can_take_over(request)
     return transfer_target.can_take_over(request)
 end
 
--- config.yaml grants them by name.
+-- replicaset/default_options.lua grants them by name.
 local API = {
     ['replicaset.status'] = status,
     ['records.get'] = unless_replaced(get),

@@ -4,6 +4,7 @@ local fio = require('fio')
 local fun = require('fun')
 local yaml = require('yaml')
 local context = require('tarantool2.context')
+local default_options = require('replicaset.default_options')
 local options = require('tarantool2.options')
 local sources = require('tarantool2.sources')
 
@@ -173,7 +174,8 @@ end
 -- Returns the configuration of the instance `name`. Raises a message that says what is wrong.
 function config.load(path, name)
     local document = read(path)
-    local scope, replicaset, replicaset_name = scope_of(document, name)
+    local configured, replicaset, replicaset_name = scope_of(document, name)
+    local scope = merge(default_options.of(configured), configured)
     local members = members_of(document, replicaset, replicaset_name)
     local users = scope.credentials.users
     local login = scope.iproto.advertise.peer.login

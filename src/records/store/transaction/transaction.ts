@@ -68,7 +68,7 @@ export interface TransactionOptions extends Required<StepLocator> {
   readonly start: GrowingWrite['start'];
   /** Called when another transaction can have changed what a loop has read. A rejection fails the transaction. */
   readonly verifyReads?: (() => Promise<void>) | undefined;
-  /** Called if code that does not see its own writes reads rows that it has written. */
+  /** Called if code that does not see its own writes reads rows that it has written. Its error fails the read. */
   readonly onStaleRead: (space: Space) => void;
 }
 

@@ -31,10 +31,8 @@ describe.each([
   ['config.yaml', (name: string) => name, ['instance001', 'instance002', 'instance003']],
   ['kubernetes/config.yaml', (name: string) => `${name}.nodes`, ['instance-0', 'instance-1', 'instance-2']],
 ])('deploy/%s', (path, hostOf, names) => {
-  test('is the shipped configuration but for names, addresses, passwords and fsync', async () => {
-    expect(common(await readDeployed(path))).toEqual(
-      common(`${await readFile(shipped, 'utf8')}\nwal: {mode: fsync}`),
-    );
+  test('is the shipped configuration but for names, addresses and passwords', async () => {
+    expect(common(await readDeployed(path))).toEqual(common(await readFile(shipped, 'utf8')));
   });
 
   test('gives each node the address of a host of its own, and leaves the passwords to the environment', async () => {

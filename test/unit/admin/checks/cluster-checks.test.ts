@@ -1,7 +1,4 @@
-import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import { parse } from 'yaml';
-import { z } from 'zod';
 import type {
   ClusterFacts,
   ConnectionFailure,
@@ -757,17 +754,4 @@ test('the privileges are not called correct while no node is reachable', () => {
   const unreachable = Object.fromEntries(names.map((name) => [name, failure('NOT_CONNECTED')]));
   const items = runChecks(all, facts(unreachable)).map(({ item }) => item);
   expect(items).not.toContain('rights');
-});
-
-test('the default config.yaml allows the gateway to call the functions that it needs', async () => {
-  const shape = z.object({
-    credentials: z.object({
-      users: z.object({
-        gateway: z.object({ privileges: z.array(z.object({ functions: z.array(z.string()) })) }),
-      }),
-    }),
-  });
-  const { credentials } = shape.parse(parse(await readFile(cluster.path, 'utf8')));
-  const granted = credentials.users.gateway.privileges.flatMap(({ functions }) => functions);
-  expect(granted.toSorted()).toEqual(calledFunctions.toSorted());
 });

@@ -59,35 +59,45 @@ async function findRisk(from: string, to: string): Promise<string | undefined> {
 const withOption = (option: string) => findRisk('  failover: election', `  failover: election\n  ${option}`);
 
 describe('options with which the nodes can differ', () => {
-  test.for(['', 'replication_synchro_timeout: old'])(
-    'a rollback after a timeout gets a warning: %j',
-    async (line) => {
-      expect(await findRisk('replication_synchro_timeout: new', line)).toMatch(
-        /^warning: .* the nodes can then differ: set compat.replication_synchro_timeout: new in config.yaml, and restart/,
-      );
-    },
-  );
+  const withSection = (section: string) => findRisk('groups:', `${section}\ngroups:`);
 
-  test('a section of conditional can turn that rollback off', async () => {
-    const section = 'conditional:\n- if: tarantool_version >= 3.3.0\n  compat:\n  ';
-    expect(await findRisk('compat:\n  # Writes', `${section}# Writes`)).toMatch(/^warning/);
-    expect(
-      await findRisk('  replication_synchro_timeout', '    replication_synchro_timeout'),
-    ).toBeUndefined();
+  test.for([
+    ['compat: { replication_synchro_timeout: old }', 'the nodes can then differ'],
+    ['database: { use_mvcc_engine: false }', 'no majority has confirmed'],
+    ['database: { txn_isolation: read-committed }', 'no majority has confirmed'],
+    ['wal: { mode: none }', 'a restart loses'],
+    ['conditional: [{ if: tarantool_version >= 3.3.0, wal: { mode: none } }]', 'a restart loses'],
+  ] as const)('%s is an error', async ([section, effect]) => {
+    expect(await withSection(section)).toMatch(new RegExp(`^error: .*${effect}.*: remove the option`));
   });
 
-  test.for(['16777216', '63MiB', '1 kib'])('a synchronous queue of %s gets a warning', async (size) => {
+  test('wal.mode: write is a trade that a project may make', async () => {
+    expect(await withSection('wal: { mode: write }')).toBeUndefined();
+  });
+
+  test.for([
+    'election_fencing_mode: soft',
+    "election_fencing_mode: 'off'",
+    'skip_conflict: true',
+    'synchro_quorum: 1',
+    'synchro_quorum: N / 2',
+    'synchro_quorum: N - 2',
+  ])('%s is an error', async (option) => {
+    expect(await withOption(option)).toMatch(/^error: replication\./);
+  });
+
+  test.for(['2', 'N', 'N / 2 + 1', 'math.floor(N / 2) + 1'])('a quorum of %s is safe', async (quorum) => {
+    expect(await withOption(`synchro_quorum: ${quorum}`)).toBeUndefined();
+  });
+
+  test.for(['16777216', '63MiB', '1 kib'])('a synchronous queue of %s is an error', async (size) => {
     expect(await withOption(`synchro_queue_max_size: ${size}`)).toMatch(
-      /^warning: .* can then lose rows: remove the option/,
+      /^error: .* can then lose rows: remove the option/,
     );
   });
 
   test.for(['0', '67108864', '1GiB'])('a synchronous queue of %s is safe', async (size) => {
     expect(await withOption(`synchro_queue_max_size: ${size}`)).toBeUndefined();
-  });
-
-  test('skipped conflicts get a warning', async () => {
-    expect(await withOption('skip_conflict: true')).toMatch(/^warning: replication.skip_conflict/);
   });
 });
 

@@ -54,7 +54,7 @@ test('a changed space reaches production with the spelling of its values', async
 });
 
 test('overrides change and remove options, and give a node another address', async () => {
-  const project = await createProject();
+  const project = await createProject(`${exampleConfig}feedback: { enabled: true }\n`);
   await project.setUp(threeHosts);
   await project.write(
     'deploy/overrides.yaml',
@@ -69,6 +69,30 @@ groups: { group001: { replicasets: { replicaset001: { instances: { instance001: 
     iproto: { advertise: { client: 'outer:3301', peer: { login: 'replicator', uri: 'db1:3301' } } },
   });
   expect(options).not.toHaveProperty('feedback');
+});
+
+test('null in the overrides removes an address that setup would write', async () => {
+  const project = await createProject();
+  await project.setUp(threeHosts);
+  await project.write(
+    'deploy/overrides.yaml',
+    `groups: { group001: { replicasets: { replicaset001: { instances: { instance001: { iproto: { listen: [{ uri: '10.0.0.1:3301' }], advertise: null } } } } } } }`,
+  );
+  await project.setUp();
+  const [first, second] = listNodeOptions(await project.read('deploy/config.yaml'));
+  expect(first).toHaveProperty('iproto.advertise', { peer: { login: 'replicator' } });
+  expect(second).toHaveProperty('iproto.advertise.client', 'db2:3301');
+});
+
+test('an unsafe option of the project is refused', async () => {
+  const project = await createProject(`${exampleConfig}compat: { replication_synchro_timeout: old }\n`);
+  await expect(project.setUp(threeHosts)).rejects.toThrow('compat.replication_synchro_timeout is old');
+});
+
+test('production does not inherit wal.mode: write from the project', async () => {
+  const project = await createProject(`${exampleConfig}wal: { mode: write }\n`);
+  await project.setUp(threeHosts);
+  expect((await project.readCluster()).defaultedOptions).toContainEqual({ name: 'wal.mode', value: 'fsync' });
 });
 
 test('overrides add a shard, whose login gets an address and a password', async () => {
@@ -90,6 +114,7 @@ test.each([
     'changes spaces or access',
   ],
   ['replication: { failover: manual }', 'replication.failover must be "election"'],
+  ['wal: { mode: none }', /Unsafe options in deploy.overrides.yaml.*wal.mode is none/s],
   ['memtx: [', 'Invalid deploy/overrides.yaml'],
   ['- memtx', 'write a map of options'],
 ])('the overrides %s are refused', async (text, message) => {

@@ -114,14 +114,14 @@ test('a change for an edited file goes beside it, and is a problem until that fi
 test('an edited config.yaml of production is a problem as long as it has other spaces', async () => {
   const project = await createProject();
   await project.setUp(threeHosts);
-  await project.edit('deploy/config.yaml', 'memory: 536870912', 'memory: 999999999');
+  await project.edit('deploy/config.yaml', 'failover: election', 'failover: election\n  timeout: 0.5');
   await project.edit('config.yaml', 'A member of the staff.', 'A colleague.');
   await project.setUp();
   await rm(project.locate('deploy/config.yaml.new'));
   expect((await project.setUp()).problems).toEqual([
     expect.stringContaining('move the edits to deploy/overrides.yaml'),
   ]);
-  expect(await project.read('deploy/config.yaml')).toContain('memory: 999999999');
+  expect(await project.read('deploy/config.yaml')).toContain('timeout: 0.5');
 });
 
 test('a deploy/ that was copied by hand keeps its configuration and passwords', async () => {

@@ -1,6 +1,7 @@
 -- Runs before the first box.cfg() of Tarantool 3, which loads this module, if it exists, before it reads config.yaml.
--- By default Tarantool founds a new replica set when more than half of the nodes are present
--- (replication.bootstrap_strategy: auto). That can leave the data behind on an absent node: docs/decisions/0026.
+-- It supplies the default options, and decides how a node without data starts. By default Tarantool founds a new replica set when
+-- more than half of the nodes are present (replication.bootstrap_strategy: auto). That can leave the data behind on an absent node:
+-- docs/decisions/0026.
 local extras = {}
 
 -- The time that a leader gets to begin the copy for a new node, beyond Tarantool's own timeouts.
@@ -113,7 +114,24 @@ local function start(options, configuration)
     memory_limit.watch()
 end
 
+-- A source of options, like config.yaml. Tarantool asks it at each start and reload, and prefers what earlier sources have set.
+local function create_default_source()
+    local default_options = require('replicaset.default_options')
+    local defaults = {}
+    return {
+        name = 'defaults of roles.records',
+        type = 'instance',
+        sync = function(_, _, configured)
+            defaults = default_options.of(configured)
+        end,
+        get = function()
+            return defaults
+        end,
+    }
+end
+
 function extras.initialize(config)
+    config:_register_source(create_default_source())
     -- Notes the working directory before process.work_dir changes it.
     require('replicaset.process')
     require('records.releases.withheld_spaces').install()
