@@ -60,7 +60,7 @@ const routes = parseRoutes({
     },
   ),
   both: route({ method: ['GET', 'POST'], path: '/both', writes: ['employees'] }, (_request, db) => {
-    db.employees.remove(1);
+    void db.employees.remove(1);
     return new Response();
   }),
 });

@@ -57,10 +57,9 @@ async function findRisk(from: string, to: string): Promise<string | undefined> {
   return (await problemsOf(production()))['unsafe-options'];
 }
 const withOption = (option: string) => findRisk('  failover: election', `  failover: election\n  ${option}`);
+const withSection = (section: string) => findRisk('groups:', `${section}\ngroups:`);
 
 describe('options with which the nodes can differ', () => {
-  const withSection = (section: string) => findRisk('groups:', `${section}\ngroups:`);
-
   test.for([
     ['compat: { replication_synchro_timeout: old }', 'the nodes can then differ'],
     ['database: { use_mvcc_engine: false }', 'no majority has confirmed'],
