@@ -7,8 +7,8 @@ import type { LeadershipEvent, ReplicaSetView } from './view.js';
 /** The node that serves a read. */
 export type ReadTarget =
   | { readonly kind: 'leader' }
-  /** A healthy follower, or the leader if no follower is healthy. */
-  | { readonly kind: 'replica' }
+  /** A healthy follower, or the leader if no follower is healthy. The `preferred` node serves the read while it is reachable. */
+  | { readonly kind: 'replica'; readonly preferred?: string }
   | { readonly kind: 'node'; readonly name: string };
 
 /** The part of an AbortSignal that requests use. */

@@ -37,7 +37,7 @@ export function chooseNode(
     case 'leader':
       return useOrWait(view.leader);
     case 'replica':
-      return useOrWait(chooseReplica(view, preference));
+      return useOrWait(findPreferred(view, target.preferred, preference) ?? chooseReplica(view, preference));
     case 'node':
       return chooseNamedNode(view, target.name);
     default:
@@ -50,6 +50,15 @@ function chooseNamedNode(view: ReplicaSetView, name: string): NodeChoice {
   if (node === undefined) return { kind: 'fail', message: `Node ${name} was removed` };
   if (node.reach === 'unreachable') return { kind: 'fail', message: `Node ${name} is unreachable` };
   return useOrWait(node.reach === 'reachable' ? name : null);
+}
+
+function findPreferred(
+  view: ReplicaSetView,
+  name: string | undefined,
+  { avoid }: ReplicaPreference,
+): string | null {
+  if (name === undefined || name === avoid) return null;
+  return view.nodes.some((node) => node.name === name && node.reach === 'reachable') ? name : null;
 }
 
 const useOrWait = (node: string | null): NodeChoice =>

@@ -58,6 +58,8 @@ export interface NodeStatus {
   readonly canRelay?: boolean | undefined;
   /** True if `records.pages` takes batches of all kinds of reads; absent from older nodes. */
   readonly canReadBatches?: boolean | undefined;
+  /** True if a read can keep its moment across calls; absent from older nodes. */
+  readonly keepsMoments?: boolean | undefined;
   /** Sorted by path; absent if there are no problems, and from older nodes. The list of the leader is the most complete. */
   readonly declarationProblems?: readonly ReportedDeclarationProblem[] | undefined;
   /** Absent unless the cluster is sharded. */
@@ -328,6 +330,7 @@ const statusSchema = z
     handover_term: term.optional(),
     package_version: text.optional(),
     read_batches: z.boolean().optional(),
+    keeps_moments: z.boolean().optional(),
     can_relay: z.boolean().optional(),
     declaration: declarationSchema.optional(),
     declaration_problems: problemsSchema.nullish(),
@@ -352,6 +355,7 @@ const statusSchema = z
       package_version,
       can_relay,
       read_batches,
+      keeps_moments,
       declaration_problems,
       buckets,
       fiber_failures,
@@ -363,6 +367,7 @@ const statusSchema = z
       packageVersion: package_version,
       canRelay: can_relay,
       canReadBatches: read_batches,
+      keepsMoments: keeps_moments,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,

@@ -119,7 +119,7 @@ export const errorCodeGroups = {
     },
     CONFLICT: {
       cause:
-        'Other writes kept changing the rows that [custom code](own-operations.md#isolation) reads. Or an import refers to a row that has changed meanwhile.',
+        'Other writes kept changing the rows that [custom code](own-operations.md#isolation) reads. Or an import refers to a row that has changed meanwhile. Or an [export](export.md#if-an-export-fails) has lost the former versions of its rows.',
       remedy: 'Retry later. The log names the space.',
       retryable: true,
     },

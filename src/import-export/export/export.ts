@@ -1,18 +1,30 @@
-import { InvalidStoredValueError, NodeLimitError, StoreError } from '../../records/model/errors.js';
+import {
+  InvalidStoredValueError,
+  MomentLostError,
+  NodeLimitError,
+  StoreError,
+} from '../../records/model/errors.js';
 import { readOutputValue, Row } from '../../records/model/row.js';
 import { isId, type Space, type SpaceField } from '../../records/model/space.js';
 import type { RowSortKey } from '../../records/query/order.js';
 import { leaderMode } from '../../records/query/read-mode.js';
+import type { SharedMoment } from '../../records/query/read.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { formatFailure } from '../failure.js';
 import type { FileFormat, FileJob } from '../file-job.js';
 import { incompleteMarker } from '../markers.js';
 import { assertNoCsvOption, encoderFactories, type FileEncoder, type ExportedValues } from './encoders.js';
+import { ExportedRows } from './exported-rows.js';
 import { readPages, type ExportPage } from './pages.js';
 import { createExportPlan, findNextPlan, type ExportPlan } from './plans.js';
 
+/** For this time, the nodes wait for the client to ask for the next page. After a longer pause, they need their change logs. */
+const holdSeconds = 30;
+/** Each failover, release or long pause can cost a moment. Without progress in between, a further attempt would fail too. */
+const maxLostMoments = 5;
+
 /**
- * Streams the rows of a space that match a filter, as CSV, JSON Lines or a workbook. Only one page of rows is in memory: the next page is read
+ * Streams the rows of a space that match a filter, as of one moment, as CSV, JSON Lines or a workbook. Only one page of rows is in memory: the next page is read
  * when the consumer asks for more of the file.
  */
 export class Exporter {
@@ -91,21 +103,36 @@ export class Exporter {
     }
   }
 
+  /** If the nodes lose the moment, the export goes on with a new moment, provided that its first rows are those that were exported. */
   async *#readPages(): AsyncGenerator<readonly ExportedValues[]> {
-    let exportedKey: RowSortKey | null = null;
+    const exported = new ExportedRows();
+    let moment: SharedMoment = { holdSeconds };
+    let lostMoments = 0;
+    let readKey: RowSortKey | null = null;
     while (true) {
       try {
-        for await (const page of readPages(this.#plan, exportedKey)) {
-          yield await this.#readValues(page);
-          exportedKey = page.endKey;
+        for await (const page of readPages(this.#plan, readKey, moment)) {
+          const newValues = exported.takeNew(await this.#readValues(page));
+          readKey = page.endKey;
+          if (exported.isRepeating) continue;
+          lostMoments = 0;
+          yield newValues;
         }
-        return;
+        break;
       } catch (error) {
+        if (error instanceof MomentLostError && lostMoments < maxLostMoments) {
+          lostMoments += 1;
+          moment = { holdSeconds };
+          readKey = null;
+          exported.beginRepeating();
+          continue;
+        }
         const nextPlan = findNextPlan(this.#plan);
         if (nextPlan === null) throw error;
         this.#plan = nextPlan;
       }
     }
+    exported.assertRepeated();
   }
 
   async *#readAndCountPages(): AsyncGenerator<readonly ExportedValues[]> {

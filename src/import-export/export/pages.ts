@@ -2,6 +2,7 @@ import { isDerived } from '../../records/model/space.js';
 import { readSortKey, type RowSortKey } from '../../records/query/order.js';
 import { chooseProjection } from '../../records/query/projection.js';
 import { leaderMode } from '../../records/query/read-mode.js';
+import type { SharedMoment } from '../../records/query/read.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { formatFailure } from '../failure.js';
@@ -28,12 +29,13 @@ export interface ExportPage {
 }
 
 /**
- * Reads the matching rows after `startKey` from the leader, by keyset pagination. The last page
+ * Reads the matching rows after `startKey` from the leader, by keyset pagination, and all from one moment. The last page
  * can be empty. A page that is too long is retried with a tenth of the rows. Rejects like `Store.read`.
  */
 export async function* readPages(
   { job, request, columns }: ExportPlan,
   startKey: RowSortKey | null,
+  sharedMoment: SharedMoment,
 ): AsyncGenerator<ExportPage> {
   const { space, filter, descending, scope } = request;
   const { order } = scope;
@@ -50,7 +52,7 @@ export async function* readPages(
     const store: Store = await job.beginBatch(minTimeoutMs);
     let rows: readonly MaskedRow[];
     try {
-      const page = await store.read({ ...query, fields, after, limit });
+      const page = await store.read({ ...query, fields, after, limit, sharedMoment });
       rows = page.rows;
     } catch (error) {
       if (limit === 1 || !isPageTooLong(error)) throw error;

@@ -321,6 +321,15 @@ export class NodeLimitError extends StoreError {
   }
 }
 
+/** A read takes several calls, and no node has the rows as they were at its first call. */
+export class MomentLostError extends StoreError {
+  constructor() {
+    const message =
+      'Rows have changed during the read, and a failover, a release or a long pause has lost their former versions: read again';
+    super('CONFLICT', message, {});
+  }
+}
+
 /** The gateway has read too many rows to evaluate a filter by related rows. */
 export class TooManyRelatedRowsError extends StoreError {
   constructor(max: number) {

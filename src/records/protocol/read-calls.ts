@@ -6,6 +6,7 @@ import { replyTooLargeCode } from '../../tarantool/connection.js';
 import {
   BytesExceededError,
   FilterTooExpensiveError,
+  MomentLostError,
   ScanTooLongError,
   NodeLimitError,
 } from '../model/errors.js';
@@ -203,6 +204,7 @@ async function callReadFunction<Fields>(
     throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
   if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
   if (reply.code === 'LIMIT_EXCEEDED') throw new NodeLimitError(reply);
+  if (reply.code === 'MOMENT_LOST') throw new MomentLostError();
   if (reply.code === 'TOO_MANY_EXAMINED')
     throw new ScanTooLongError(Number(reply['max']), work.missing_index);
   if (reply.code === replyTooLargeCode) throw new BytesExceededError('replyBytes', Number(reply['max']));

@@ -23,6 +23,8 @@ const bytes = z.number().default(0);
 const digests = z.array(z.string()).optional();
 /** The ends of the requested change logs when the node began the reply (`first`) and finished it (`last`). */
 const stamp = z.object({ first: z.array(z.number()), last: z.array(z.number()) }).optional();
+/** Names the moment of a list that is incomplete, or whose request has `hold`. Older nodes omit it. */
+const moment = z.string().optional();
 export const rowsFields = z.compile(
   z.object({ buckets, bytes, columns: columnsSchema, digests, stamp, rows: listSchema }),
 );
@@ -52,6 +54,7 @@ export const workFields = z.object({
 const listFields = workFields.extend({
   buckets,
   stamp,
+  moment,
   /** The key at which the node has stopped. Null if it has reached the end. */
   scanned_to: listSchema.nullable().default(null),
 });
@@ -91,6 +94,7 @@ const answerFields = z.object({
   results: listSchema,
   /** The key at which the node has stopped. Set if the last result is incomplete. */
   scanned_to: listSchema.nullish(),
+  moment,
   key_fields: z.string().optional(),
   /** True if the node has stopped because the next id or parent needs a long call. */
   is_deferred: z.boolean().nullish(),
@@ -126,6 +130,8 @@ export interface ListReply extends ShardReply {
   readonly answeredBy: string;
   /** The key at which the node has stopped. Null if it has reached the end. */
   readonly scanned_to: readonly unknown[] | null;
+  /** The token with which a further call sees the rows that this reply has seen. */
+  readonly moment?: string | undefined;
   /** Names the order of a count or groups that take several calls. Older nodes omit it. */
   readonly key_fields?: string | undefined;
   readonly examined: number;

@@ -53,6 +53,10 @@ export interface NodeListRequest<CursorKey = readonly unknown[]> extends Request
    * request has a budget.
    */
   readonly budget?: number;
+  /** `moment` of an earlier reply: the list sees the rows as they were then. */
+  readonly moment?: string;
+  /** Asks the node to keep the moment for this many seconds, even if the list is complete. */
+  readonly hold?: number;
 }
 
 export interface CountRequest extends NodeListRequest {

@@ -77,7 +77,8 @@ export function toReadModeKey({ target, assurance, bookmark, hasDigests, logs }:
   if (hasDigests) return 'digests';
   // The fast path for most reads.
   if (target.kind === 'leader' && bookmark === null) return assurance;
-  const node = target.kind === 'node' ? target.name : null;
+  let node = target.kind === 'node' ? target.name : null;
+  if (target.kind === 'replica') node = target.preferred ?? null;
   return JSON.stringify([
     target.kind,
     node,

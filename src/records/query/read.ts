@@ -1,3 +1,5 @@
+import type { BucketSet } from '../../shards/bucket-set.js';
+import type { Shard } from '../../shards/shards.js';
 import { toCanonicalIdKey, type Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
@@ -41,6 +43,31 @@ export interface ReadSelection {
    * scan. Set by a join in the gateway, which can then start from the other space.
    */
   readonly isTentative?: boolean;
+  /** Makes this list see the same moment as the other lists that have this object. */
+  readonly sharedMoment?: SharedMoment | undefined;
+}
+
+/** The rows as they were at one time, which a node keeps for further calls: records/moments/moments.lua. */
+export interface NodeMoment {
+  readonly token: string;
+  readonly node: string;
+}
+
+/**
+ * The moment of several lists, such as the pages of an export. The first list fills it, and must end before the next begins. The later
+ * lists must need no other spaces or buckets, and reject with MomentLostError if the moment is gone.
+ */
+export interface SharedMoment {
+  /** How long a node keeps the moment after each list. */
+  readonly holdSeconds: number;
+  /** For a space on the home shard. */
+  home?: NodeMoment | undefined;
+  /** For a sharded space: each part of its buckets has a moment of its own. */
+  parts?: readonly {
+    readonly shard: Shard;
+    readonly buckets: BucketSet;
+    readonly moment: NodeMoment | undefined;
+  }[];
 }
 
 /** The parent row of a nested list, such as the department of `Department.employees`. */

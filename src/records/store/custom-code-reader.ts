@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
-import { BytesExceededError, ScanUnfinishedError, NodeLimitError } from '../model/errors.js';
+import { BytesExceededError, MomentLostError, ScanUnfinishedError, NodeLimitError } from '../model/errors.js';
 import { getCount, getPages, type ReadCall, type SpaceRequest } from '../protocol/read-calls.js';
 import type { PageReply, RepliesByKind } from '../protocol/read-replies.js';
 import {
@@ -26,7 +26,13 @@ export interface CustomCodeReaderOptions {
 }
 
 /** The errors with which a single page can fail a whole call. Only nodes before version 0.4 cause BytesExceededError in this way. */
-const singlePageErrors = [NotAvailableError, NodeLimitError, NodeOutdatedError, BytesExceededError];
+const singlePageErrors = [
+  NotAvailableError,
+  NodeLimitError,
+  NodeOutdatedError,
+  BytesExceededError,
+  MomentLostError,
+];
 
 /**
  * Sends the reads of serializable custom code to one shard, which ask for a hash of each row (digests). Rows by id, pages and counts have

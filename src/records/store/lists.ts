@@ -8,7 +8,8 @@ import { createNextStep, type ReadStep } from './read-step.js';
 
 /*
  * Assembles a list (a page, a count or an aggregation) from its replies. A list has several replies if it spans
- * several shards, or if a node stops its scan early and reports the key that it has reached as `scanned_to`.
+ * several shards, or if a node stops its scan early and reports the key that it has reached as `scanned_to`. The further
+ * calls of a shard see the moment of its first call.
  */
 
 /** One reply, with the parameters of its request (`step`). No two parts of a list cover the same rows. */

@@ -2,7 +2,7 @@ import type { SpaceField } from '../model/space.js';
 import { intersectFilters, uniteFilters } from '../query/filter.js';
 import { listGroupingFields } from '../query/grouping.js';
 import { getPrimaryKeyOrder } from '../query/order.js';
-import type { Read, ReadResults, RowReadable } from '../query/read.js';
+import type { Read, ReadResults, RowReadable, SharedMoment } from '../query/read.js';
 
 /*
  * A masked field (model/derived.ts) is null in each row whose value a rule hides. Sorting or summing such a field would test that rule
@@ -13,7 +13,10 @@ import type { Read, ReadResults, RowReadable } from '../query/read.js';
 const findStoredField = ({ derivation }: SpaceField): SpaceField | undefined =>
   derivation?.kind === 'masked' ? derivation.operand : undefined;
 
-/** Serves a read as two reads. Returns null if it must stay one read, or would gain nothing. */
+/** The second read follows the first at once, unless it waits in a queue. */
+const createMoment = (): SharedMoment => ({ holdSeconds: 2 });
+
+/** Serves a read as two reads of one moment. Returns null if it must stay one read, or would gain nothing. */
 export function splitMaskedRead(
   read: Read,
   source: RowReadable,
@@ -44,17 +47,17 @@ async function readTotals(read: Read<'groups'>, source: RowReadable): Promise<Re
     min: grouping.min.map(unmask),
     max: grouping.max.map(unmask),
   };
-  const [groups, count] = await Promise.all([
-    source.read({
-      ...read,
-      filter: intersectFilters([read.filter, hasValue]),
-      grouping: { ...grouping, ...totals },
-    }),
-    source.read({ ...selection, kind: 'count' }),
-  ]);
+  const sharedMoment = createMoment();
+  const groups = await source.read({
+    ...read,
+    filter: intersectFilters([read.filter, hasValue]),
+    grouping: { ...grouping, ...totals },
+    sharedMoment,
+  });
+  const count = await source.read({ ...selection, kind: 'count', sharedMoment });
   return groups.map((group) => {
     const { by, sum, average, min, max } = group;
-    // Rows can be removed between the two reads.
+    // A join in the gateway has no moment, so rows can be removed between its two reads.
     return { by, count: Math.max(count, group.count), sum, average, min, max };
   });
 }
@@ -83,11 +86,12 @@ async function readSections(
   const [first, second] = read.descending ? [values, nulls] : [nulls, values];
   const isCursorInSecond = second.after !== null;
   if (isCursorInSecond) return source.read(second);
-  const page = await source.read(first);
+  const { sharedMoment = createMoment() } = read;
+  const page = await source.read({ ...first, sharedMoment });
   if (page.rows.length === limit) return page;
 
-  // A row can have changed its section between the two reads.
+  // In a join in the gateway, a row can have changed its section between the two reads.
   const ids = new Set(page.rows.map(({ id }) => id));
-  const { rows } = await source.read(second);
+  const { rows } = await source.read({ ...second, sharedMoment });
   return { ...page, rows: [...page.rows, ...rows.filter(({ id }) => !ids.has(id))].slice(0, limit) };
 }

@@ -7,7 +7,7 @@ import {
   type NodeListRequest,
   type NodePageRequest,
 } from '../protocol/reads.js';
-import type { ExaminedRowsTally, MissingIndex, Read } from '../query/read.js';
+import type { ExaminedRowsTally, MissingIndex, NodeMoment, Read } from '../query/read.js';
 
 /**
  * A step is one request to one shard. This object has the parameters that the request needs besides those of its `Read`. A
@@ -22,6 +22,10 @@ export interface ReadStep {
   readonly sendsRule?: true;
   /** The key at which the previous step has stopped. */
   readonly after?: readonly unknown[] | null;
+  /** The moment that the previous steps have seen. */
+  readonly moment?: NodeMoment | undefined;
+  /** Set if further lists will share the moment. */
+  readonly holdSeconds?: number | undefined;
   /** Replaces the limit of a page. */
   readonly limit?: number;
   /** The number of rows that the previous steps have examined. */
@@ -38,6 +42,10 @@ export interface ReadStep {
   readonly merge?: NonNullable<NodePageRequest['merge']>;
 }
 
+/** Returns the moment that a node keeps after a reply, if any. */
+export const findMoment = ({ moment, answeredBy }: ListReply): NodeMoment | undefined =>
+  moment === undefined ? undefined : { token: moment, node: answeredBy };
+
 /** Creates the step for the rest of a list that the node has stopped early. */
 export function createNextStep(step: ReadStep, reply: ListReply): ReadStep {
   const after = reply.scanned_to;
@@ -48,6 +56,8 @@ export function createNextStep(step: ReadStep, reply: ListReply): ReadStep {
   return {
     tally: step.tally,
     after,
+    moment: findMoment(reply),
+    holdSeconds: step.holdSeconds,
     examined: (step.examined ?? 0) + reply.examined,
     missingIndex: reply.missing_index ?? step.missingIndex,
     isScan: reply.isScan === true,
@@ -77,5 +87,7 @@ function applyStep(request: Editable<NodeListRequest>, step: ReadStep): void {
   if (step.omitsBudget) delete request.budget;
   if (request.budget !== undefined) request.budget = Math.max(0, request.budget - (step.examined ?? 0));
   if (step.after !== undefined) request.after = step.after;
+  if (step.moment !== undefined) request.moment = step.moment.token;
+  if (step.holdSeconds !== undefined) request.hold = step.holdSeconds;
   if (step.buckets !== undefined) request.buckets = step.buckets;
 }

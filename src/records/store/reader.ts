@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { homeBucket, type BucketRouter } from '../../shards/bucket-router.js';
+import { MomentLostError } from '../model/errors.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import type { PageReply, RepliesByKind, ListKind, RowReply } from '../protocol/read-replies.js';
@@ -30,7 +31,7 @@ import {
 import { splitMaskedRead } from './masked-reads.js';
 import { skipRows } from './offsets.js';
 import { beginAggregation, type StoreOperation } from './operation.js';
-import type { ReadStep } from './read-step.js';
+import { findMoment, type ReadStep } from './read-step.js';
 import { ReadTally } from './read-tally.js';
 import { compileFilter, testRow, type RowTestScope } from './row-tests.js';
 import { ShardReader } from './shard-reader.js';
@@ -38,7 +39,7 @@ import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js'
 import { withTestedFields } from './tested-fields.js';
 import { createTextJudge, type TextJudge } from './text-judge.js';
 
-/** A release changes the order of a count once on each shard, and a bucket can move between shards that differ. */
+/** A failover or a release can end the moment of a list, or change the order of a count, once on each shard. */
 const maxRestarts = 5;
 
 /** The declared spaces, and the replica sets that store them. */
@@ -97,7 +98,12 @@ export class Reader {
     if (read.kind === 'row' && !canReadBatches(this.#cluster.home.view, read.mode))
       return this.#readAsOne(toPageRead(read), operation).then(({ rows }) => rows[0] ?? null);
     const split = splitMaskedRead(read, { read: (part) => this.#readAsOne(part, operation) });
-    return split ?? this.#readAsOne(read, operation);
+    if (split === null) return this.#readAsOne(read, operation);
+    return split.catch((error: unknown) => {
+      // As one read, the list can begin again.
+      if (!(error instanceof MomentLostError) || read.sharedMoment !== undefined) throw error;
+      return this.#readAsOne(read, operation);
+    });
   }
 
   #readAsOne<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
@@ -183,7 +189,7 @@ export class Reader {
   #readList(read: Read<ListKind>, step: ReadStep, operation: StoreOperation): Promise<ListResult> {
     if (read.kind === 'groups') beginAggregation(operation);
     if (this.#reach !== null && !this.#reach.covers(read))
-      return this.#join({ ...read, tally: step.tally }, this.#reach, operation);
+      return this.#join({ ...read, tally: step.tally, sharedMoment: undefined }, this.#reach, operation);
     if (this.#sharded === null) return this.#readHomeList(read, step, operation);
     return this.#readShardedList(read, this.#sharded, { step, operation });
   }
@@ -245,29 +251,34 @@ export class Reader {
       return mergePartialGroups(read.grouping, parts, beginAggregation(operation)).catch(restart);
     }
     if (read.offset !== undefined) return this.#readAndSkipOffset(read, step, operation);
-    return sharded.readPage(withOrderFields(read), step, operation);
+    return sharded.readPage(withOrderFields(read), step, operation).catch(restart);
   }
 
   /**
    * Reads a list of the home shard. For a nested list, this method runs once per parent row. So it is not `async`, and creates
    * no further promise if the first reply is complete.
    */
-  #readHomeList(read: Read<ListKind>, step: ReadStep, operation: StoreOperation): Promise<ListResult> {
+  #readHomeList(read: Read<ListKind>, firstStep: ReadStep, operation: StoreOperation): Promise<ListResult> {
     if (selectsNoRows(read)) return createEmptyList(read, operation);
+    const { sharedMoment } = read;
+    const step =
+      sharedMoment === undefined
+        ? firstStep
+        : { ...firstStep, holdSeconds: sharedMoment.holdSeconds, moment: sharedMoment.home };
     if (read.kind === 'page')
-      return this.#home
-        .read(read, step, operation)
-        .then((reply) => this.#completePage(read, reply, { step, operation }));
+      return this.#beginHomeList(read, step, operation).then((reply) =>
+        this.#completePage(read, reply, { step, operation }),
+      );
 
     if (read.kind === 'count') {
-      return this.#home.read(read, step, operation).then((reply) => {
+      return this.#beginHomeList(read, step, operation).then((reply) => {
         if (reply.scanned_to === null) return reply.count;
         const scope = { step, operation };
         return sumCounts([this.#toHomePart(read, reply, scope)]).catch(this.#createRestart(read, scope));
       });
     }
 
-    return this.#home.read(read, step, operation).then((reply) => {
+    return this.#beginHomeList(read, step, operation).then((reply) => {
       const budget = beginAggregation(operation);
       const isSmall = reply.scanned_to === null && reply.groups.length <= groupsPerSlice;
       if (isSmall) return completeGroups(read.grouping, reply.groups, budget);
@@ -277,7 +288,21 @@ export class Reader {
     });
   }
 
-  /** Returns the error handler that reads a count or groups again from the start, if they cannot be continued. */
+  #beginHomeList<Kind extends ListKind>(
+    read: Read<Kind>,
+    step: ReadStep,
+    operation: StoreOperation,
+  ): Promise<RepliesByKind[Kind]> {
+    const replying = this.#home.read<Kind>(read, step, operation);
+    const { sharedMoment } = read;
+    if (sharedMoment === undefined) return replying;
+    return replying.then((reply) => {
+      sharedMoment.home = findMoment(reply);
+      return reply;
+    });
+  }
+
+  /** Returns the error handler that reads a list again from the start, if it cannot be continued. */
   #createRestart(
     read: Read<ListKind>,
     { step, operation }: StepScope,
@@ -286,17 +311,15 @@ export class Reader {
       const { restarts = 0 } = step;
       // No linearizable list is ever continued.
       const canRestart = restarts < maxRestarts && read.mode.assurance !== 'linearizable';
-      if (!(error instanceof ContinuationRefusedError) || !canRestart) throw error;
+      // Only its owner can replace a shared moment.
+      const needsNewMoment = error instanceof MomentLostError && read.sharedMoment === undefined;
+      if (!canRestart || !(needsNewMoment || error instanceof ContinuationRefusedError)) throw error;
       return this.#readList(read, { ...step, restarts: restarts + 1 }, operation);
     };
   }
 
   /** Turns the first reply of the home shard into a page. Returns a promise only if the page needs further calls. */
-  #completePage(
-    read: Read<'page'>,
-    reply: PageReply,
-    start: StepScope,
-  ): ReadResults['page'] | Promise<ReadResults['page']> {
+  #completePage(read: Read<'page'>, reply: PageReply, start: StepScope): ListResult | Promise<ListResult> {
     // A node applies an offset only if it can skip the rows without reading them.
     if (read.offset !== undefined && reply.has_skipped !== true)
       return this.#readAndSkipOffset(read, start.step, start.operation);
@@ -312,7 +335,10 @@ export class Reader {
     const merging = mergePages([this.#toHomePart(read, reply, start)], read.limit, async (runs) =>
       concatLists(runs),
     );
-    return merging.then(({ rows, last }) => ({ rows, answeredBy: last.answeredBy, position }));
+    return merging.then(
+      ({ rows, last }) => ({ rows, answeredBy: last.answeredBy, position }),
+      this.#createRestart(read, start),
+    );
   }
 
   /** Applies the offset in the gateway. Joins and sharded spaces need this, because no single node knows which rows come first. */

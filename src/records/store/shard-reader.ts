@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
-import { createNoLeaderError } from '../../replicaset/errors.js';
-import { ScanUnfinishedError } from '../model/errors.js';
+import { createNoLeaderError, NodeOutdatedError } from '../../replicaset/errors.js';
+import { MomentLostError, ScanUnfinishedError } from '../model/errors.js';
 import type { RepliesByKind } from '../protocol/read-replies.js';
 import type { Read, ReadKind } from '../query/read.js';
 import { BatchReader } from './batches/batch-reader.js';
@@ -64,6 +64,42 @@ export class ShardReader {
   }
 
   #send(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
+    if (step.moment !== undefined)
+      return this.#sendAtMoment(preferNode(read, step.moment.node), step, operation);
+    if (step.holdSeconds !== undefined) return this.#sendHolding(read, step, operation);
+    return this.#dispatch(read, step, operation);
+  }
+
+  /** Older nodes refuse to hold a moment. Until the first poll, the gateway does not know whether it has such nodes. */
+  async #sendHolding(
+    read: Read,
+    step: ReadStep,
+    operation: StoreOperation,
+  ): Promise<RepliesByKind[ReadKind]> {
+    const hasOlderNode = () =>
+      this.#replicaSet.view.nodes.some(({ status }) => status !== null && status.keepsMoments !== true);
+    try {
+      if (!hasOlderNode()) return await this.#dispatch(read, step, operation);
+    } catch (error) {
+      if (!(error instanceof NodeOutdatedError) || !hasOlderNode()) throw error;
+    }
+    return this.#dispatch(read, { ...step, holdSeconds: undefined }, operation);
+  }
+
+  async #sendAtMoment(
+    read: Read,
+    step: ReadStep,
+    operation: StoreOperation,
+  ): Promise<RepliesByKind[ReadKind]> {
+    try {
+      return await this.#dispatch(read, step, operation);
+    } catch (error) {
+      // An older node has taken over, or a release has changed the order of a count.
+      throw error instanceof NodeOutdatedError ? new MomentLostError() : error;
+    }
+  }
+
+  #dispatch(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
     const isBatched = step.merge === undefined && canReadBatches(this.#replicaSet.view, read.mode);
     if (isBatched) return this.#batches.read(read, step, operation);
 
@@ -84,4 +120,10 @@ export class ShardReader {
       },
     );
   }
+}
+
+/** Keeps a read of any follower on the node that has its moment. Another node would have to restore the moment from its change log. */
+function preferNode(read: Read, node: string): Read {
+  if (read.mode.target.kind !== 'replica') return read;
+  return { ...read, mode: { ...read.mode, target: { kind: 'replica', preferred: node } } };
 }

@@ -7,7 +7,7 @@ import { useProject } from '../releases/project.js';
 
 const rowCount = 120_000;
 const ownerCount = 3_000;
-const { lua, release, send } = useProject(
+const { lua, post, release, send } = useProject(
   {
     owners: {
       fields: fieldsOf('id:unsigned is_open:boolean name:string', {
@@ -93,6 +93,17 @@ test('the groups of a reference in a large space are complete', async () => {
   ]);
 });
 
+test('the top of as many groups as the limit allows is found by their sums, and more groups are refused', async () => {
+  const top = (filter: string) =>
+    `{ items(filter: ${filter}) { groups(by: [CODE], orderBy: { sum: RANK, direction: DESC }, first: 1) { by { code } sum { rank size } } } }`;
+
+  const { items } = await send(top('{ id: { lte: 100000 } }'));
+  const { errors } = await post(top('{}'));
+
+  expect(items.groups).toEqual([{ by: { code: 'c100000' }, sum: { rank: '100000', size: '1' } }]);
+  expect(errors).toMatchObject([{ extensions: { code: 'LIMIT_EXCEEDED', limit: 'formedGroups' } }]);
+});
+
 test('groups that outgrow one reply are read by the index of their reference', async () => {
   const action = 'args[1].grouping.bytes = 2 ^ 30';
   const plan = await lua(`
@@ -123,53 +134,6 @@ test.each([
 
   await lua('show_index()');
   expect(items.groups).toEqual([{ count: rowCount, sum: { size: String(5.5 * rowCount) } }]);
-});
-
-test.each([
-  ['is repeated if it can include a row that was written after the loss of access', 7, 'TRY_AGAIN'],
-  ['goes on if the written row is still visible', 8, 'ok'],
-])('a sum under a rule %s', async (_, writtenId, outcome) => {
-  const action = `
-    box.space.owners:replace({7, false, 'm'})
-    box.space.items:update(${writtenId}, {{'=', 'code', 'changed'}})`;
-  const result = await lua(`
-    ${beforeCall('groups.add_block', { condition: 'true', action })}
-    local access = {['$related'] = {{space = 'owners', by = 'owner_id', filter = {is_open = {eq = true}}}}}
-    local reply = records.pages({{kind = 'count', space = 'items', access = access, groups = {by = {}, sum = {'size'}}}}, {timeout = 30})
-    box.space.owners:replace({7, true, 'm'})
-    return reply.code or reply.status`);
-  expect(result).toBe(outcome);
-});
-
-/** Lua that reads 500 items under a rule that needs all 40 items of each owner: more rows than a write may read for its rules. */
-const readUnderLargeRule = `
-  local has_marked_item = {['$related'] = {{space = 'items', by = 'owner_id', is_list = true, filter = {code = {contains = 'x'}}}}}
-  local access = {['$related'] = {{space = 'owners', by = 'owner_id', filter = {is_open = {eq = true}, ['$not'] = has_marked_item}}}}
-  local reply = records.pages({{kind = 'page', space = 'items', access = access, order = 'id', limit = 500}}, {timeout = 30})`;
-
-test.each([
-  ['is repeated if the access to its last row is lost', 'false', 'TRY_AGAIN'],
-  ['is sent if its rows are still visible', 'true', 'ok'],
-])('a page under a rule that needs many related rows %s', async (_, isOpen, outcome) => {
-  const action = `
-    owner_id = args[2][#args[2]].owner_id
-    box.space.owners:replace({owner_id, ${isOpen}, 'm'})`;
-  const result = await lua(`
-    local owner_id
-    ${beforeCall('rules.confirm', { condition: 'true', action })}
-    ${readUnderLargeRule}
-    box.space.owners:replace({owner_id, true, 'm'})
-    return reply.code or (#reply.answers[1].results[1] > 0 and reply.status)`);
-  expect(result).toBe(outcome);
-});
-
-test('a page is not sent if the second check of its rule fails', async () => {
-  const action = 'box.error(box.error.TRANSACTION_CONFLICT)';
-  const code = await lua(`
-    ${beforeCall('rules.hold', { condition: 'true', action })}
-    ${readUnderLargeRule}
-    return reply.code or reply.status`);
-  expect(code).toBe('TRY_AGAIN');
 });
 
 test('rows count although their related row moves in an index while the relation is listed', async () => {

@@ -31,7 +31,7 @@ const page = { kind: 'page', order: 'id', limit: 10 };
 const sum = { kind: 'count', groups: { by: [], sum: ['size'] } };
 
 /**
- * Runs a read, and returns the code of its reply. When the read has accepted its first row, it waits as for the disk. Meanwhile an owner
+ * Runs a read, and returns its results. When the read has accepted its first row, it waits as for the disk. Meanwhile an owner
  * is closed, and the last item of owner 1 is changed.
  */
 const readWhileClosing = (ownerId: number, read: object, options: object) =>
@@ -40,6 +40,7 @@ const readWhileClosing = (ownerId: number, read: object, options: object) =>
     local collectors = require('records.read.collectors')
     local collector = read.groups and require('records.read.groups') or collectors[read.kind]
     for id = 1, 3 do box.space.owners:replace({id, true}) end
+    box.space[read.space]:replace({6, 1, 1})
     local add, has_waited = collector.add, false
     collector.add = function(collection, row, ...)
       if row[2] == 1 and not has_waited then
@@ -49,17 +50,10 @@ const readWhileClosing = (ownerId: number, read: object, options: object) =>
       end
       return add(collection, row, ...)
     end
-    -- A read with a timeout begins as a short one, which six rows would not outlast.
-    local answers = require('records.read.answers')
-    local build = answers.build
-    answers.build = function(query, meter, ...)
-      if options.timeout and meter.kind == 'short' then return {is_deferred = true, results = {}, bytes = 0} end
-      return build(query, meter, ...)
-    end
     local reply = records.pages({read}, options)
-    collector.add, answers.build = add, build
+    collector.add = add
     assert(has_waited, require('json').encode(reply))
-    return reply.code or reply.status`,
+    return reply.answers[1].results`,
     ownerId,
     read,
     options,
@@ -72,13 +66,13 @@ describe.each([
   ['a long sum of memtx', { ...sum, space: 'memory_items' }, { timeout: 30 }],
 ])('%s', (_, read, options) => {
   test.each(Object.entries(rules))(
-    'is repeated if access through %s is lost meanwhile',
+    'has the rows as they were before access through %s is lost',
     async (__, access) => {
-      expect(await readWhileClosing(1, { ...read, access }, options)).toBe('TRY_AGAIN');
+      const results = await readWhileClosing(1, { ...read, access }, options);
+      await run('box.space.owners:replace({1, true}) box.space[...]:replace({6, 1, 1})', read.space);
+      expect(results).toEqual(
+        await run('return records.pages(...).answers[1].results', [{ ...read, access }], options),
+      );
     },
   );
-
-  test('goes on if the closed owner was never accepted', async () => {
-    expect(await readWhileClosing(4, { ...read, access: ownedBy(true) }, options)).toBe('ok');
-  });
 });

@@ -22,6 +22,7 @@ const order = [
   'records/tasks',
   'records/constraints',
   'records/read',
+  'records/moments',
   'records/blocks',
   'records/changes',
   'records/compat',

@@ -195,6 +195,7 @@ local function status(caller, tunnel_request, hold_seconds, is_command)
         package_version = version,
         can_relay = true,
         read_batches = true,
+        keeps_moments = true,
         declaration = declaration(caller, comparison),
         declaration_problems = comparison.problems,
         buckets = shard.status(comparison.shard),

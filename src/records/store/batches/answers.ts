@@ -115,6 +115,7 @@ function parseListReplies(
     count: kind === 'count' ? parseCount(result) : 0,
     groups: kind === 'groups' ? parseGroups(result) : none,
     scanned_to: index === results.length - 1 ? (answer.scanned_to ?? null) : null,
+    moment: answer.moment,
     key_fields: answer.key_fields,
     has_skipped: answer.has_skipped?.[index],
     is_collated: answer.is_collated,

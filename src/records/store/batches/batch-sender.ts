@@ -3,7 +3,7 @@ import { ClusterUnavailableError, NodeOutdatedError, NotAvailableError } from '.
 import type { ReplicaSet, ReplicaSetObserver } from '../../../replicaset/replica-set.js';
 import type { ReplicaSetView } from '../../../replicaset/view.js';
 import { NodeError } from '../../../tarantool/errors.js';
-import { BytesExceededError, NodeLimitError } from '../../model/errors.js';
+import { BytesExceededError, MomentLostError, NodeLimitError } from '../../model/errors.js';
 import { getBatch, type ReadCall } from '../../protocol/read-calls.js';
 import type { BatchAnswer } from '../../protocol/read-replies.js';
 import { combineCallOptions } from '../batcher.js';
@@ -43,6 +43,7 @@ const singleReadErrors = [
   NodeLimitError,
   NodeOutdatedError,
   BytesExceededError,
+  MomentLostError,
   NodeError,
 ];
 

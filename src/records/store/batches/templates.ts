@@ -97,9 +97,13 @@ export class TemplateCache {
   readonly #bySpace = new Map<Space, CachedTemplate[]>();
 
   get(read: Read, step: ReadStep): ReadTemplate {
-    // A step with its own `after` or `limit` has a request that no other read repeats. A read with a tally (a counter of examined
+    // A step with its own `after`, `limit` or moment has a request that no other read repeats. A read with a tally (a counter of examined
     // rows) is a part of a join or an offset, and caching it would keep its whole operation in memory.
-    const isUnique = step.after !== undefined || step.limit !== undefined || read.tally !== undefined;
+    const isUnique =
+      step.after !== undefined ||
+      step.limit !== undefined ||
+      step.holdSeconds !== undefined ||
+      read.tally !== undefined;
     if (isUnique) return new ReadTemplate(read, step);
 
     const { buckets, sendsRule } = step;

@@ -7,11 +7,11 @@ import type { Shard } from '../../../shards/shards.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import type { ListKind, RepliesByKind } from '../../protocol/read-replies.js';
-import type { Read, ReadKind, ReadResults, ReadSelection } from '../../query/read.js';
+import type { Read, ReadKind, ReadResults, ReadSelection, SharedMoment } from '../../query/read.js';
 import { findParent } from '../alike-reads.js';
-import { assertCanContinue, type ListPart } from '../lists.js';
+import { assertCanContinue, concatLists, type ListPart } from '../lists.js';
 import type { StoreOperation } from '../operation.js';
-import type { ReadStep } from '../read-step.js';
+import { findMoment, type ReadStep } from '../read-step.js';
 import { ShardReader } from '../shard-reader.js';
 import { findBucketForId, findBucketForSelection } from './row-buckets.js';
 import { adaptModeToShard } from './shard-mode.js';
@@ -97,7 +97,31 @@ export class ShardedReads {
     step: ReadStep,
     operation: StoreOperation,
   ): Promise<ShardParts<Kind>> {
-    return this.#scatter({ read, step, operation }, this.#locateSingleBucket(read));
+    const request = { read, step, operation };
+    if (read.sharedMoment !== undefined) return this.#scatterAtMoment(request, read.sharedMoment);
+    return this.#scatter(request, this.#locateSingleBucket(read));
+  }
+
+  /** Asks each shard for the buckets that it had at its moment, wherever they are now. */
+  async #scatterAtMoment<Kind extends ListKind>(
+    { read, step, operation }: StepRequest<Kind>,
+    shared: SharedMoment,
+  ): Promise<ShardParts<Kind>> {
+    const { holdSeconds, parts } = shared;
+    if (parts === undefined) {
+      const request = { read, step: { ...step, holdSeconds }, operation };
+      const replies = await this.#scatter(request, this.#locateSingleBucket(read));
+      shared.parts = replies.map(({ shard, buckets, result }) => ({
+        shard,
+        buckets,
+        moment: findMoment(result),
+      }));
+      return replies;
+    }
+    const repliesByPart = parts.map(({ moment, ...location }) =>
+      this.#scatter({ read, step: { ...step, holdSeconds, moment }, operation }, location),
+    );
+    return concatLists(await Promise.all(repliesByPart));
   }
 
   readPage(read: Read<'page'>, firstStep: ReadStep, operation: StoreOperation): Promise<ReadResults['page']> {

@@ -17,8 +17,8 @@ const spaces = {
   },
 };
 
-/** Lua that makes each yield point take 3 ms, and runs `action` in another fiber during each yield, which it counts in `yields`. */
-const actDuringYields = (action: string) => `
+/** Lua that makes each yield point take 3 ms, and runs `action` in another fiber during each yield for which `condition` holds. */
+const actDuringYields = (action: string, condition = 'is_in_transaction') => `
   local clock, fiber, yield_points = require('clock'), require('fiber'), require('records.values.yield_points')
   rawset(_G, 'original_pass', yield_points.pass)
   rawset(_G, 'yields', 0)
@@ -30,8 +30,8 @@ const actDuringYields = (action: string) => `
     fiber.new(box.session.su, 'admin', function()
       if not is_passing then return end
       yields = yields + 1
-      if is_in_transaction then
-        yields_in_transaction = yields_in_transaction + 1
+      if is_in_transaction then yields_in_transaction = yields_in_transaction + 1 end
+      if ${condition} then
         ${action}
       end
     end)
@@ -57,7 +57,7 @@ describe('yield points', needs('Tarantool 3'), () => {
         box.space.items:update(1, {{'+', 'amount', 1}})
         box.space.items:update(${itemCount}, {{'-', 'amount', 1}})
       end)`;
-      await lua(actDuringYields(moveAmount));
+      await lua(actDuringYields(moveAmount, 'true'));
       const { items } = await send(
         `{ items(filter: ${filter}, read: { consistency: LINEARIZABLE }) { groups { sum { amount } } } }`,
       );

@@ -8,6 +8,8 @@ local tuple_fields = require('records.values.tuple_fields')
 
 hot_loops.add_module()
 
+ffi.cdef('void *memmove(void *to, const void *from, size_t size);')
+
 local C = ffi.C
 
 local MAX_ROWS = 1024
@@ -33,6 +35,7 @@ local blocks = {MAX_ROWS = MAX_ROWS, MAX_BYTES = MAX_BYTES}
 
 local SELECTION = ffi.typeof('struct { int32_t count; uint16_t positions[$]; }', MAX_ROWS + 1)
 local POINTERS = ffi.typeof('void *[$]', MAX_ROWS + 1)
+local POINTER_BYTES = ffi.sizeof('void *')
 local VERDICTS = ffi.typeof('uint8_t[$]', MAX_ROWS + 1)
 local INTEGERS = ffi.typeof('int32_t[$]', MAX_ROWS + 1)
 local ITERATOR_POINTER = ffi.typeof('box_iterator_t *')
@@ -118,6 +121,27 @@ function blocks.append(block, row)
     local size = tuple_fields.measure(row)
     block.bytes = block.bytes + size
     return size
+end
+
+--- True if a block of up to `max_count` rows takes a row at any position. Only its last row may exceed MAX_BYTES.
+function blocks.can_insert(block, row, max_count)
+    return block.count < math.min(max_count, MAX_ROWS) and block.bytes + tuple_fields.measure(row) < MAX_BYTES
+end
+
+--- Adds a row before the row at a position. Only if can_insert() is true.
+function blocks.insert(block, position, row)
+    C.box_tuple_ref(row)
+    C.memmove(block.rows + position + 1, block.rows + position, (block.count + 1 - position) * POINTER_BYTES)
+    block.rows[position] = row
+    block.count = block.count + 1
+    block.bytes = block.bytes + tuple_fields.measure(row)
+end
+
+function blocks.remove(block, position)
+    block.bytes = block.bytes - tuple_fields.measure(block.rows[position])
+    C.box_tuple_unref(block.rows[position])
+    C.memmove(block.rows + position, block.rows + position + 1, (block.count - position) * POINTER_BYTES)
+    block.count = block.count - 1
 end
 
 --- Adds the next rows of an iterator of memtx, until the block has no room.

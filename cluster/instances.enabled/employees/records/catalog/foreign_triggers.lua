@@ -17,15 +17,14 @@ local function find_space(event)
     return name and box.space[name]
 end
 
----@param own_name string
 ---@return boolean
-local function search(own_name)
+local function search()
     for event, handlers in pairs(require('trigger').info()) do
         local space = find_space(event)
         -- The spaces of Tarantool and vshard begin with an underscore, and the internal spaces of this role with its name.
         if space ~= nil and not space.name:startswith('_') and not space.name:startswith('records.') then
             for _, handler in ipairs(handlers) do
-                if handler[1] ~= own_name then
+                if not handler[1]:startswith('records.') then
                     return true
                 end
             end
@@ -38,13 +37,12 @@ local function forget_result()
     cached_result = nil
 end
 
---- True if a space has a trigger `on_replace` or `before_replace` with another name than `own_name`.
----@param own_name string
+--- True if a space has a trigger `on_replace` or `before_replace` that is not of this role.
 ---@return boolean
-function foreign_triggers.exist(own_name)
+function foreign_triggers.exist()
     if cached_result == nil then
         require('trigger').set('tarantool.trigger.on_change', WATCHER_NAME, forget_result)
-        cached_result = search(own_name)
+        cached_result = search()
     end
     return cached_result
 end

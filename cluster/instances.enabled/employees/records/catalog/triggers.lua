@@ -154,7 +154,7 @@ end
 local function observe_at_once()
     own = transaction_id()
     log_order.forbid_wait(own)
-    if has_events and not foreign_triggers.exist(TRIGGER_NAME) then
+    if has_events and not foreign_triggers.exist() then
         observed_at_once = own
     end
 end
@@ -210,7 +210,7 @@ return {
     resume = resume,
     count = function() return statement_count end,
     observe_at_once = observe_at_once,
-    has_foreign = function() return has_events and foreign_triggers.exist(TRIGGER_NAME) end,
+    has_foreign = function() return has_events and foreign_triggers.exist() end,
     is_observed_at_once = function() return not has_events or observed_at_once == transaction_id() end,
     -- Hides the open transaction from the observers. Must precede its statements.
     skip_transaction = function() hidden = transaction_id() end,

@@ -5,6 +5,7 @@ local cursor_key = require('records.changes.cursor_key')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local formats = require('records.catalog.formats')
+local journals = require('records.changes.journals')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local long_writes = require('records.storage.long_writes')
@@ -125,6 +126,7 @@ local function attach_to_buckets()
 end
 
 local function attach(name)
+    journals.prepare(box.space[name])
     triggers.set(name, recorder.is_recorded(name) and function(previous, row)
         if not buckets.moving() then
             (row and record or record_or_invalidate)(name, log.append_change, previous, row)

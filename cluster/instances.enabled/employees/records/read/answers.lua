@@ -4,13 +4,17 @@
 -- A meter (read/meters.lua) counts the steps of the read, which are rows and index lookups, and interrupts the read by raising a table.
 -- A 'short' read of memtx never yields, and so can borrow rows: use them without a reference. A 'long' read yields, and alternates with
 -- other long reads. A 'bounded' read fails at its limits. With sharding, `query.coverage` has the buckets that the read covers.
+--
+-- A read that can yield, or that another call continues, gets a moment (moments/moments.lua).
 local advice = require('records.read.advice')
+local cursors = require('records.read.cursors')
 local executor = require('records.read.executor')
 local explain = require('records.read.explain')
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
 local merging = require('records.read.merging')
 local meters = require('records.read.meters')
+local moments = require('records.moments.moments')
 local queries = require('records.read.queries')
 local related_totals = require('records.read.related_totals')
 local residuals = require('records.read.residuals')
@@ -26,6 +30,8 @@ local answers = {}
 ---@class Answer
 ---@field results any[] One result for each id or parent that the read has reached, or one result for a single list.
 ---@field scanned_to any[]? The key from which the last result must be continued.
+---@field is_unfinished boolean? True if the gateway needs the rest of the last result.
+---@field moment string? The token for the calls that continue the read.
 ---@field key_fields string? For a count or groups that take several calls: the fields of that key, and of the key `after`.
 ---@field has_skipped boolean[]? For each page with an offset: true if the node has skipped the rows of the offset.
 ---@field bytes integer
@@ -51,13 +57,13 @@ local MIN_ADVISED_RELATED_ROWS = 250
 local METER_KEYS = {is_deferred = true, is_timed_out = true, exceeded = true, too_expensive = true}
 
 local function find_row(space, id, meter)
-    local primary = space.indexes[1]
+    local key
     if meter.can_borrow and space.has_serial_ids and type(id) == 'number' then
-        local key = space.key[1].type.parse(id)
-        return key and indexes.peek(primary.handle, key)
+        key = space.key[1].type.parse(id)
+    else
+        key = wire.parse_id(space, id)
     end
-    local key = wire.parse_id(space, id)
-    return key and indexes.get(space.name, key)
+    return key and cursors.look_up(space.indexes[1].handle, key, meter)
 end
 
 -- Returns the row with an id as the gateway gets it, or null; and its size.
@@ -65,40 +71,22 @@ local function read_row(query, id, meter)
     meter:step()
     local row = find_row(query.space, id, meter)
     local is_visible = row and (residuals.matches_all(query.filter) or filter.matches(query.filter, row, meter))
-    local computed = is_visible and query.derived and selections.compute(query, row)
-    if not meter.can_borrow then
-        -- The read can have yielded, so the rule and the buckets can have changed.
-        local rows = is_visible and {row} or {}
-        rules.confirm(query.filter, rows, meter)
-        if query.coverage ~= nil then
-            is_visible = #query.coverage:finish_rows(rows) > 0
-        end
-    end
     if not is_visible then
         return box.NULL, 0
     end
-    return selections.encode(query, row, meter, computed)
+    return selections.encode(query, row, meter, query.derived and selections.compute(query, row))
 end
 
--- Adds a result. Returns false instead if it covers fewer buckets than the earlier results, because a bucket has left meanwhile.
-local function add_result(answer, query, result, bytes)
-    if query.coverage ~= nil then
-        local buckets = query.coverage.covered.text
-        if #answer.results > 0 and buckets ~= answer.buckets then
-            return false
-        end
-        answer.buckets = buckets
-    end
+local function add_result(answer, result, bytes)
     answer.results[#answer.results + 1] = result
     answer.bytes = answer.bytes + bytes
-    return true
 end
 
 local function answer_rows(answer, query, meter, options)
     local ids = query.request.ids
     for i = 1, #ids do
-        local row, bytes = read_row(query, ids[i], meter)
-        if not add_result(answer, query, row, bytes) or meter.should_stop or answer.bytes >= options.max_bytes then
+        add_result(answer, read_row(query, ids[i], meter))
+        if meter.should_stop or answer.bytes >= options.max_bytes then
             return
         end
     end
@@ -106,9 +94,7 @@ end
 
 -- Adds the executor's outcome for one list. Returns true if further lists can follow: only the last result can be incomplete.
 local function add_outcome(answer, query, outcome, options)
-    if not add_result(answer, query, outcome.result, outcome.bytes or 0) then
-        return false
-    end
+    add_result(answer, outcome.result, outcome.bytes or 0)
     if outcome.has_skipped ~= nil then
         answer.has_skipped = answer.has_skipped or {}
         answer.has_skipped[#answer.results] = outcome.has_skipped
@@ -125,6 +111,7 @@ local function add_outcome(answer, query, outcome, options)
     local is_full_page = query.kind == 'page' and #outcome.result >= query.limit
     if outcome.last_row and (options.continues_full_pages or not is_full_page) then
         answer.scanned_to = wire.key(query.order, outcome.last_row)
+        answer.is_unfinished = not is_full_page or nil
         return false
     end
     return true
@@ -174,49 +161,45 @@ local function fill(answer, query, meter, options)
     end
 end
 
--- Like fill(), and then confirms the rules whose cached results a write can have outdated.
-local function fill_and_confirm(answer, query, meter, options)
-    local confirm = rules.prepare_confirmation(query, meter)
-    if confirm == nil then
-        fill(answer, query, meter, options)
-        return
-    end
-    -- If the meter interrupts the read, the answer must not have unconfirmed results.
-    local unconfirmed = {results = {}, bytes = 0, buckets = answer.buckets}
-    fill(unconfirmed, query, meter, options)
-    confirm()
-    for key, value in pairs(unconfirmed) do
-        answer[key] = value
-    end
-end
-
-local function try_to_fill_with_yields(answer, query, meter, options)
-    local function yield()
-        meter:yield()
-    end
-    return yield_points.pcall(yield, function()
-        -- A long read waits in the queue before its first work, too.
-        yield()
-        fill_and_confirm(answer, query, meter, options)
-    end)
-end
-
 -- Like pcall(fill, ...), with a handler for the yield points in slow operations on long strings. At such a point, a short read is
 -- deferred (ended, to be repeated as a long read), and a long read yields. The handler for a bounded read is up to its caller.
 local function try_to_fill(answer, query, meter, options)
     if meter.kind == 'long' then
-        return try_to_fill_with_yields(answer, query, meter, options)
+        return yield_points.pcall(function() meter:yield() end, fill, answer, query, meter, options)
+    elseif meter.kind == 'short' then
+        return yield_points.pcall(meters.defer, fill, answer, query, meter, options)
     end
-    local fill_answer = fill
-    -- A transaction sees one state, although it waits for the disk.
-    if not meter.can_borrow and not queries.reads_only(query, 'memtx') and not box.is_in_txn() then
-        meter:expect_disk_reads()
-        fill_answer = fill_and_confirm
+    return pcall(fill, answer, query, meter, options)
+end
+
+-- True if writes can commit during a read. A transaction sees one state by itself.
+local function can_meet_writes(query, meter)
+    if meter.can_borrow or box.is_in_txn() then
+        return false
     end
-    if meter.kind == 'short' then
-        return yield_points.pcall(meters.defer, fill_answer, answer, query, meter, options)
+    return meter.kind == 'long' or meter.can_yield or not queries.reads_only(query, 'memtx')
+end
+
+local function open_moment(query)
+    if query.coverage ~= nil then
+        query.coverage:check_unchanged()
     end
-    return pcall(fill_answer, answer, query, meter, options)
+    return moments.open(queries.list_spaces(query))
+end
+
+-- Keeps the moment of a read for the next call, if there will be one. `hold` asks for that in any case, for so many seconds.
+local function lend_moment(answer, query, meter)
+    local hold = tonumber(query.request.hold)
+    local is_continued = answer.is_unfinished and meter.kind ~= 'bounded'
+    answer.is_unfinished = nil
+    if #answer.results == 0 then
+        return
+    elseif is_continued or hold ~= nil then
+        -- A read without a moment has not yielded, and so has seen the present rows.
+        answer.moment = moments.lend(meter.moment or open_moment(query), hold)
+    elseif query.request.moment ~= nil then
+        moments.give_back(meter.moment)
+    end
 end
 
 local function is_expensive(answer, query)
@@ -256,12 +239,7 @@ local function add_totals_diagnosis(answer, meter, related_scan)
     end
 end
 
---- Answers a query, and closes the meter. Raises the reply for the whole call if the node cannot serve it.
----@param query Query
----@param meter Meter
----@param options AnswerOptions
----@return Answer
-function answers.build(query, meter, options)
+local function build(query, meter, options)
     local answer = {results = {}, bytes = 0, examined = 0, buckets = query.coverage and query.coverage.covered.text}
     meter.list_if_cheaper = rules.list_if_cheaper
     if query.derived ~= nil then
@@ -276,6 +254,10 @@ function answers.build(query, meter, options)
         end
         answer[key] = interruption[key]
     end
+    if meter.moment ~= nil then
+        meter.moment:check()
+    end
+    lend_moment(answer, query, meter)
 
     answer.examined = meter.steps
     if query.selection == nil and (query.kind == 'rows' or query.kind == 'page') then
@@ -290,6 +272,19 @@ function answers.build(query, meter, options)
         add_totals_diagnosis(answer, meter, related_scan)
     end
     return answer
+end
+
+--- Answers a query, and closes the meter. Raises the reply for the whole call if the node cannot serve it.
+---@param query Query
+---@param meter Meter
+---@param options AnswerOptions
+---@return Answer
+function answers.build(query, meter, options)
+    if query.moment == nil and not can_meet_writes(query, meter) then
+        return build(query, meter, options)
+    end
+    meter.moment = query.moment or open_moment(query)
+    return moments.run(meter.moment, build, query, meter, options)
 end
 
 --- Returns the meter for a short read of a query.

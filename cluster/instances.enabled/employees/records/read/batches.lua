@@ -12,7 +12,6 @@ local long_reads = require('records.storage.long_reads')
 local meters = require('records.read.meters')
 local packing = require('records.read.packing')
 local queries = require('records.read.queries')
-local rules = require('records.read.rules')
 local slices = require('records.storage.slices')
 local validation = require('records.values.validation')
 
@@ -26,10 +25,10 @@ local MAX_REPLY_DELAY = 0.3e-3
 
 local KEYS_BY_KIND = {
     rows = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'select', 'ids'}),
-    count = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'filter', 'each', 'after', 'groups'}),
+    count = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'filter', 'each', 'after', 'groups', 'moment', 'hold'}),
     page = validation.set({
         'kind', 'space', 'derived', 'access', 'buckets', 'select', 'filter', 'each',
-        'order', 'then', 'then_by', 'descending', 'after', 'before', 'limit', 'offset', 'logs', 'omits_positions',
+        'order', 'then', 'then_by', 'descending', 'after', 'before', 'limit', 'offset', 'logs', 'omits_positions', 'moment', 'hold',
     }),
 }
 
@@ -61,13 +60,12 @@ end
 -- Answers a read that may take long. A continued page tries a short read first, which sends its rows several times as fast. If that
 -- runs out of time, few rows match, and a long read gets much further.
 local function answer_until(deadline_at, query, answer_options)
-    local avoids_yields = rules.lacks_log(query)
     local is_continued_page = query.kind == 'page' and query.after ~= nil and (query.path == nil or query.path.depth > 0)
-    if avoids_yields or is_continued_page then
+    if is_continued_page then
         local meter = answers.new_short_meter(query)
         local answer = answer_as_short_read(query, meter, answer_options)
         local is_out_of_time = meter.should_stop and answer.scanned_to ~= nil
-        if not answer.is_deferred and (avoids_yields or not is_out_of_time) then
+        if not answer.is_deferred and not is_out_of_time then
             return answer
         end
     end

@@ -58,10 +58,7 @@ function best_rows.add(best, query, row)
     while low < high do
         local middle = math.floor((low + high) / 2)
         local difference = compare_estimates(number, best.estimates[middle]) or orders.compare_keys(query.parts, key, best.keys[middle])
-        if difference == 0 then
-            -- The scan has met the same row again, which has moved in its index during a yield.
-            return
-        elseif difference < 0 then
+        if difference < 0 then
             high = middle
         else
             low = middle + 1

@@ -7,7 +7,6 @@ local filter = require('records.read.filter')
 local hot_loops = require('records.values.hot_loops')
 local indexes = require('records.catalog.indexes')
 local prechecks = require('records.blocks.prechecks')
-local recorder = require('records.changes.recorder')
 local relations = require('records.read.relations')
 local residuals = require('records.read.residuals')
 local tuple_fields = require('records.values.tuple_fields')
@@ -16,10 +15,6 @@ local verdicts = require('records.blocks.verdicts')
 hot_loops.add_module()
 
 local block_filters = {}
-
----@class FilterScope
----@field meter Meter
----@field is_negated boolean True inside a $not.
 
 -- True if a precheck can take a value of a wrong type for a valid one: another program can store strings that are no UTF-8 or no dates.
 local function can_misjudge(space, field)
@@ -45,23 +40,23 @@ end
 
 local compile
 
----@type table<string, fun(clause: table, scope: FilterScope): BlockTest>
+---@type table<string, fun(clause: table, meter: Meter): BlockTest>
 local COMPILE_CLAUSE = {}
 
-COMPILE_CLAUSE['or'] = function(clause, scope)
+COMPILE_CLAUSE['or'] = function(clause, meter)
     local branches = {}
     for i, branch in ipairs(clause.filters) do
-        branches[i] = compile(branch, scope)
+        branches[i] = compile(branch, meter)
     end
     return verdicts.any(branches)
 end
 
-COMPILE_CLAUSE['not'] = function(clause, scope)
-    return verdicts.negate(compile(clause.filters[1], {meter = scope.meter, is_negated = true}))
+COMPILE_CLAUSE['not'] = function(clause, meter)
+    return verdicts.negate(compile(clause.filters[1], meter))
 end
 
-function COMPILE_CLAUSE.derived(clause, scope)
-    return compile_field(clause.space, clause.field_filter, scope.meter)
+function COMPILE_CLAUSE.derived(clause, meter)
+    return compile_field(clause.space, clause.field_filter, meter)
 end
 
 -- Returns the test that gives the verdict NO to a row if none of the fields has a word.
@@ -78,11 +73,11 @@ local function compile_word(fields, word, meter)
     return verdicts.any(tests)
 end
 
-function COMPILE_CLAUSE.words(clause, scope)
+function COMPILE_CLAUSE.words(clause, meter)
     local function decide(row)
-        return (verdicts.of(filter.matches_clause(clause, row, scope.meter)))
+        return (verdicts.of(filter.matches_clause(clause, row, meter)))
     end
-    local by_row = field_tests.by_row(decide, scope.meter)
+    local by_row = field_tests.by_row(decide, meter)
     -- Another program can store invalid UTF-8, which a search takes for spaces.
     if clause.searched_space.is_existing then
         return by_row
@@ -90,54 +85,36 @@ function COMPILE_CLAUSE.words(clause, scope)
 
     local word_tests = {}
     for i, term in ipairs(clause.terms) do
-        word_tests[i] = compile_word(clause.searched, term.word, scope.meter)
+        word_tests[i] = compile_word(clause.searched, term.word, meter)
     end
     return verdicts.first_decided({verdicts.distrusting(verdicts.all(word_tests), verdicts.YES), by_row})
 end
 
--- True if a value that is not in the list of a relation needs no lookup.
----@param list RelatedValues
-local function can_trust_absence(relation, list, scope)
-    if not list.is_complete or not scope.is_negated then
-        return list.is_complete == true
-    end
-    -- A row that was written after the listing can have had a related row from its start. Inside a $not, it would match although it
-    -- never did. And confirm_written() of read/rules.lua knows only the results of lookups.
-    return not relation.is_rule and list.near_change ~= nil and list.near_change == recorder.last_number(relation.near_space.name)
-end
-
 -- Returns the test of a relation whose matches sources.find_related_values() has listed.
 ---@param list RelatedValues
----@param others Verdict For a value that is not in the list: NO, or UNDECIDED to look it up.
-local function compile_listed(relation, list, others, meter)
+local function compile_listed(relation, list, meter)
     local function decide(row)
         local value = relations.value_of(relation.near, row)
-        if value ~= nil and list.is_listed[relations.key_of(relation, value)] then
-            return verdicts.YES
-        end
-        return (verdicts.of(others == verdicts.UNDECIDED and filter.matches_clause(relation, row, meter)))
+        return (verdicts.of(value ~= nil and list.is_listed[relations.key_of(relation, value)] == true))
     end
-    local precheck = prechecks.among_ids(relation.near, list.values, others)
+    local precheck = prechecks.among_ids(relation.near, list.values, verdicts.NO)
     return field_tests.new({field = relation.near, precheck = precheck, decide = decide}, meter)
 end
 
-function COMPILE_CLAUSE.related(relation, scope)
-    local state = scope.meter:state_of(relation)
+function COMPILE_CLAUSE.related(relation, meter)
+    local state = meter:state_of(relation)
     local function look_up(row)
-        local steps_before = scope.meter.steps
-        local is_match = filter.matches_clause(relation, row, scope.meter)
-        state.lookup_steps = state.lookup_steps + (scope.meter.steps - steps_before)
+        local steps_before = meter.steps
+        local is_match = filter.matches_clause(relation, row, meter)
+        state.lookup_steps = state.lookup_steps + (meter.steps - steps_before)
         return (verdicts.of(is_match))
     end
-    local test = field_tests.new({field = relation.near, decide = look_up}, scope.meter)
-    local compiled_others
+    local test = field_tests.new({field = relation.near, decide = look_up}, meter)
+    local uses_list = false
     return function(block, selection)
-        if state.list ~= nil and relations.can_list(relation) then
-            local others = can_trust_absence(relation, state.list, scope) and verdicts.NO or verdicts.UNDECIDED
-            if others ~= compiled_others then
-                test = compile_listed(relation, state.list, others, scope.meter)
-                compiled_others = others
-            end
+        if not uses_list and state.list ~= nil and relations.can_list(relation) then
+            test = compile_listed(relation, state.list, meter)
+            uses_list = true
         end
         test(block, selection)
     end
@@ -155,16 +132,16 @@ local function compile_coverage(coverage)
 end
 
 -- The plans of a read share the parts of its filter. So each part is compiled once, and keeps the verdicts that it remembers.
----@param scope FilterScope
-function compile(compiled, scope)
-    local test_of = scope.meter:cache(block_filters)
+---@param meter Meter
+function compile(compiled, meter)
+    local test_of = meter:cache(block_filters)
     local tests = {}
     for _, field_filter in ipairs(compiled.fields) do
-        test_of[field_filter] = test_of[field_filter] or compile_field(compiled.space, field_filter, scope.meter)
+        test_of[field_filter] = test_of[field_filter] or compile_field(compiled.space, field_filter, meter)
         table.insert(tests, test_of[field_filter])
     end
     for _, clause in ipairs(residuals.get_clauses(compiled)) do
-        test_of[clause] = test_of[clause] or COMPILE_CLAUSE[clause.kind](clause, scope)
+        test_of[clause] = test_of[clause] or COMPILE_CLAUSE[clause.kind](clause, meter)
         table.insert(tests, test_of[clause])
     end
     if compiled.coverage ~= nil and not compiled.coverage.is_whole then
@@ -202,19 +179,13 @@ function block_filters.narrow(block, selection, compiled, meter)
         return
     end
     local test_of = meter:cache(block_filters)
-    test_of[compiled] = test_of[compiled] or compile(compiled, {meter = meter, is_negated = false})
+    test_of[compiled] = test_of[compiled] or compile(compiled, meter)
     verdicts.narrow(block, selection, test_of[compiled])
 end
 
 --- Like narrow(), for the block's own selection.
 function block_filters.keep_matches(block, compiled, meter)
     block_filters.narrow(block, block.selection, compiled, meter)
-end
-
---- Keeps only the rows in the selection of a block whose buckets the read covers.
----@param block Block
-function block_filters.keep_covered(block, coverage)
-    verdicts.narrow(block, block.selection, compile_coverage(coverage))
 end
 
 -- Returns the test of one part of an order. It leaves the rows with an equal value undecided.

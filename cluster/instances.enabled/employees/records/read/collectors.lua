@@ -8,14 +8,10 @@
 --   finish(collection, query, meter, last_row)
 --                              returns the Outcome. `last_row` is where the read has stopped, or nil if no rows remain
 --
--- With sharding, `query.coverage` (read/coverage.lua) has the buckets that the read covers. A bucket can move to another shard
--- during the read, so finish() drops the rows of such buckets.
---
 -- A meter (read/meters.lua) limits the work of a read. A read that `can_borrow` never yields, and uses its rows without a reference.
 -- A 'bounded' read must be complete in one call.
 local cursors = require('records.read.cursors')
 local hot_loops = require('records.values.hot_loops')
-local rules = require('records.read.rules')
 local selections = require('records.read.selections')
 
 hot_loops.add_module()
@@ -71,52 +67,19 @@ local function encode_rows(rows, query, meter)
     return encoded, bytes
 end
 
--- Returns the rows that may be sent, although the read can have yielded.
-local function confirm_rows(rows, query, meter)
-    rules.confirm(query.filter, rows, meter)
-    if query.coverage then
-        return query.coverage:finish_rows(rows)
-    end
-    return rows
-end
-
--- Confirms the rule of each selected field that has one, for the rows in which that field has a value.
-local function confirm_values(values_by_row, query, meter)
-    for _, field in ipairs(query.selection or {}) do
-        if field.derivation ~= nil and field.derivation.rule ~= nil then
-            local rows = {}
-            for row, values in pairs(values_by_row) do
-                if values[field.number] ~= nil then
-                    table.insert(rows, row)
-                end
-            end
-            rules.confirm(field.derivation.rule, rows, meter)
-        end
-    end
-end
-
--- Computing derived fields can yield, so here the rows are converted first, and confirmed last.
 local function finish_with_derived(collection, query, meter, last_row)
-    local rows = {}
+    local result = {}
     local values_by_row = {}
-    local encoded_by_row = {}
     local bytes = 0
     for i, row in ipairs(collection.rows) do
         if i > 1 and bytes >= query.max_bytes then
-            last_row = rows[#rows]
+            last_row = collection.rows[i - 1]
             break
         end
-        rows[i] = row
         values_by_row[row] = selections.compute(query, row, collection.keys and collection.keys[i])
         local encoded, row_bytes = selections.encode(query, row, meter, values_by_row[row])
-        encoded_by_row[row] = encoded
+        result[i] = encoded
         bytes = bytes + row_bytes
-    end
-
-    confirm_values(values_by_row, query, meter)
-    local result = {}
-    for i, row in ipairs(confirm_rows(rows, query, meter)) do
-        result[i] = encoded_by_row[row]
     end
     return {result = result, bytes = bytes, last_row = query.order.has_derived and values_by_row[last_row] or last_row}
 end
@@ -125,7 +88,7 @@ function page.finish(collection, query, meter, last_row)
     if query.derived ~= nil then
         return finish_with_derived(collection, query, meter, last_row)
     end
-    local rows = confirm_rows(collection.rows, query, meter)
+    local rows = collection.rows
     local encoded, bytes = encode_rows(rows, query, meter)
     if #encoded < #rows then
         last_row = rows[#encoded]
@@ -133,46 +96,21 @@ function page.finish(collection, query, meter, last_row)
     return {result = encoded, bytes = bytes, last_row = last_row}
 end
 
--- With sharding, each bucket has its own count, so that finish() can leave out the buckets that have moved during a yield.
-function count.new(query, meter)
-    local can_lose_buckets = query.coverage ~= nil and not meter.can_borrow
-    return {count = 0, by_bucket = can_lose_buckets and {}}
+function count.new()
+    return {count = 0}
 end
 
-function count.add(collection, row, query)
-    if collection.by_bucket then
-        local bucket = query.coverage:bucket_of(row)
-        collection.by_bucket[bucket] = (collection.by_bucket[bucket] or 0) + 1
-    else
-        collection.count = collection.count + 1
-    end
+function count.add(collection)
+    collection.count = collection.count + 1
     return false
 end
 
-function count.add_block(collection, block, query)
-    local selection = block.selection
-    local by_bucket = collection.by_bucket
-    if by_bucket then
-        local buckets = query.coverage:read_buckets(block, selection)
-        for i = 1, selection.count do
-            local bucket = buckets[selection.positions[i]]
-            by_bucket[bucket] = (by_bucket[bucket] or 0) + 1
-        end
-    else
-        collection.count = collection.count + selection.count
-    end
+function count.add_block(collection, block)
+    collection.count = collection.count + block.selection.count
     return nil
 end
 
-function count.finish(collection, query, _, last_row)
-    if collection.by_bucket then
-        local is_covered = query.coverage:update()
-        for bucket, row_count in pairs(collection.by_bucket) do
-            if is_covered[bucket] then
-                collection.count = collection.count + row_count
-            end
-        end
-    end
+function count.finish(collection, _, _, last_row)
     return {result = collection.count, last_row = last_row}
 end
 

@@ -1,9 +1,10 @@
--- The buckets that a read of a sharded space covers: those that the gateway has named, and that are readable from its
--- beginning to its end. A read can yield, and a bucket can leave meanwhile. Its rows are then dropped from the result,
--- and the gateway asks their new shard. So reads never hold up a move, and moves never make a read start again.
+-- The buckets that a read of a sharded space covers: those that the gateway has named, and that are readable when the read begins. If a
+-- bucket leaves during the read, its moment (moments/moments.lua) keeps the rows. So reads never hold up a move, and moves never make a
+-- read start again.
 local blocks = require('records.blocks.blocks')
 local buckets = require('records.catalog.buckets')
 local columns = require('records.blocks.columns')
+local cursors = require('records.read.cursors')
 local hot_loops = require('records.values.hot_loops')
 local needs = require('records.catalog.needs')
 local row_versions = require('records.storage.row_versions')
@@ -57,15 +58,16 @@ function coverage.check_whole(space)
 end
 
 -- `wanted` is the key `buckets` of a request: true or ranges. Without it, the read is of the whole space and has no coverage.
-function coverage.parse(space, wanted)
+---@param moment Moment? That of a continued read.
+function coverage.parse(space, wanted, moment)
     if wanted == nil then
         return coverage.check_whole(space)
     elseif space.sharding_key == nil or (wanted ~= true and type(wanted) ~= 'string') then
         validation.refuse('buckets in a read of %s', space.name)
     end
-    local self = setmetatable({space = space, wanted = wanted, readable = buckets.readable()}, Coverage)
+    local self = setmetatable({space = space, wanted = wanted, readable = moment and moment.readable or buckets.readable()}, Coverage)
     self.covered = restrict(wanted, self.readable)
-    -- True if the node has no other rows. Those that arrive during a yield are dropped at the end.
+    -- True if the node has no other rows.
     self.is_whole = self.covered == self.readable and #self.readable.strays == 0
     return self
 end
@@ -78,28 +80,9 @@ function Coverage:check_continuation(query)
     end
 end
 
--- Raises a reply if a bucket has come or left since the read began. For counts from an index, which cannot tell buckets apart.
+-- Raises a reply if a bucket has come or left since the request was parsed.
 function Coverage:check_unchanged()
     if buckets.readable() ~= self.readable then
-        error(BUCKET_MOVED, 0)
-    end
-end
-
--- Returns the set of the buckets that are still covered. A bucket that has left stays out of this read, even if it comes back.
-function Coverage:update()
-    local readable = buckets.readable()
-    if readable ~= (self.restricted_to or self.readable) then
-        self.covered = restrict(self.covered.text, readable)
-        self.restricted_to = readable
-    end
-    return self.covered.has
-end
-
--- Raises a reply if a bucket has left since the last update().
-function Coverage:check_still_covered()
-    local covered = self.covered.text
-    self:update()
-    if self.covered.text ~= covered then
         error(BUCKET_MOVED, 0)
     end
 end
@@ -132,18 +115,6 @@ function Coverage:has(row)
     return self.is_whole or self.covered.has[self:bucket_of(row)] == true
 end
 
--- Ends the read, and returns those of its rows that are still covered.
-function Coverage:finish_rows(found)
-    if buckets.readable() == self.readable then
-        return found
-    end
-    local has, kept = self:update(), {}
-    for _, row in ipairs(found) do
-        kept[#kept + 1] = has[self:bucket_of(row)] and row or nil
-    end
-    return kept
-end
-
 -- The number of rows in a set of buckets. Nil if that is above `limit`, or takes too long: storage/row_versions.lua.
 local function count_rows(index, has, limit)
     local slice = slices.start()
@@ -161,7 +132,8 @@ local function count_rows(index, has, limit)
 end
 
 -- The rows of a read that covers only a part of this shard, if they are at most `limit`; else nil.
-function Coverage:few_rows(limit)
+---@param meter Meter
+function Coverage:few_rows(limit, meter)
     local index, found = self.space.bucket_index, {}
     if index == nil or self.covered == self.readable or self.readable.has_all then
         return nil
@@ -171,7 +143,8 @@ function Coverage:few_rows(limit)
         return nil
     end
     for bucket in pairs(self.covered.has) do
-        for _, row in index:pairs(bucket) do
+        local cursor = cursors.open({handle = index, is_vinyl = self.space.is_vinyl}, {bucket}, 'EQ', meter)
+        for row in cursor.next, cursor do
             if #found == limit then
                 return nil
             end
@@ -181,7 +154,7 @@ function Coverage:few_rows(limit)
     return found
 end
 
--- The number of covered rows in a memtx space. Nil if that needs a scan.
+-- The number of covered rows that a memtx space has now. Nil if that needs a scan.
 function Coverage:count_all()
     local existing = box.space[self.space.name]
     local index = self.space.bucket_index

@@ -3,12 +3,16 @@
 -- Most of the cost of reading a row is its reference, which needs a finalizer. So a read that never yields borrows its rows: they
 -- have no reference, and are valid only until the read ends. Using a borrowed row after a yield can crash the node.
 --
+-- If the meter has a moment (moments/moments.lua), the cursors and lookups of this file return the rows of that moment. Code that asks an
+-- index directly for more than an estimate must first test meter:find_changed().
+--
 -- Test a row with `if row`: `row == nil` calls the metamethod of tuples.
 local binary = require('records.values.binary')
 local blocks = require('records.blocks.blocks')
 local ffi = require('ffi')
 local indexes = require('records.catalog.indexes')
 local integer_keys = require('records.values.integer_keys')
+local moment_cursors = require('records.moments.moment_cursors')
 local msgpack = require('msgpack')
 
 local cursors = {}
@@ -57,25 +61,35 @@ local function fill_from_iterator(cursor, block, max_count)
     blocks.fill(block, cursor.iterator, max_count)
 end
 
---- Opens a cursor with the options of index:pairs().
+-- Returns nil if the present rows will do: a read that borrows sees no further change.
+---@param meter Meter
+---@return View?
+local function find_view(index, meter)
+    if meter.can_borrow then
+        return meter:find_changed(index.handle)
+    end
+    return meter.moment and meter.moment.views[index.handle.space_id]
+end
+
+---@param meter Meter
 ---@return Cursor
-function cursors.open_with(index, key, options)
-    local next_row, iterator = indexes.open(index, key, options)
+local function open_present_with(index, key, options, meter)
+    local next_row, iterator = indexes.open(meter.can_borrow and indexes.borrowing(index) or index, key, options)
     local can_fill = indexes.CAN_BORROW and not index.is_vinyl
     return {next = next_row, iterator = iterator, fill = can_fill and fill_from_iterator or nil}
 end
 
---- Opens a cursor at a key. Its rows are borrowed if the meter allows that.
----@param iterator string A type of iterator, such as 'EQ'.
+--- Like open(), but it ignores the moment of the read.
+---@param iterator string
 ---@param meter Meter
 ---@return Cursor
-function cursors.open(index, key, iterator, meter)
+function cursors.open_present(index, key, iterator, meter)
     local key_start, key_size
     if meter.can_borrow and index.is_tree and open_count < MAX_ITERATORS then
         key_start, key_size = encode_key(key)
     end
     if key_size == nil then
-        return cursors.open_with(index, key, {iterator = iterator})
+        return open_present_with(index, key, {iterator = iterator}, meter)
     end
 
     local opened = ffi.C.box_index_iterator(index.handle.space_id, index.handle.id, box.index[iterator], key_start, key_start + key_size)
@@ -87,6 +101,48 @@ function cursors.open(index, key, iterator, meter)
     open_count = position + 1
     borrowing_cursors[position] = borrowing_cursors[position] or {next = next_borrowed, fill = fill_borrowed, position = position}
     return borrowing_cursors[position]
+end
+
+--- Opens a cursor with the options of index:pairs(). Its rows are borrowed if the meter allows that.
+---@param meter Meter
+---@return Cursor
+function cursors.open_with(index, key, options, meter)
+    local cursor = open_present_with(index, key, options, meter)
+    local view = find_view(index, meter)
+    if view == nil then
+        return cursor
+    end
+    -- The caller can reuse its key.
+    return moment_cursors.wrap(cursor, view, {handle = index.handle, key = #key == 1 and {key[1]} or {unpack(key)}, options = options, meter = meter})
+end
+
+--- Like open_with(), but faster for a read that borrows.
+---@param iterator string A type of iterator, such as 'EQ'.
+---@param meter Meter
+---@return Cursor
+function cursors.open(index, key, iterator, meter)
+    if meter.moment == nil or find_view(index, meter) == nil then
+        return (cursors.open_present(index, key, iterator, meter))
+    end
+    return (cursors.open_with(index, key, {iterator = iterator}, meter))
+end
+
+--- Returns the row with a primary key, or nil. It is borrowed if the meter allows that.
+---@param primary table The primary index of Tarantool.
+---@param key any A value, or the result of binary.pack().
+---@param meter Meter
+function cursors.look_up(primary, key, meter)
+    local row
+    if meter.can_borrow then
+        row = indexes.peek(primary, key)
+    else
+        row = indexes.get(primary.space_id, key)
+    end
+    local view = meter:find_changed(primary)
+    if view == nil then
+        return row
+    end
+    return (view:correct(primary, key, row, meter))
 end
 
 --- Frees the iterators of a read that has borrowed its rows.

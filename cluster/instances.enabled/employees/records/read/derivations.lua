@@ -52,7 +52,6 @@ function derivations.related(field, definition, space)
     local given = definition.relation
     local relation = relations.parse(space, given)
     relation.filters = {filter.compile(relation.space, given.filter, given.access)}
-    table.insert(scope.filters, relation.filters[1])
 
     local take = definition.take
     local total = {field = field, take = take, relation = relation}
@@ -62,7 +61,6 @@ function derivations.related(field, definition, space)
     end
     if definition.rule ~= nil then
         total.reference_rule = filter.compile(space, nil, definition.rule)
-        table.insert(scope.filters, total.reference_rule)
     end
 
     if take == 'count' or take == 'sum' then
@@ -105,7 +103,6 @@ function derivations.visible(field, definition, space)
     local scope = space.catalog
     local operand = find_operand(space, definition.field)
     local rule = filter.compile(space, nil, definition.rule)
-    table.insert(scope.filters, rule)
     copy_type(field, operand, space)
 
     field.derivation.rule = rule

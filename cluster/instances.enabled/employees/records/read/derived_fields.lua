@@ -14,7 +14,6 @@ local DEFINITION_KEYS = validation.set({
 ---@field catalog table
 ---@field stored_names table<string, string> As in the catalog.
 ---@field spaces table<table, table> Maps each served space that the request reads to its variant with the derived fields.
----@field filters table[] The compiled filters and rules inside the derived fields.
 ---@field meter Meter Set when the read begins.
 local Scope = {}
 Scope.__index = Scope
@@ -37,7 +36,7 @@ end
 ---@param definitions table[] Each comes after the definitions that it uses.
 ---@return DerivedScope
 function derived_fields.parse(catalog, definitions)
-    local scope = setmetatable({catalog = catalog, stored_names = catalog.stored_names, spaces = {}, filters = {}}, Scope)
+    local scope = setmetatable({catalog = catalog, stored_names = catalog.stored_names, spaces = {}}, Scope)
     for position, definition in ipairs(definitions) do
         validation.check_keys(definition, DEFINITION_KEYS, 'a derived field')
         local define = derivations[definition.kind] or validation.refuse('a derived field of the kind %s', tostring(definition.kind))

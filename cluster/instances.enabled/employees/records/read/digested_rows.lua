@@ -56,7 +56,8 @@ function digested_rows.has_digest(space, id, digest)
     return digested ~= nil and digested.digest == digest
 end
 
---- Returns nil for a query that needs read/answers.lua: with buckets, with a rule, in vinyl, or with many or large rows.
+--- Returns nil for a query that needs read/answers.lua: with buckets, with a rule, in vinyl, with many or large rows, or with
+--- rows that have changed since its moment.
 ---@param query Query
 ---@param max_bytes integer
 ---@return {rows: table[], digests: string[], columns: integer[]?, bytes: integer?}?
@@ -64,6 +65,8 @@ function digested_rows.read(query, max_bytes)
     local space = query.space
     local ids = query.request.ids
     if query.coverage ~= nil or space.is_vinyl or #ids > MAX_IDS or not residuals.matches_all(query.filter) then
+        return nil
+    elseif query.moment ~= nil and query.moment:find_changed(space.indexes[1].handle.space_id) then
         return nil
     end
 

@@ -12,7 +12,6 @@ local collectors = require('records.read.collectors')
 local cursors = require('records.read.cursors')
 local filter = require('records.read.filter')
 local groups = require('records.read.groups')
-local indexes = require('records.catalog.indexes')
 local meters = require('records.read.meters')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
@@ -113,9 +112,6 @@ local function read_block(run, plan)
     local max_count = math.ceil(math.min(run.row_count / 2, blocks.MAX_ROWS, math.max(1, steps_left)))
     local has_more = cursors.read_block(run.cursor, run.block, max_count, meter)
     run.row_count = run.row_count + run.block.count
-    if run.query.coverage ~= nil then
-        run.query.coverage:update()
-    end
     return has_more
 end
 
@@ -325,11 +321,10 @@ function METHODS.candidates(run, plan)
     run.last_step = plan.max_steps and run.meter.steps + plan.max_steps
     function run.is_id_too_late(id)
         local end_key = run.best and run.best.end_key
-        local row = end_key and indexes.peek(run.query.space.indexes[1].handle, id)
+        local row = end_key and cursors.look_up(run.query.space.indexes[1].handle, id, run.meter)
         if not row or run.order.has_derived then
             return false
         end
-        -- The key is copied first, because the row can be borrowed, and a comparison can yield.
         local key = orders.read_key(run.order, row)
         return orders.compare_keys(run.parts, key, end_key) >= 0
     end
@@ -359,30 +354,33 @@ function METHODS.count(run, plan)
             count = count + sizes.count(source.path, value, run.meter)
         end
     end
-    if run.query.coverage ~= nil then
-        run.query.coverage:check_unchanged()
-    end
     return {result = count}
+end
+
+-- True if the indexes of the space no longer count the rows of the moment.
+local function has_changed(run)
+    return run.meter:find_changed(run.query.space.indexes[1].handle) ~= nil
 end
 
 -- Counts all rows of the space. Gives up while len() is slow, because many old MVCC versions of rows remain.
 function METHODS.length(run)
     local query = run.query
     local stored_space = box.space[query.space.name]
-    if row_versions.are_many(stored_space.index[0]) then
+    if has_changed(run) then
+        return nil
+    elseif row_versions.are_many(stored_space.index[0]) then
         run.meter.is_slowed = true
         return nil
     elseif query.coverage == nil then
         return {result = stored_space:len()}
     end
-    query.coverage:check_unchanged()
     local count = query.coverage:count_all()
     return count and {result = count}
 end
 
 -- For a count or groups of only some buckets of this shard: reads their rows by the bucket index, if these rows are few.
 function METHODS.buckets(run, plan)
-    local rows = run.query.coverage:few_rows(MAX_BUCKET_ROWS)
+    local rows = run.query.coverage:few_rows(MAX_BUCKET_ROWS, run.meter)
     if rows == nil then
         return nil
     end
@@ -397,6 +395,9 @@ end
 
 -- Counts by the positions of keys in an index (read/ranks.lua), without reading the rows.
 function METHODS.ranks(run, plan)
+    if has_changed(run) then
+        return nil
+    end
     local ranking = ranks.begin(run.query, plan, run.meter)
     if run.query.kind == 'groups' then
         return groups.count_by_ranks(ranking)

@@ -40,24 +40,13 @@ local function has_words(clause, row, meter)
     return words.match(clause.terms, text)
 end
 
---- True if a relation has a matching row for a value of its field `near`.
-function filter.has_related_row(relation, value, meter)
-    local has_match = relation.limit and rule_walks.has_match or relations.has_match
-    return has_match(relation, value, meter, filter.examine)
-end
-
 local function matches_relation(relation, row, meter)
     local value = relations.value_of(relation.near, row)
     if value == nil then
         return false
     end
-    local is_match = filter.has_related_row(relation, value, meter)
-    -- See read/grants.lua.
-    local grants = relation.grants
-    if grants ~= nil and is_match == grants.result then
-        grants.values[relations.key_of(relation, value)] = value
-    end
-    return is_match
+    local has_match = relation.limit and rule_walks.has_match or relations.has_match
+    return has_match(relation, value, meter, filter.examine)
 end
 
 local MATCHES = {

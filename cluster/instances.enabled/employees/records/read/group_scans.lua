@@ -3,7 +3,6 @@
 local groups = require('records.read.groups')
 local relations = require('records.read.relations')
 local row_versions = require('records.storage.row_versions')
-local rules = require('records.read.rules')
 
 local group_scans = {}
 
@@ -52,8 +51,9 @@ function group_scans.prefers_order_by_id(query, meter)
     end
 
     local row_count = count_rows(space.name)
-    local fits_call = row_count <= groups.MAX_ROWS and has_small_relations(query.filter) and not rules.lacks_log(query)
-    local fits_reply = count_rows(target) * aggregation.width <= groups.MAX_VALUES
+    local fits_call = row_count <= groups.MAX_ROWS and has_small_relations(query.filter)
+    local max_groups = math.min(groups.MAX_VALUES / aggregation.width, groups.count_fitting(aggregation, #aggregation.sum))
+    local fits_reply = count_rows(target) <= max_groups
     return row_count >= SCATTERED_ROWS and fits_call and fits_reply
 end
 

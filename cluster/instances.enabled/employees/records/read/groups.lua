@@ -7,7 +7,6 @@
 --
 -- A meter (read/meters.lua) limits the work of a read. Once the time is over, its pause() yields in a 'long' read. A 'short' read never
 -- yields, and is deferred instead: abandoned, to be repeated as a long read. A 'bounded' read cannot be continued by another call.
-local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
 local derived_columns = require('records.blocks.derived_columns')
 local group_keys = require('records.read.group_keys')
@@ -29,6 +28,7 @@ hot_loops.add_module()
 ---@field max table[] the fields whose maximum is wanted
 ---@field has_only_counts boolean true if an index of `by` could count the groups without reading their rows (read/ranks.lua)
 ---@field width integer the number of values in a group
+---@field encoded_width integer the values and lists of a group in a reply, not counting the terms of its sums
 ---@field work integer the cost of one row, as a multiple of the cost of reading it
 
 ---@class GroupCollection
@@ -41,7 +41,7 @@ hot_loops.add_module()
 ---@field waiting Block[] Rows that are not in the totals yet.
 ---@field waiting_bytes integer Their size. Each of these rows can become a group, with a long string as its key.
 ---@field total_bytes integer The most bytes that the numbers of the totals take in a reply.
----@field can_lose_buckets boolean True if all rows must wait until the end of the read, when it is known which buckets have stayed.
+---@field term_count integer The most terms that the sums of one group have.
 
 local REQUEST_KEYS = validation.set({'by', 'sum', 'min', 'max', 'offsets'})
 local GROUP_BY_KEYS = validation.set({'field', 'period'})
@@ -53,6 +53,13 @@ local COMPARISON_COST = 4
 -- A call ends once its groups have this many values, or this size. That limits its reply.
 local MAX_VALUES = 150000
 local MAX_BYTES = 4 * 2 ^ 20
+-- A call also ends at this many values and lists in its reply. The gateway refuses 500,000 (src/tarantool/decoded-size.ts), and the last
+-- block can add its groups.
+local MAX_ENCODED_VALUES = 400000
+-- A group is a list with its count and four further lists. A sum is a list with a count, and with an exponent and an amount for each term.
+local ENCODED_VALUES = {group = 6, sum = 2, term = 2}
+-- The most terms that one value adds to a sum (values/sums.lua).
+local TERMS_PER_VALUE = {integer = 3, decimal = 5, float = 1}
 -- Replaces MAX_VALUES if the rows of each group are adjacent, so that the next call does not send the same groups again. The gateway
 -- then merges one reply while the node computes the next.
 local MAX_ADJACENT_VALUES = 4500
@@ -123,6 +130,7 @@ function groups.parse(space, request)
 
     local comparison_count = #aggregation.min + #aggregation.max
     aggregation.width = 1 + #aggregation.by + #aggregation.sum + comparison_count
+    aggregation.encoded_width = ENCODED_VALUES.group + #aggregation.by + ENCODED_VALUES.sum * #aggregation.sum + comparison_count
     aggregation.work = 1 + #aggregation.by + #aggregation.sum + COMPARISON_COST * comparison_count
 
     local only_counts = #aggregation.sum == 0 and comparison_count == 0
@@ -159,14 +167,33 @@ function groups.new(query, meter)
         waiting = {},
         waiting_bytes = 0,
         total_bytes = 0,
-        can_lose_buckets = query.coverage ~= nil and not meter.can_borrow,
+        term_count = 0,
     }
+end
+
+--- Returns how many groups fit into one reply.
+---@param aggregation Aggregation
+---@param term_count integer The terms of all sums of one group.
+function groups.count_fitting(aggregation, term_count)
+    return math.floor(MAX_ENCODED_VALUES / (aggregation.encoded_width + ENCODED_VALUES.term * term_count))
+end
+
+--- Returns how many rows fit into one reply, even if each is a group. For a plan that no further call can continue.
+---@param aggregation Aggregation
+function groups.count_fitting_rows(aggregation)
+    local term_count = 0
+    for _, field in ipairs(aggregation.sum) do
+        term_count = term_count + TERMS_PER_VALUE[field.type.number_kind]
+    end
+    return groups.count_fitting(aggregation, term_count)
 end
 
 --- True if the reply could become too large with further rows.
 ---@param collection GroupCollection
 function groups.is_too_large(collection)
-    return collection.grouping.bytes + collection.total_bytes + collection.waiting_bytes >= MAX_BYTES
+    local grouping = collection.grouping
+    local has_most_values = #grouping.counts >= groups.count_fitting(grouping.query.groups, collection.term_count)
+    return has_most_values or grouping.bytes + collection.total_bytes + collection.waiting_bytes >= MAX_BYTES
 end
 
 local function is_full(collection)
@@ -201,20 +228,19 @@ local function add_to_totals(collection, block)
     group_keys.add(collection.grouping, block)
     pause(collection)
     collection.total_bytes = 0
+    collection.term_count = 0
     for _, total in ipairs(collection.totals) do
         derived_columns.prepare(block, block.selection, total.field)
         totals.add(total, block, collection.grouping)
         collection.total_bytes = collection.total_bytes + #collection.grouping.counts * totals.measure_number(total)
+        collection.term_count = collection.term_count + (total.sums and #total.sums.exponents or 0)
         pause(collection)
     end
 end
 
-local function add_waiting_rows(collection, query)
+local function add_waiting_rows(collection)
     for _, block in ipairs(collection.waiting) do
         blocks.select_all(block)
-        if collection.can_lose_buckets then
-            block_filters.keep_covered(block, query.coverage)
-        end
         add_to_totals(collection, block)
         collection.meter:give_back(block)
     end
@@ -225,17 +251,10 @@ end
 ---@param collection GroupCollection
 ---@param block Block
 function groups.add_block(collection, block, query)
-    local selection = block.selection
-    if collection.can_lose_buckets then
-        for i = 1, selection.count do
-            groups.add(collection, blocks.get_row(block, selection.positions[i]))
-        end
-    else
-        add_waiting_rows(collection, query)
-        collection.row_count = collection.row_count + selection.count
-        add_to_totals(collection, block)
-        collection.meter:allow_slices(#collection.grouping.counts * query.groups.width / VALUES_PER_SLICE)
-    end
+    add_waiting_rows(collection)
+    collection.row_count = collection.row_count + block.selection.count
+    add_to_totals(collection, block)
+    collection.meter:allow_slices(#collection.grouping.counts * query.groups.width / VALUES_PER_SLICE)
     return is_full(collection) and block.count or nil
 end
 
@@ -292,18 +311,10 @@ local function encode_reply(collection)
     return packs and packing.join(parts, group_count) or parts
 end
 
--- Returns the groups, without the rows of buckets that have left this shard during the read.
 ---@param collection GroupCollection
 ---@return Outcome
-function groups.finish(collection, query, _, last_row)
-    if query.coverage ~= nil then
-        query.coverage:update()
-    end
-    add_waiting_rows(collection, query)
-    if query.coverage ~= nil and query.derived ~= nil then
-        -- The related rows of a derived field leave with their bucket.
-        query.coverage:check_still_covered()
-    end
+function groups.finish(collection, _, _, last_row)
+    add_waiting_rows(collection)
     return {result = encode_reply(collection), bytes = collection.grouping.bytes, last_row = last_row}
 end
 

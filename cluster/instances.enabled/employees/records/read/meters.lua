@@ -3,7 +3,7 @@
 --
 --   short    never yields. After 2 ms it should stop at a key from which the gateway continues; if it cannot, it is deferred
 --   long     yields each millisecond, and alternates with the other long reads
---   bounded  must see one snapshot, as in a transaction, and fails at its limits
+--   bounded  must end in this call, as in a transaction, and fails at its limits
 --
 -- A meter ends a read by raising a table: {is_deferred}, {is_timed_out}, {exceeded}, {too_expensive}, or a reply with a `status`.
 local blocks = require('records.blocks.blocks')
@@ -43,7 +43,8 @@ local STEPS_PER_CHECK = 16
 ---@field max_steps number
 ---@field garbage integer The rows that were left to the garbage collector since it last ran.
 ---@field yield_count integer
----@field disk_reads_from number? Set if the read can wait for the disk: the fiber.clock() at its start.
+---@field moment Moment? The rows that the read sees. Nil for the present rows.
+---@field keeping_up Slice? See keep_up().
 ---@field should_stop boolean True if the read should end at the next key from which it can be continued.
 ---@field can_borrow boolean See read/cursors.lua.
 ---@field is_slowed boolean? True if row versions have kept the read from counting by ranks (read/ranks.lua).
@@ -144,19 +145,11 @@ function Meter:state_of(relation)
     return state
 end
 
---- Notes that the read can wait for the disk, as in vinyl. The meter does not count those yields.
-function Meter:expect_disk_reads()
-    self.disk_reads_from = fiber.clock()
-end
-
---- True if other requests can have run since the read began. fiber.clock() stands still until the fiber yields.
-function Meter:has_yielded()
-    return self.yield_count > 0 or (self.disk_reads_from ~= nil and self.disk_reads_from ~= fiber.clock())
-end
-
---- Keeps the caches until the read ends.
-function Meter:keep_caches()
-    self.cached_at_step = math.huge
+--- Returns the view of the space of an index, if its rows have changed since the moment of the read.
+---@param handle table An index of Tarantool.
+---@return View?
+function Meter:find_changed(handle)
+    return self.moment and self.moment:find_changed(handle.space_id) or nil
 end
 
 --- Counts memory for a cache. Returns false if the read has none left.
@@ -204,6 +197,7 @@ function Meter:yield()
     self.yield_count = self.yield_count + 1
     self.should_stop = self.yield_count >= self.stop_at_yield
     self.slice = slices.start(LONG_SLICE_SECONDS)
+    self.keeping_up = nil
 end
 
 local function begin_grace(meter)
@@ -225,6 +219,17 @@ function Meter:pause()
         else
             begin_grace(self)
         end
+    end
+end
+
+--- Like pause(), for the work that writes cause a read with a moment. A long read gets extra time for that. With only its usual slices,
+--- it would fall ever further behind a bulk load.
+function Meter:keep_up()
+    self.keeping_up = self.keeping_up or slices.start()
+    if self.kind == 'long' and not self.keeping_up:is_over() then
+        self.slice = slices.start(LONG_SLICE_SECONDS)
+    else
+        self:pause()
     end
 end
 

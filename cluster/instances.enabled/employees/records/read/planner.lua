@@ -10,6 +10,7 @@
 -- `try(plan)` executes a plan, and returns its outcome (the result), or nil if it has given the plan up.
 local binary = require('records.values.binary')
 local group_scans = require('records.read.group_scans')
+local groups = require('records.read.groups')
 local needs = require('records.catalog.needs')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
@@ -170,9 +171,11 @@ end
 
 -- Alternates between candidates and the scan of a path. Returns nil if the scan is all that remains.
 local function try_rounds(query, compiled, path, meter, try)
+    -- All candidates are answered in one reply.
+    local max_rows = query.groups and #query.groups.by > 0 and groups.count_fitting_rows(query.groups) or math.huge
     local function find_candidates(max)
         local steps_left = meter.max_steps - meter.steps
-        return sources.find(compiled, {meter = meter, max = math.min(max, steps_left), query = query, rival = path})
+        return sources.find(compiled, {meter = meter, max = math.min(max, max_rows, steps_left), query = query, rival = path})
     end
 
     for round, effort in ipairs(EFFORTS) do

@@ -7,10 +7,12 @@ local filter = require('records.read.filter')
 local groups = require('records.read.groups')
 local indexes = require('records.catalog.indexes')
 local merging = require('records.read.merging')
+local moments = require('records.moments.moments')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
 local planner = require('records.read.planner')
 local ranks = require('records.read.ranks')
+local relations = require('records.read.relations')
 local rules = require('records.read.rules')
 local selections = require('records.read.selections')
 local time_hints = require('records.catalog.time_hints')
@@ -25,6 +27,7 @@ local queries = {}
 ---@field space table A served space (catalog/served_space.lua).
 ---@field derived DerivedScope? Set if the request has derived fields (read/derived_fields.lua).
 ---@field filter table The compiled filter, including the rule of the caller (read/filter.lua).
+---@field moment Moment? Set if the query continues a read, or shares a moment. Otherwise it sees the rows of the time when it is answered.
 ---@field coverage table? The buckets to read (read/coverage.lua).
 ---@field selection table[]? The fields to send (read/selections.lua).
 ---@field max_bytes integer A page ends with the row that reaches this size. Set by the call.
@@ -176,8 +179,8 @@ local function parse_page_arguments(query, request)
     query.offset = tonumber(request.offset)
 end
 
-local function parse(kind, request, known_keys, catalog)
-    validation.check_keys(request, known_keys, 'a read')
+---@param moment Moment?
+local function parse(kind, request, catalog, moment)
     local derived = request.derived and derived_fields.parse(catalog, request.derived)
     local space = (derived or catalog):find(request.space) or validation.refuse('the space %s', request.space)
     consistency.check_space(space)
@@ -190,7 +193,8 @@ local function parse(kind, request, known_keys, catalog)
         space = space,
         derived = derived,
         filter = filter.compile(space, request.filter, is_tested_by_gateway and NONE or request.access),
-        coverage = coverage.parse(space, request.buckets),
+        moment = moment,
+        coverage = coverage.parse(space, request.buckets, moment),
         selection = selections.parse(space, request.select),
         descending = request.descending == true,
         then_by = NONE,
@@ -213,11 +217,42 @@ local function parse(kind, request, known_keys, catalog)
     return prepare_list(query)
 end
 
+local function add_related_spaces(names, compiled)
+    relations.visit(compiled, function(relation)
+        names[relation.space.name] = true
+        add_related_spaces(names, relation.filters[1])
+    end)
+end
+
+--- Returns the stored names of all spaces that a query reads, as keys.
+---@param query Query
+---@return table<string, true>
+function queries.list_spaces(query)
+    local names = {[query.space.name] = true}
+    add_related_spaces(names, query.filter)
+    for space in pairs(query.derived and query.derived.spaces or NONE) do
+        names[space.name] = true
+    end
+    return names
+end
+
+local function parse_at_moment(kind, request, known_keys, catalog)
+    validation.check_keys(request, known_keys, 'a read')
+    if request.moment == nil then
+        return parse(kind, request, catalog)
+    end
+    local moment = moments.resume(request.moment)
+    local query = moments.run(moment, parse, kind, request, catalog, moment)
+    moment:require_spaces(queries.list_spaces(query))
+    return query
+end
+
+--- Can yield if the request has a `moment`.
 ---@param kind 'rows'|'page'|'count'
 ---@param known_keys table<string, true> The keys that the request may have.
 ---@return Query
 function queries.parse(kind, request, known_keys, catalog)
-    return validation.parse_or_raise(parse, kind, request, known_keys, catalog)
+    return validation.parse_or_raise(parse_at_moment, kind, request, known_keys, catalog)
 end
 
 local function narrow_to_parent(query, id)

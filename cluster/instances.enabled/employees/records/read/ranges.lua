@@ -155,7 +155,7 @@ local function open_after(scan, path, prefix, range)
 
     -- `starts_early` is true if the iterator starts at the first row with the same indexed values, which can be before the position.
     local key, options, starts_early = indexes.start_after(index, position, direction)
-    local cursor = cursors.open_with(scan.meter.can_borrow and indexes.borrowing(index) or index, key, options)
+    local cursor = cursors.open_with(index, key, options, scan.meter)
     if not starts_early then
         return cursor, false
     end

@@ -16,6 +16,7 @@ local indexes = require('records.catalog.indexes')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
 local row_versions = require('records.storage.row_versions')
+local scans = require('records.read.scans')
 local slices = require('records.storage.slices')
 local wire = require('records.values.wire')
 
@@ -36,9 +37,6 @@ local BOUNDED_SECONDS = 0.04
 ---@param plan Plan
 ---@return Ranking
 function ranks.begin(query, plan, meter)
-    if query.coverage ~= nil then
-        query.coverage:check_unchanged()
-    end
     local has_more_time = meter.kind == 'bounded' and meter.seconds > BOUNDED_SECONDS
     local slice = slices.start(has_more_time and BOUNDED_SECONDS or slices.SECONDS)
     return {query = query, path = plan.path, filter = plan.filter, meter = meter, slice = slice}
@@ -323,6 +321,24 @@ local function reads_in_rank_order(path)
     return walks_tree and #path.prefixes == 1 and path.depth > 0 and not path.is_skip_scan
 end
 
+-- Returns the last of the first `offset` matches, for an index whose ranks have changed since the moment of the read.
+local function read_last_skipped_row(ranking)
+    local query = ranking.query
+    local cursor = scans.open({meter = ranking.meter, descending = query.descending}, ranking.path)
+    local last_row
+    local rows_left = query.offset
+    for row in cursor.next, cursor do
+        if rows_left == 0 then
+            break
+        elseif filter.matches(ranking.filter, row, ranking.meter) then
+            last_row = row
+            rows_left = rows_left - 1
+        end
+        ranking.meter:step()
+    end
+    return last_row
+end
+
 -- Skips the rows of the offset of a page.
 ---@return boolean has_skipped false if these rows must be read instead
 ---@return any[]? key the key behind which the page begins, unless no row was skipped
@@ -330,6 +346,9 @@ function ranks.skip(ranking)
     local path = ranking.path
     if not reads_in_rank_order(path) or not enforces_filter(path, ranking.filter) then
         return false
+    elseif ranking.meter:find_changed(path.index.handle) then
+        local last_row = read_last_skipped_row(ranking)
+        return true, last_row and wire.to_index_key(ranking.query.order, last_row)
     end
     local spans = find_spans(ranking)
     if spans == nil then

@@ -12,8 +12,6 @@ local related_values = {}
 ---@field count integer
 ---@field values any[]
 ---@field is_listed table<any, true> By relations.key_of().
----@field is_complete boolean? True if the list has each value whose related row has matched during the whole read.
----@field near_change integer? In a long read: the last change of the space of `near` before the list was begun.
 
 local MAX_PREALLOCATED = 2 ^ 15
 

@@ -30,7 +30,9 @@ local KEYS = validation.set({'space', 'by', 'is_list', 'is_recursive', 'filter',
 local function find_join_index(space, field)
     if space.join_indexes[field] == nil then
         local handle = indexes.beginning_with(box.space[space.name], {field})
-        space.join_indexes[field] = handle and {handle = handle, is_tree = handle.type == 'TREE', equal = indexes.equal_of(handle)}
+        space.join_indexes[field] = handle and {
+            handle = handle, is_tree = handle.type == 'TREE', is_vinyl = space.is_vinyl, equal = indexes.equal_of(handle),
+        }
     end
     return space.join_indexes[field]
 end
@@ -159,11 +161,8 @@ end
 
 -- Returns the related row, or nil. Only if is_lookup() is true.
 function relations.look_up(relation, value, meter)
-    if meter.can_borrow then
-        return (indexes.peek(relation.index.handle, value))
-    end
-    local target = indexes.lookup(relation.index.handle, value)
-    if target then
+    local target = cursors.look_up(relation.index.handle, value, meter)
+    if target and not meter.can_borrow then
         meter:step()
     end
     return target

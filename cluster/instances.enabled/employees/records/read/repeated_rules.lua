@@ -1,7 +1,5 @@
 -- A request with derived fields has the rule of each space that it reads, and these rules mostly inherit the same relation, such as
 -- "a channel of which the caller is a member". Such a relation is compiled once, and evaluated once for each value.
---
--- Each occurrence is a clause of its own, because the test of a block depends on whether its clause is negated (read/block_filters.lua).
 local are_same = require('records.values.same_values')
 local relations = require('records.read.relations')
 

@@ -1,5 +1,5 @@
 -- records.get, records.pages and records.count with one request for each list. Older gateways call them for all reads. The current
--- gateway calls them for reads that must fit one call and one snapshot: linearizable reads, and the reads of serializable mutations.
+-- gateway calls them for reads that must fit one call: linearizable reads, and the reads of serializable mutations.
 --
 -- A list is a page, a count or groups. A meter (read/meters.lua) limits the work of a read, in steps: rows and index lookups. A short
 -- read never yields, and is deferred if it needs more time. It is then repeated as a long read, which yields. A bounded read fails at
@@ -24,7 +24,7 @@ local single_reads = {}
 -- The limits of a linearizable read. It first gets SHORT, and then waits for a lock to get LONG: about 10 ms. Gateways accept
 -- replies of 8 MiB, and the last row can exceed `bytes`.
 local SHORT = {rows = 500, seconds = 2e-3, bytes = calls.BYTES}
-local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
+local LONG = {rows = 10000, seconds = 0.2, bytes = 6 * 2 ^ 20}
 -- Rows by id have no limit but their number and their size.
 local UNLIMITED = {rows = math.huge, seconds = math.huge}
 -- These calls have no timeout, so this ends a long read that finds no key to continue from.
@@ -35,15 +35,17 @@ local MIN_REPORTED_BYTES = 2 ^ 14
 -- Older gateways send `is_continued`, which is ignored.
 local KEYS_BY_KIND = {
     rows = validation.set({'space', 'ids', 'buckets', 'access'}),
-    count = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access', 'groups', 'derived'}),
+    count = validation.set({
+        'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access', 'groups', 'derived', 'moment', 'hold',
+    }),
     page = validation.set({
         'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget', 'is_continued',
-        'buckets', 'merge', 'access', 'logs', 'offset', 'derived', 'select',
+        'buckets', 'merge', 'access', 'logs', 'offset', 'derived', 'select', 'moment', 'hold',
     }),
 }
 local SPACES_KEYS = validation.set({'spaces'})
 
--- The error code for each limit of a linearizable read. A second call would see another snapshot, so the read cannot be continued.
+-- The error code for each limit of a linearizable read. No further call continues such a read.
 local REFUSALS = {rows = 'TOO_MANY_EXAMINED', bytes = 'REPLY_TOO_LARGE'}
 -- The reply for a count that has exceeded its limits only because old MVCC versions of rows slow it down. Once they are freed, a retry
 -- succeeds.
@@ -63,9 +65,6 @@ local function read_rows(query)
     local answer = answers.build(query, meters.bounded(UNLIMITED), {max_bytes = LONG.bytes + 1})
     if answer.bytes > LONG.bytes and id_count > 1 then
         return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = LONG.bytes}
-    elseif #answer.results < id_count then
-        -- The only other cause of missing results is a bucket that has left this shard, so this check raises TRY_AGAIN.
-        query.coverage:check_unchanged()
     end
 
     local rows = {}
@@ -127,14 +126,7 @@ end
 
 -- Answers a whole list, or raises the refusal.
 local function answer_linearizable(query, limits)
-    local answer
-    -- A transaction cannot keep a snapshot of both engines.
-    if box.cfg.memtx_use_mvcc_engine and queries.reads_only(query, 'memtx') then
-        answer = long_reads.run_on_snapshot(function(within) return answer_at_once(query, within) end, limits)
-    else
-        answer = answer_at_once(query, limits)
-    end
-
+    local answer = long_reads.run_with_pauses(answer_at_once, query, limits)
     local exceeded = answer.exceeded
     if exceeded == nil then
         return answer
@@ -157,6 +149,7 @@ local function to_reply(query, answer)
     return {
         [RESULT_KEYS[query.kind]] = answer.results[1],
         scanned_to = answer.scanned_to,
+        moment = answer.moment,
         key_fields = answer.key_fields,
         has_skipped = answer.has_skipped and answer.has_skipped[1],
         too_expensive = answer.too_expensive,
@@ -288,6 +281,8 @@ local PARSED_KINDS = {row = 'rows', page = 'page', count = 'count', groups = 'co
 -- Custom code asks for 1,001 rows if it wants all matches, which are mostly few. A trial scan for so many rows would use up a fifth of
 -- what a transaction may examine. So a page is planned for at most the rows of a GraphQL page.
 local MAX_EXPECTED_ROWS = 201
+-- The CPU time for one read of serializable code. Its transaction holds up other writes.
+local SERIALIZABLE_SECONDS = 0.1
 
 -- Returns nil if the read exceeds a limit.
 local function read_within(query, max_rows)
@@ -299,7 +294,7 @@ local function read_within(query, max_rows)
     end
     query.expected_rows = query.limit and math.min(query.limit, MAX_EXPECTED_ROWS)
     query.digested = {}
-    local answer = answer_at_once(query, {rows = max_rows, seconds = LONG.seconds, bytes = LONG.bytes})
+    local answer = answer_at_once(query, {rows = max_rows, seconds = SERIALIZABLE_SECONDS, bytes = LONG.bytes})
     if answer.exceeded ~= nil and answer.is_slowed then
         error(SLOWED, 0)
     elseif answer.exceeded ~= nil or answer.results[1] == nil then
@@ -308,12 +303,12 @@ local function read_within(query, max_rows)
     return {[RESULT_KEYS[query.kind]] = answer.results[1], columns = answer.columns, examined = answer.examined, bytes = answer.bytes}
 end
 
---- Answers a read in the open transaction of a write. Raises the reply if another node or a later attempt can serve the read.
+--- Parses a read of serializable code. Raises the reply if another node or a later attempt can serve the read.
 ---@param read {kind: 'row'|'page'|'count'|'groups', request: table}
 ---@param scope ReadScope
----@return TransactionAnswer?
----@return 'shard'|'engine'|'scan'|nil obstacle Why the read is impossible there.
-function single_reads.read_in_transaction(read, scope)
+---@return Query?
+---@return 'shard'|'engine'|nil obstacle Why the read is impossible there.
+function single_reads.parse_serializable(read, scope)
     local query, refusal = validation.parse(parse, PARSED_KINDS[read.kind], read.request, scope.catalog)
     if refusal ~= nil and refusal.status == 'rejected' then
         return nil, 'shard'
@@ -322,10 +317,16 @@ function single_reads.read_in_transaction(read, scope)
     elseif not queries.reads_only(query, scope.engine) then
         return nil, 'engine'
     end
+    return query, nil
+end
 
-    local answer = read_within(query, scope.rows_left)
+--- Answers the result of parse_serializable(). Returns nil if that needs more than `max_rows` rows.
+---@param query Query
+---@return TransactionAnswer?
+function single_reads.answer_serializable(query, max_rows)
+    local answer = read_within(query, max_rows)
     if answer == nil then
-        return nil, 'scan'
+        return nil
     elseif answer.rows ~= nil then
         answer.digests = answer.digests or digested_rows.list_digests(query, answer.rows)
         answer.result = table.concat(answer.digests)
@@ -335,7 +336,21 @@ function single_reads.read_in_transaction(read, scope)
     else
         answer.result = answer.count
     end
-    return answer, nil
+    return answer
+end
+
+--- Answers a read in the open transaction of a write. Raises the reply if another node or a later attempt can serve the read.
+---@param read {kind: 'row'|'page'|'count'|'groups', request: table}
+---@param scope ReadScope
+---@return TransactionAnswer?
+---@return 'shard'|'engine'|'scan'|nil obstacle Why the read is impossible there.
+function single_reads.read_in_transaction(read, scope)
+    local query, obstacle = single_reads.parse_serializable(read, scope)
+    if query == nil then
+        return nil, obstacle
+    end
+    local answer = single_reads.answer_serializable(query, scope.rows_left)
+    return answer, answer == nil and 'scan' or nil
 end
 
 return single_reads

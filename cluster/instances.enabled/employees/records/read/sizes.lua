@@ -4,6 +4,7 @@
 -- A path is the parts of one index to read: `prefixes` have values for the first columns, and `ranges` restrict the next column. The
 -- prefixes can have a parameter: a placeholder for a value that is given later, such as the id of a parent row.
 local binary = require('records.values.binary')
+local blocks = require('records.blocks.blocks')
 local cursors = require('records.read.cursors')
 local paths = require('records.read.paths')
 local ranges = require('records.read.ranges')
@@ -19,9 +20,9 @@ local MAX_VINYL_ROWS = 2000
 local MANY_VALUES = 250
 local SAMPLE_SIZE = 16
 
--- Returns the number of rows with a prefix, or FEW_ROWS if there are more.
+-- Returns the number of rows that a prefix has now, or FEW_ROWS if there are more.
 local function count_few(index, prefix, meter)
-    local cursor = cursors.open(index, prefix, 'EQ', meter)
+    local cursor = cursors.open_present(index, prefix, 'EQ', meter)
     local count = 0
     while count < FEW_ROWS and cursor:next() do
         count = count + 1
@@ -38,6 +39,7 @@ function sizes.can_count(path)
     return ranges.are_whole(path) and handle.offset_of ~= nil and not path.index.is_vinyl and not row_versions.are_many(handle)
 end
 
+-- Counts the rows that a prefix has now.
 local function count_prefix(index, prefix, meter)
     meter:check()
     local count = count_few(index, prefix, meter)
@@ -47,13 +49,36 @@ local function count_prefix(index, prefix, meter)
     return index.handle:count_luac(binary.pack(prefix))
 end
 
+local function count_by_reading(index, prefix, meter)
+    local cursor = cursors.open(index, prefix, 'EQ', meter)
+    local block = meter:take_block()
+    local count = 0
+    repeat
+        local has_more = cursors.read_block(cursor, block, blocks.MAX_ROWS, meter)
+        count = count + block.count
+    until not has_more
+    meter:give_back(block)
+    return count
+end
+
+-- Counts the rows that a prefix has at the moment of the read.
+---@param meter Meter
+local function count_exactly(index, prefix, meter)
+    local count = count_prefix(index, prefix, meter)
+    local view = meter:find_changed(index.handle)
+    if view ~= nil and view:get_overlay(index.handle, meter):find(binary.pack(prefix)) then
+        return count_by_reading(index, prefix, meter)
+    end
+    return count
+end
+
 --- Returns the exact number of rows in a path, for a value of its parameter.
 ---@param path Path
 ---@param meter Meter
 function sizes.count(path, value, meter)
     local count = 0
     for _, prefix in ipairs(paths.bind(path, value)) do
-        count = count + count_prefix(path.index, prefix, meter)
+        count = count + count_exactly(path.index, prefix, meter)
     end
     return count
 end

@@ -15,7 +15,6 @@ local filter = require('records.read.filter')
 local msgpack = require('msgpack')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
-local recorder = require('records.changes.recorder')
 local related_values = require('records.read.related_values')
 local relations = require('records.read.relations')
 local residuals = require('records.read.residuals')
@@ -224,16 +223,35 @@ local function visit_join(scan, join, visit)
     end
 end
 
+-- The word index has the words of the present rows. So each row that has changed since the moment of the read is a candidate, too.
+local function visit_changed_rows(scan, primary, visit)
+    local view = scan.meter:find_changed(primary)
+    for _, row in ipairs(view and view:get_overlay(primary, scan.meter):list_former_rows() or {}) do
+        scan.meter:step(0)
+        visit(row)
+    end
+end
+
 local function visit_walk(scan, walk, visit)
+    local meter = scan.meter
+    local primary = walk.space.indexes[1].handle
     local options = {descending = scan.descending, last_step = scan.last_step}
     if walk.is_sorted then
         options.after = scan.after
-        return word_walks.run(walk, options, scan.meter, visit)
+    else
+        options.omits = scan.is_id_too_late
     end
-    options.omits = scan.is_id_too_late
-    return word_walks.run(walk, options, scan.meter, function(row)
-        visit(row)
+
+    local is_complete = word_walks.run(walk, options, meter, function(key)
+        local row = cursors.look_up(primary, key, meter)
+        -- The meter counts the tuples that are left to the garbage collector, in order to run it in time.
+        meter.garbage = meter.garbage + 1
+        return row and visit(row) and walk.is_sorted
     end)
+    if is_complete then
+        visit_changed_rows(scan, primary, visit)
+    end
+    return is_complete
 end
 
 --- Calls `visit` once for each candidate.
@@ -242,11 +260,10 @@ end
 ---@param visit fun(row: cdata): boolean? Returns true if the row sorts after the end of the page. Later rows can then be skipped.
 ---@return boolean is_complete False if a walk has stopped at the last step.
 function sources.visit(found, scan, visit)
-    -- One path has each row once, unless the row moves during a yield, or a collation makes two values of a join equal.
+    -- One path has each row once, unless a collation makes two values of a join equal.
     local only = #found == 1 and found[1]
     local has_distinct_keys = only and only.path and (only.relation == nil or only.relation.is_exact)
-    local never_yields = scan.meter.can_borrow
-    if not (has_distinct_keys and never_yields) then
+    if not has_distinct_keys then
         visit = skip_duplicates(found.residual.space, visit)
     end
 
@@ -262,8 +279,12 @@ function sources.visit(found, scan, visit)
     return true
 end
 
-local function find_all_rows(compiled, max)
+local function find_all_rows(compiled, max, meter)
     local primary = compiled.space.indexes[1]
+    -- Lookups also work while a hash index gains or loses rows: moments/moment_cursors.lua.
+    if meter.moment ~= nil and not primary.is_tree then
+        return nil
+    end
     local size = row_versions.estimate_length(primary.handle)
     return size <= max and {{path = paths.whole(primary)}, size = size, residual = compiled} or nil
 end
@@ -283,28 +304,13 @@ local function is_one_path(found)
     return #found == 1 and found[1].path ~= nil and found[1].values == nil
 end
 
--- True if no update can move a matching related row behind the cursor that reads the candidates, unless it changes the joined value.
-local function has_stable_order(relation, found)
-    local path = is_one_path(found) and found[1].path
-    if not path or #path.prefixes > 1 or not path.index.is_tree or not path.index.is_complete then
-        return false
-    end
-    for position = path.length + 1, #path.index.columns do
-        local field = path.index.columns[position].field
-        if not field.is_key and field ~= relation.far then
-            return false
-        end
-    end
-    return true
-end
-
 local function find_related_rows(relation, max, meter)
     local compiled = relation.filters[1]
     local found = sources.find(compiled, {meter = meter, max = max})
     if found == nil then
-        return find_all_rows(compiled, max)
-    elseif sources.is_scan_faster(compiled, found, meter) and not has_stable_order(relation, found) then
-        return find_all_rows(compiled, math.huge)
+        return find_all_rows(compiled, max, meter)
+    elseif sources.is_scan_faster(compiled, found, meter) then
+        return find_all_rows(compiled, math.huge, meter) or found
     end
     return found
 end
@@ -344,15 +350,11 @@ local function list_matches(relation, max, meter)
     end
 
     local list = related_values.new(found.size)
-    if meter.kind == 'long' then
-        list.near_change = recorder.last_number(relation.near_space.name)
-    end
     if found.size > MANY_CANDIDATES and is_one_path(found) and meter:can_read_ahead(relation.space) then
         list_by_blocks(list, relation, found, meter)
     else
         list_by_rows(list, relation, found, meter)
     end
-    list.is_complete = meter.can_borrow or has_stable_order(relation, found)
     return list
 end
 

@@ -4,6 +4,7 @@
 -- src/select-only/spellings.ts does the same in the gateway.
 local binary = require('records.values.binary')
 local collation = require('records.values.collation')
+local moments = require('records.moments.moments')
 local utf8 = require('utf8')
 
 local spellings = {}
@@ -34,7 +35,7 @@ local function can_any_row_start_with(lookup, start)
             return true
         end
     end
-    return false
+    return moments.has_changed(lookup.index.handle.space_id)
 end
 
 local function append_to_each(starts, ending)

@@ -201,10 +201,6 @@ function tree_lists.complete(walk, max)
     end
 
     local list = walk.list
-    if walk.edges == nil then
-        -- During a yield, a row can move to a parent whose children were looked up already.
-        list.is_complete = walk.meter.can_borrow
-    end
     if walk.edges == nil and not relation.is_list then
         -- Most rows of a subtree are leaves, whose children need not be looked up again.
         list.values = walk.used_values

@@ -144,23 +144,15 @@ local function visit_keys(index, lookup, options, meter, visit_key)
     return false
 end
 
---- Calls `visit` for each candidate row: word by word, and within a word in the order of the primary key.
+--- Calls `visit` with the key of each candidate row: word by word, and within a word in the order of the primary key.
 ---@param walk WordWalk
 ---@param options WordWalkOptions
----@param visit fun(row: table): boolean? Returns true to skip the remaining rows of the same word.
+---@param visit fun(key: RowKey): boolean? Returns true to skip the remaining rows of the same word.
 ---@return boolean is_complete False if the walk has stopped at `options.last_step`.
 function word_walks.run(walk, options, meter, visit)
-    local primary = walk.space.indexes[1].handle
-    local function read_and_visit(key)
-        local row = indexes.lookup(primary, key)
-        -- The meter counts the tuples that are left to the garbage collector, in order to run it in time.
-        meter.garbage = meter.garbage + 1
-        return row and visit(row)
-    end
-
     -- Pending rows come first. In the other order, a pending row could be indexed during a yield: too late for the pass over the
     -- words, and no longer pending in the second pass.
-    local has_visited_pending = visit_keys(walk.index, PENDING_LOOKUP, options, meter, read_and_visit)
+    local has_visited_pending = visit_keys(walk.index, PENDING_LOOKUP, options, meter, visit)
     if not has_visited_pending then
         return false
     end
@@ -170,7 +162,7 @@ function word_walks.run(walk, options, meter, visit)
         if options.omits and options.omits(key) then
             return false
         end
-        return satisfies_other_lookups(key) and read_and_visit(key)
+        return satisfies_other_lookups(key) and visit(key)
     end)
 end
 

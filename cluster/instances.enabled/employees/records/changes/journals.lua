@@ -1,0 +1,142 @@
+-- A journal lists the changes of one space in the order in which reads get to see them, for as long as a moment (moments/moments.lua)
+-- needs them. It exists only in the memory of this node, and has the writes of all clients, including replicated ones.
+--
+-- A change must be in the journal before another fiber can see it. When that is depends on the engine:
+--
+--   memtx with MVCC     at the commit. Its trigger also runs for a transaction that has begun before the trigger was set
+--   memtx without MVCC  at the statement. A change that is rolled back stays in the journal: its former row is still the right one
+--   vinyl               between the two: changes/vinyl_statements.lua
+local statement_triggers = require('records.changes.statement_triggers')
+local tuple_fields = require('records.values.tuple_fields')
+local vinyl_statements = require('records.changes.vinyl_statements')
+local has_events, trigger = pcall(require, 'trigger')
+
+local journals = {}
+
+---@class Change An item of a linked list. A moment refers to its first item, so the garbage collector frees the items before that.
+---@field previous cdata? The row before the change. Nil for an insertion.
+---@field row cdata? The row after the change. Nil for a removal.
+---@field next Change? Nil in the last item, which is empty until the next change.
+
+---@class Journal
+---@field space_id integer
+---@field last Change
+---@field bytes number The memory of all changes since the journal was begun.
+---@field is_by_statements boolean True for memtx without MVCC.
+
+---@class JournalListener
+---@field on_growth fun(bytes: integer)
+---@field on_gap fun() Called if a change could not be recorded.
+
+-- Estimated memory of a change in Lua, not counting its rows.
+local CHANGE_BYTES = 320
+
+---@type table<integer, Journal> By the id of the space.
+local open_journals = {}
+---@type JournalListener
+local listener
+local has_commit_trigger = false
+
+--- Returns the memory that a change keeps from being freed.
+---@param change Change
+function journals.measure(change)
+    local previous_bytes = change.previous and tuple_fields.measure(change.previous) or 0
+    local row_bytes = change.row and tuple_fields.measure(change.row) or 0
+    return CHANGE_BYTES + previous_bytes + row_bytes
+end
+
+local function append(space_id, previous, row)
+    local journal = open_journals[space_id]
+    if journal == nil or not (previous or row) then
+        return
+    end
+    local change = journal.last
+    change.previous = previous
+    change.row = row
+    change.next = {}
+    journal.last = change.next
+
+    local bytes = journals.measure(change)
+    journal.bytes = journal.bytes + bytes
+    listener.on_growth(bytes)
+end
+
+-- An error, such as a lack of Lua memory, fails the reads and never the write.
+local function run_for_writer(record, ...)
+    if not pcall(record, ...) then
+        listener.on_gap()
+    end
+end
+
+local function append_statement(space_id, previous, row)
+    run_for_writer(append, space_id, previous, row)
+end
+
+local function append_transaction(statements)
+    for _, previous, row, space_id in statements() do
+        if open_journals[space_id] ~= nil and not vinyl_statements.is_observed(space_id) then
+            append(space_id, previous, row)
+        end
+    end
+end
+
+local function on_commit(statements)
+    run_for_writer(append_transaction, statements)
+end
+
+--- Must be called before the first journal is opened.
+---@param given JournalListener
+function journals.set_listener(given)
+    listener = given
+end
+
+--- Prepares a space for journals. A space of vinyl needs that before the transactions that are open when its first read begins.
+---@param space table? A space of Tarantool.
+function journals.prepare(space)
+    if space ~= nil and space.engine == 'vinyl' then
+        vinyl_statements.observe(space, append_statement)
+    end
+end
+
+---@return Journal
+local function begin(space)
+    local is_memtx = space.engine ~= 'vinyl'
+    local has_mvcc = has_events and box.cfg.memtx_use_mvcc_engine
+    local journal = {space_id = space.id, last = {}, bytes = 0, is_by_statements = is_memtx and not has_mvcc}
+    if journal.is_by_statements then
+        statement_triggers.set(space.id, append_statement)
+    elseif is_memtx and not has_commit_trigger then
+        -- Not the events of single spaces: see catalog/triggers.lua.
+        trigger.set('box.on_commit', statement_triggers.NAME, on_commit)
+        has_commit_trigger = true
+    end
+    return journal
+end
+
+--- Returns the journal of a space, which has all changes from now on, until keep_only() omits it.
+---@param space table A space of Tarantool.
+---@return Journal
+function journals.open(space)
+    journals.prepare(space)
+    open_journals[space.id] = open_journals[space.id] or begin(space)
+    return open_journals[space.id]
+end
+
+--- Ends all other journals, so that writes no longer pay for them.
+---@param is_needed table<Journal, any>
+function journals.keep_only(is_needed)
+    for space_id, journal in pairs(open_journals) do
+        if not is_needed[journal] then
+            open_journals[space_id] = nil
+            if journal.is_by_statements then
+                statement_triggers.remove(space_id)
+            end
+        end
+    end
+    if has_commit_trigger and next(open_journals) == nil then
+        trigger.del('box.on_commit', statement_triggers.NAME)
+        has_commit_trigger = false
+    end
+end
+
+return journals

@@ -1,0 +1,49 @@
+-- Observes each statement on a space as it runs: one interface for both engines. Unlike catalog/triggers.lua, it also observes
+-- replicated and hidden transactions.
+local has_events, trigger = pcall(require, 'trigger')
+
+local statement_triggers = {
+    -- The name of all triggers of moments, on Tarantool 3.
+    NAME = 'records.moments',
+}
+
+---@alias StatementObserver fun(space_id: integer, previous: cdata?, row: cdata?)
+
+---@type table<integer, {space: table, handler: function}> By the id of the space, on Tarantool 2.6.
+local attached = {}
+
+local function name_event(space_id)
+    return ('box.space[%d].on_replace'):format(space_id)
+end
+
+---@param space_id integer
+function statement_triggers.remove(space_id)
+    if has_events then
+        trigger.del(name_event(space_id), statement_triggers.NAME)
+        return
+    end
+    local known = attached[space_id]
+    attached[space_id] = nil
+    -- A dropped space has taken its triggers along.
+    if known ~= nil and known.space == box.space[space_id] then
+        known.space:on_replace(nil, known.handler)
+    end
+end
+
+--- Replaces the observer of a space.
+---@param space_id integer
+---@param observe StatementObserver
+function statement_triggers.set(space_id, observe)
+    local function handler(previous, row)
+        observe(space_id, previous, row)
+    end
+    if has_events then
+        trigger.set(name_event(space_id), statement_triggers.NAME, handler)
+        return
+    end
+    statement_triggers.remove(space_id)
+    attached[space_id] = {space = box.space[space_id], handler = handler}
+    box.space[space_id]:on_replace(handler)
+end
+
+return statement_triggers

@@ -1,0 +1,305 @@
+-- A moment lets a read see its spaces as they were when it began, although it yields or takes several calls. It has a view
+-- (moments/views.lua) of each of these spaces. A read that ends without a yield needs none. docs/decisions/0039-one-moment.md has the reasons.
+--
+--   open     a call reads it
+--   lent     the gateway has its token (moments/tokens.lua), and can continue the read until the lease ends
+--   dropped  it was the largest when all moments together exceeded MAX_BYTES. Its reads fail
+--   closed   a call with its token restores it from the change log, or else is refused with MOMENT_LOST
+local binding = require('records.catalog.binding')
+local buckets = require('records.catalog.buckets')
+local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
+local journals = require('records.changes.journals')
+local tokens = require('records.moments.tokens')
+local views = require('records.moments.views')
+
+local moments = {
+    -- For all moments of this node together: 300,000 changes of small rows, and half of the lowest `lua.memory`.
+    MAX_BYTES = 128 * 2 ^ 20,
+}
+
+-- Estimated memory of a moment without changes.
+local MOMENT_BYTES = 2048
+-- Seconds. The gateway continues a list at once, unless the list waits in a queue.
+local LEASE = 5
+-- Seconds, after the end of a list. Equal lists share their first call, and each continues on its own.
+local FINAL_LEASE = 1
+local MAX_LEASE = 60
+local SWEEP_INTERVAL = 0.5
+
+local LOST = {status = 'rejected', code = 'MOMENT_LOST'}
+local INTERRUPTED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The node has lost track of the changes during the read'}
+
+---@class Moment
+---@field views table<integer, View> By the id of the space.
+---@field positions table<string, table|false> By the stored name of each space: the position of its change log.
+---@field truncations table<integer, integer> By the id of the space.
+---@field readable table? With sharding, the buckets that the shard had. The views keep their rows, also after they have left.
+---@field schema_version integer
+---@field reader_count integer The calls that are using it.
+---@field token string?
+---@field expires_at number The end of its lease, on fiber.clock().
+---@field failure table? The reply for its reads, once it is dropped.
+local Moment = {}
+Moment.__index = Moment
+
+---@type table<Moment, true> Neither dropped nor closed.
+local kept = {}
+---@type table<string, Moment> Lent or dropped, by token.
+local lent = {}
+---@type table<integer, Moment> By the id of the fiber that is in moments.run().
+local current = {}
+-- At least the memory of all moments. It only grows, until count_bytes() corrects it.
+local estimated_bytes = 0
+local is_sweeping = false
+
+-- Returns the memory of all moments, and for each journal in use the part that the oldest of its views needs.
+local function count_bytes()
+    local total = 0
+    local bytes_by_journal = {}
+    for moment in pairs(kept) do
+        total = total + MOMENT_BYTES
+        for _, view in pairs(moment.views) do
+            total = total + view.own_bytes
+            bytes_by_journal[view.journal] = math.max(bytes_by_journal[view.journal] or 0, view:count_journal_bytes())
+        end
+    end
+    for _, bytes in pairs(bytes_by_journal) do
+        total = total + bytes
+    end
+    return total, bytes_by_journal
+end
+
+---@return Moment
+local function find_largest()
+    local largest
+    local most_bytes = -1
+    for moment in pairs(kept) do
+        local bytes = 0
+        for _, view in pairs(moment.views) do
+            bytes = bytes + view.own_bytes + view:count_journal_bytes()
+        end
+        if bytes > most_bytes then
+            largest = moment
+            most_bytes = bytes
+        end
+    end
+    return largest
+end
+
+---@param moment Moment
+local function drop(moment, failure)
+    kept[moment] = nil
+    moment.failure = failure
+    for _, view in pairs(moment.views) do
+        view:drop(failure)
+    end
+end
+
+local function build_limit_reply()
+    local message = ('Too many rows have changed during this read. A node keeps %d MiB of changed rows for all running reads: '
+        .. 'narrow the filter, or read when fewer rows are written'):format(moments.MAX_BYTES / 2 ^ 20)
+    return {status = 'rejected', code = 'LIMIT_EXCEEDED', limit = 'changedBytes', max = moments.MAX_BYTES, message = message}
+end
+
+local function note_growth(bytes)
+    estimated_bytes = estimated_bytes + bytes
+    while estimated_bytes > moments.MAX_BYTES do
+        estimated_bytes = count_bytes()
+        if estimated_bytes > moments.MAX_BYTES then
+            drop(find_largest(), build_limit_reply())
+        end
+    end
+end
+
+local function drop_all()
+    for moment in pairs(kept) do
+        drop(moment, INTERRUPTED)
+    end
+end
+
+journals.set_listener({on_growth = note_growth, on_gap = drop_all})
+
+---@param moment Moment
+local function close_if_unused(moment)
+    if moment.reader_count > 0 or fiber.clock() < moment.expires_at then
+        return
+    end
+    kept[moment] = nil
+    if lent[moment.token] == moment then
+        lent[moment.token] = nil
+    end
+end
+
+-- The journals outlast their moments until a sweep, so that a series of reads does not set a trigger for each read.
+local function sweep()
+    fiber.sleep(SWEEP_INTERVAL)
+    for _, moment in pairs(lent) do
+        close_if_unused(moment)
+    end
+    for moment in pairs(kept) do
+        close_if_unused(moment)
+    end
+    local bytes, bytes_by_journal = count_bytes()
+    estimated_bytes = bytes
+    journals.keep_only(bytes_by_journal)
+    is_sweeping = next(kept) ~= nil or next(lent) ~= nil
+    return is_sweeping
+end
+
+local function count_truncations(space_id)
+    local row = box.space._truncate:get(space_id)
+    return row and row[2] or 0
+end
+
+--- Returns the present moment. Pass it to run() or lend() before the next yield.
+---@param names table<string, any> The stored names of the spaces to read, as keys.
+---@return Moment
+function moments.open(names)
+    local moment = setmetatable({
+        views = {},
+        positions = tokens.read_positions(names),
+        truncations = {},
+        readable = buckets.is_on() and buckets.readable() or nil,
+        schema_version = binding.schema_version(),
+        reader_count = 0,
+        expires_at = 0,
+    }, Moment)
+    for name in pairs(names) do
+        local space = box.space[name]
+        moment.views[space.id] = views.open(space, note_growth)
+        moment.truncations[space.id] = count_truncations(space.id)
+    end
+    kept[moment] = true
+    note_growth(MOMENT_BYTES)
+    if not is_sweeping then
+        is_sweeping = true
+        fibers.loop('moments', sweep)
+    end
+    return moment
+end
+
+--- Returns the view of a space, if the space has changed since the moment. Otherwise its indexes have the right rows until the next yield.
+---@param space_id integer
+---@return View?
+function Moment:find_changed(space_id)
+    local view = self.views[space_id]
+    return view ~= nil and view.first.next ~= nil and view or nil
+end
+
+--- Refuses a continued read of other spaces than the moment has, as after a release that has changed a rule.
+---@param names table<string, any>
+function Moment:require_spaces(names)
+    for name in pairs(names) do
+        if self.positions[name] == nil then
+            error(LOST, 0)
+        end
+    end
+end
+
+-- A truncation runs no trigger for the rows, and does not change the version of the schema.
+---@param moment Moment
+local function has_same_spaces(moment)
+    for name in pairs(moment.positions) do
+        local space = box.space[name]
+        if space == nil or moment.truncations[space.id] ~= count_truncations(space.id) then
+            return false
+        end
+    end
+    return true
+end
+
+--- Raises a reply if what a call has read so far can be wrong.
+function Moment:check()
+    if self.failure ~= nil then
+        error(self.failure, 0)
+    elseif self.schema_version ~= binding.schema_version() or not has_same_spaces(self) then
+        error(INTERRUPTED, 0)
+    end
+end
+
+--- Returns the first result of fn(...), and keeps a moment meanwhile.
+---@param moment Moment
+function moments.run(moment, fn, ...)
+    local id = fiber.id()
+    local outer = current[id]
+    current[id] = moment
+    moment.reader_count = moment.reader_count + 1
+    local function leave()
+        current[id] = outer
+        moment.reader_count = moment.reader_count - 1
+        close_if_unused(moment)
+    end
+    return fibers.finally(leave, fn, ...)
+end
+
+--- True if this fiber is in run(), and a space has changed since that moment. For the probes of an index that have no meter.
+---@param space_id integer
+function moments.has_changed(space_id)
+    local moment = next(current) and current[fiber.id()]
+    return moment ~= nil and moment:find_changed(space_id) ~= nil
+end
+
+--- Keeps a moment for the next call of its read, and returns its token.
+---@param moment Moment
+---@param seconds number? The default suits a list.
+---@return string
+function moments.lend(moment, seconds)
+    moment.token = moment.token or tokens.encode(moment.positions, moment.readable)
+    moment.expires_at = fiber.clock() + math.min(seconds or LEASE, MAX_LEASE)
+    lent[moment.token] = moment
+    return moment.token
+end
+
+--- Shortens the lease of a moment whose list has ended.
+---@param moment Moment
+function moments.give_back(moment)
+    moment.expires_at = math.min(moment.expires_at, fiber.clock() + FINAL_LEASE)
+end
+
+-- True if a lent moment still has all changes of its spaces, and its former rows fit the schema.
+---@param moment Moment
+local function adapt_to_schema(moment)
+    if moment.failure == INTERRUPTED or not has_same_spaces(moment) then
+        return false
+    elseif moment.schema_version == binding.schema_version() then
+        return true
+    elseif tokens.decode_if_fitting(moment.token) == nil then
+        return false
+    end
+    for _, view in pairs(moment.views) do
+        view:forget_indexes()
+    end
+    moment.schema_version = binding.schema_version()
+    return true
+end
+
+---@param text string
+---@return Moment
+local function restore(text)
+    local token = tokens.decode_if_fitting(text) or error(LOST, 0)
+    local moment = moments.open(token.spaces)
+    moments.run(moment, function()
+        if not tokens.rewind(moment, token) then
+            error(LOST, 0)
+        end
+        moment.token = text
+        moments.lend(moment)
+    end)
+    return moment
+end
+
+--- Returns the moment of a token, or raises a reply. Yields if it must restore the moment.
+---@param token string
+---@return Moment
+function moments.resume(token)
+    local moment = lent[token]
+    if moment == nil or not adapt_to_schema(moment) then
+        moment = restore(token)
+    end
+    moment:check()
+    moment.expires_at = math.max(moment.expires_at, fiber.clock() + LEASE)
+    return moment
+end
+
+return moments

@@ -1,0 +1,196 @@
+-- An overlay has the positions of one index that have changed since a moment (moments/moments.lua), in the order of that index. A position
+-- is the key of a row, followed by its primary key. At all other positions, the index still has the rows of the moment.
+--
+-- An entry is a row, which stands for its position. It is either the row that the moment has there, or it is marked as absent: the
+-- moment has no row there. The first change of a position decides which.
+local indexes = require('records.catalog.indexes')
+
+-- A full chunk is split, so that an insertion moves few entries.
+local MAX_CHUNK_ENTRIES = 256
+-- Tarantool decodes integers from here on as cdata, which cannot index a table.
+local FIRST_CDATA = 1e14
+
+local overlays = {}
+
+---@class Overlay
+---@field definition table The key_def that compares positions.
+---@field chunks cdata[][] The sorted entries. No chunk is empty.
+---@field size integer The number of entries.
+---@field is_absent table<cdata, true>
+---@field has_moves boolean True if a row was added or removed, or has changed its position.
+---@field id_number integer? For a primary key that is one integer: the number of its field.
+---@field by_id table<integer, cdata> The entries of such an index, for lookups without comparisons.
+local Overlay = {}
+Overlay.__index = Overlay
+
+---@param handle table An index of Tarantool.
+---@return Overlay
+function overlays.new(handle)
+    local definition = indexes.definition_of(handle)
+    if handle.id ~= 0 then
+        definition = definition:merge(indexes.definition_of(box.space[handle.space_id].index[0]))
+    end
+    local overlay = {definition = definition, chunks = {}, size = 0, is_absent = {}, has_moves = false, by_id = {}}
+    local part = handle.parts[1]
+    if handle.id == 0 and #handle.parts == 1 and (part.type == 'unsigned' or part.type == 'integer') then
+        overlay.id_number = part.fieldno
+    end
+    return setmetatable(overlay, Overlay)
+end
+
+-- Returns the chunk and the slot of the first entry whose comparison with `target` is at least `min_difference`. If there is no such
+-- entry, returns the slot after the last entry.
+---@param overlay Overlay
+---@param compare function A method of the key_def.
+local function search(overlay, compare, target, min_difference)
+    local chunks = overlay.chunks
+    local definition = overlay.definition
+    local last_chunk = chunks[#chunks]
+    -- New rows mostly have the highest ids.
+    if last_chunk == nil then
+        return 1, 1
+    elseif compare(definition, last_chunk[#last_chunk], target) < min_difference then
+        return #chunks, #last_chunk + 1
+    end
+
+    local chunk_number = 1
+    local high = #chunks
+    while chunk_number < high do
+        local middle = math.floor((chunk_number + high) / 2)
+        if compare(definition, chunks[middle][#chunks[middle]], target) < min_difference then
+            chunk_number = middle + 1
+        else
+            high = middle
+        end
+    end
+
+    local chunk = chunks[chunk_number]
+    local slot = 1
+    high = #chunk
+    while slot < high do
+        local middle = math.floor((slot + high) / 2)
+        if compare(definition, chunk[middle], target) < min_difference then
+            slot = middle + 1
+        else
+            high = middle
+        end
+    end
+    return chunk_number, slot
+end
+
+--- Returns an entry, or nil beyond either end.
+---@return cdata?
+function Overlay:get(chunk_number, slot)
+    local chunk = self.chunks[chunk_number]
+    return chunk and chunk[slot]
+end
+
+--- Returns the chunk and the slot of the neighbor of an entry.
+---@param sign 1|-1 The direction.
+function Overlay:step(chunk_number, slot, sign)
+    if self:get(chunk_number, slot + sign) then
+        return chunk_number, slot + sign
+    elseif sign > 0 then
+        return chunk_number + 1, 1
+    end
+    local previous_chunk = self.chunks[chunk_number - 1]
+    return chunk_number - 1, previous_chunk and #previous_chunk or 0
+end
+
+---@class OverlayStart Where a scan begins. It has either a row or a key.
+---@field row cdata?
+---@field key table|cdata|nil Values for the first parts of the index.
+---@field is_exclusive boolean?
+
+--- Returns the chunk and the slot of the first entry of a scan. They are valid until `size` changes.
+---@param start OverlayStart
+---@param sign 1|-1 The direction of the scan.
+function Overlay:seek(start, sign)
+    local compare = start.row and self.definition.compare or self.definition.compare_with_key
+    local target = start.row or start.key
+    if sign > 0 then
+        return search(self, compare, target, start.is_exclusive and 1 or 0)
+    end
+    local chunk_number, slot = search(self, compare, target, start.is_exclusive and 0 or 1)
+    return self:step(chunk_number, slot, -1)
+end
+
+--- Returns the first entry with a key, or nil.
+---@param key any A list or a tuple with values for the first parts of the index, or a single value.
+---@return cdata?
+function Overlay:find(key)
+    if self.id_number ~= nil and type(key) == 'number' and math.abs(key) < FIRST_CDATA then
+        return self.by_id[key]
+    end
+    local key_tuple = box.tuple.is(key) and key or box.tuple.new(type(key) == 'table' and key or {key})
+    local entry = self:get(self:seek({key = key_tuple}, 1))
+    return entry and self.definition:compare_with_key(entry, key_tuple) == 0 and entry or nil
+end
+
+--- Returns the entry at the position of a row, or nil.
+---@return cdata?
+function Overlay:find_at(row)
+    local entry = self:get(search(self, self.definition.compare, row, 0))
+    return entry and self.definition:compare(entry, row) == 0 and entry or nil
+end
+
+--- Returns the entries that are rows of the moment.
+---@return cdata[]
+function Overlay:list_former_rows()
+    local rows = {}
+    for _, chunk in ipairs(self.chunks) do
+        for _, entry in ipairs(chunk) do
+            if not self.is_absent[entry] then
+                table.insert(rows, entry)
+            end
+        end
+    end
+    return rows
+end
+
+local function split_chunk(chunks, chunk_number)
+    local chunk = chunks[chunk_number]
+    local half = MAX_CHUNK_ENTRIES / 2
+    table.insert(chunks, chunk_number, {unpack(chunk, 1, half)})
+    chunks[chunk_number + 1] = {unpack(chunk, half + 1)}
+end
+
+-- Makes a row an entry, and returns true, unless its position has an entry already.
+---@param overlay Overlay
+local function insert(overlay, row)
+    local chunk_number, slot = search(overlay, overlay.definition.compare, row, 0)
+    local entry = overlay:get(chunk_number, slot)
+    if entry and overlay.definition:compare(entry, row) == 0 then
+        return false
+    end
+
+    local chunks = overlay.chunks
+    chunks[chunk_number] = chunks[chunk_number] or {}
+    table.insert(chunks[chunk_number], slot, row)
+    if #chunks[chunk_number] == MAX_CHUNK_ENTRIES then
+        split_chunk(chunks, chunk_number)
+    end
+    overlay.size = overlay.size + 1
+    if overlay.id_number ~= nil then
+        overlay.by_id[row[overlay.id_number]] = row
+    end
+    return true
+end
+
+--- Adds the next change of the space.
+---@param change Change
+function Overlay:add(change)
+    local previous, row = change.previous, change.row
+    if previous then
+        insert(self, previous)
+    end
+    if previous and row and self.definition:compare(previous, row) == 0 then
+        return
+    end
+    self.has_moves = true
+    if row and insert(self, row) then
+        self.is_absent[row] = true
+    end
+end
+
+return overlays
