@@ -18,8 +18,10 @@ const cluster = useCluster({ adjust: withSettings(recipe.settings) });
 
 const addThousandEntries = `box.atomic(function()
     for id = box.space.entries:len() + 1, box.space.entries:len() + 1000 do box.space.entries:insert({id, 2, 1}) end
-    box.space.accounts:replace({2, false, box.space.entries:len(), box.space.entries:len()})
+    box.space.accounts:replace({2, false, box.space.entries:len()})
   end)`;
+
+const reconciliation = '{ accounts(filter: { discrepancy: { ne: 0 } }) { nodes { id discrepancy } } }';
 
 test(
   'the ledger of the manual reconciles 100,000 entries while payments go on, and finds a wrong balance',
@@ -43,13 +45,15 @@ test(
       });
     const payers = [pay(1, 2), pay(1, 2), pay(1, 2), pay(2, 3), pay(2, 3), pay(2, 1)];
     const results: unknown[] = [];
-    for (let round = 0; round < 20; round += 1) results.push(await gateway.ask('{ discrepancy(id: 2) }'));
+    for (let round = 0; round < 20; round += 1) results.push(await gateway.ask(reconciliation));
     ending.abort();
     await Promise.all(payers);
-    expect(results).toEqual(results.map(() => ({ discrepancy: 0 })));
+    expect(results).toEqual(results.map(() => ({ accounts: { nodes: [] } })));
     expect(payments).toBeGreaterThan(results.length);
 
     await onLeader(cluster(), "box.space.accounts:update(2, {{'+', 'balance', 7}})");
-    expect(await gateway.ask('{ discrepancy(id: 2) }')).toEqual({ discrepancy: 7 });
+    expect(await gateway.ask(reconciliation)).toEqual({
+      accounts: { nodes: [{ id: '2', discrepancy: '7' }] },
+    });
   },
 );
