@@ -197,4 +197,23 @@ describe('the memory for changed rows', () => {
       return {below = below == expected, older = sum('items', older), newer = sum('items', newer) == expected}`);
     expect(outcomes).toEqual({ below: true, older: 'changedBytes', newer: true });
   });
+
+  test('fails a query far above its limit, and is freed', async () => {
+    await lua(`
+      local queries = require('records.read.queries')
+      local parse = queries.parse
+      queries.parse = function(kind, request, ...)
+        if request.after ~= nil then
+          queries.parse = parse
+          box.session.su('admin', function() ${change(400)} end)
+        end
+        return parse(kind, request, ...)
+      end`);
+
+    const { errors } = await post(`{ items ${sum} }`);
+
+    expect(errors).toMatchObject([{ extensions: { code: 'LIMIT_EXCEEDED', limit: 'changedBytes' } }]);
+    const isFreed = async () => Number(await lua('return box.slab.info().items_used')) < 64 * 2 ** 20;
+    await waitFor('the former rows are freed', isFreed, patience);
+  });
 });

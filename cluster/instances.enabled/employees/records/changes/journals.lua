@@ -122,6 +122,10 @@ function journals.open(space)
     return open_journals[space.id]
 end
 
+function journals.are_open()
+    return next(open_journals) ~= nil
+end
+
 --- Ends all other journals, so that writes no longer pay for them.
 ---@param is_needed table<Journal, any>
 function journals.keep_only(is_needed)

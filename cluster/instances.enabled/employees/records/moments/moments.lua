@@ -1,5 +1,5 @@
 -- A moment lets a read see its spaces as they were when it began, although it yields or takes several calls. It has a view
--- (moments/views.lua) of each of these spaces. A read that ends without a yield needs none. docs/decisions/0039-one-moment.md has the reasons.
+-- (moments/views.lua) of each of these spaces. A read that ends without a yield needs none. docs/decisions/0039 has the reasons.
 --
 --   open     a call reads it
 --   lent     the gateway has its token (moments/tokens.lua), and can continue the read until the lease ends
@@ -9,6 +9,7 @@ local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local garbage = require('records.storage.garbage')
 local journals = require('records.changes.journals')
 local tokens = require('records.moments.tokens')
 local views = require('records.moments.views')
@@ -51,6 +52,8 @@ local lent = {}
 local current = {}
 -- At least the memory of all moments. It only grows, until count_bytes() corrects it.
 local estimated_bytes = 0
+-- The memory of all moments at the last sweep, plus all growth since then.
+local uncollected_bytes = 0
 local is_sweeping = false
 
 -- Returns the memory of all moments, and for each journal in use the part that the oldest of its views needs.
@@ -104,6 +107,7 @@ end
 
 local function note_growth(bytes)
     estimated_bytes = estimated_bytes + bytes
+    uncollected_bytes = uncollected_bytes + bytes
     while estimated_bytes > moments.MAX_BYTES do
         estimated_bytes = count_bytes()
         if estimated_bytes > moments.MAX_BYTES then
@@ -143,7 +147,13 @@ local function sweep()
     local bytes, bytes_by_journal = count_bytes()
     estimated_bytes = bytes
     journals.keep_only(bytes_by_journal)
-    is_sweeping = next(kept) ~= nil or next(lent) ~= nil
+    -- Former rows keep their part of memtx.memory until the garbage collector has run.
+    local freed_bytes = uncollected_bytes - bytes
+    uncollected_bytes = bytes
+    garbage.collect_removed(freed_bytes)
+
+    -- A moment can have come and gone during that collection, and left its journals.
+    is_sweeping = journals.are_open() or next(kept) ~= nil or next(lent) ~= nil
     return is_sweeping
 end
 

@@ -161,11 +161,18 @@ local function fill(answer, query, meter, options)
     end
 end
 
+local function fill_as_long_read(answer, query, meter, options)
+    if meter.waits_first then
+        meter:yield()
+    end
+    fill(answer, query, meter, options)
+end
+
 -- Like pcall(fill, ...), with a handler for the yield points in slow operations on long strings. At such a point, a short read is
 -- deferred (ended, to be repeated as a long read), and a long read yields. The handler for a bounded read is up to its caller.
 local function try_to_fill(answer, query, meter, options)
     if meter.kind == 'long' then
-        return yield_points.pcall(function() meter:yield() end, fill, answer, query, meter, options)
+        return yield_points.pcall(function() meter:yield() end, fill_as_long_read, answer, query, meter, options)
     elseif meter.kind == 'short' then
         return yield_points.pcall(meters.defer, fill, answer, query, meter, options)
     end

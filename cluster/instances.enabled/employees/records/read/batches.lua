@@ -69,7 +69,7 @@ local function answer_until(deadline_at, query, answer_options)
             return answer
         end
     end
-    return answers.build(query, meters.long({deadline_at = deadline_at}), answer_options)
+    return answers.build(query, meters.long({deadline_at = deadline_at, waits_first = is_continued_page}), answer_options)
 end
 
 local function answer_reads(requests, options, catalog)

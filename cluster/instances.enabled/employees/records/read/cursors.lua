@@ -113,7 +113,8 @@ function cursors.open_with(index, key, options, meter)
         return cursor
     end
     -- The caller can reuse its key.
-    return moment_cursors.wrap(cursor, view, {handle = index.handle, key = #key == 1 and {key[1]} or {unpack(key)}, options = options, meter = meter})
+    local own_key = #key == 1 and {key[1]} or {unpack(key)}
+    return moment_cursors.wrap(cursor, view, {handle = index.handle, key = own_key, options = options, meter = meter})
 end
 
 --- Like open_with(), but faster for a read that borrows.

@@ -43,6 +43,7 @@ local STEPS_PER_CHECK = 16
 ---@field max_steps number
 ---@field garbage integer The rows that were left to the garbage collector since it last ran.
 ---@field yield_count integer
+---@field waits_first boolean? See meters.long().
 ---@field moment Moment? The rows that the read sees. Nil for the present rows.
 ---@field keeping_up Slice? See keep_up().
 ---@field should_stop boolean True if the read should end at the next key from which it can be continued.
@@ -86,7 +87,8 @@ function meters.short(options)
 end
 
 --- The read must run inside long_read_queue.run().
----@param limits {deadline_at: number?, steps: integer?} `deadline_at` is on the monotonic clock.
+--- With `waits_first`, it waits in that queue before its first work, as it must after a short attempt.
+---@param limits {deadline_at: number?, steps: integer?, waits_first: boolean?} `deadline_at` is on the monotonic clock.
 ---@return Meter
 function meters.long(limits)
     hot_loops.retry()
@@ -94,6 +96,7 @@ function meters.long(limits)
     meter.deadline_at = limits.deadline_at or math.huge
     meter.max_steps = limits.steps or math.huge
     meter.stop_at_yield = LONG_SLICES
+    meter.waits_first = limits.waits_first
     return meter
 end
 
@@ -126,6 +129,7 @@ end
 
 ---@class RelationState What a read has found out about all matches of a relation. Unlike a cache, it lasts until the read ends.
 ---@field list RelatedValues?
+---@field id_set IdSet|false|nil Replaces the list of a large space. False if its ids do not fit into a set.
 ---@field exceeded_max integer? The list needs more related rows than this.
 ---@field lookup_steps integer The steps that blocks have spent on lookups for lack of the list.
 ---@field rows_read integer The rows of a one-to-many relation that were read for single values.

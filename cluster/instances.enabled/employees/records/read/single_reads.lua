@@ -104,7 +104,7 @@ end
 local function answer_in_steps(query, max_bytes)
     local answer = answer_list(query, answers.new_short_meter(query), max_bytes)
     if answer.is_deferred then
-        answer = long_read_queue.run(answer_list, query, meters.long({steps = MAX_STEPS}), max_bytes)
+        answer = long_read_queue.run(answer_list, query, meters.long({steps = MAX_STEPS, waits_first = true}), max_bytes)
     end
     if answer.exceeded ~= nil then
         answer.too_expensive = {space = query.space.declared_name, fields = {}, can_index = false}
