@@ -5,6 +5,7 @@ local conditions = require('records.read.conditions')
 local field_tests = require('records.blocks.field_tests')
 local filter = require('records.read.filter')
 local hot_loops = require('records.values.hot_loops')
+local id_sets = require('records.read.id_sets')
 local indexes = require('records.catalog.indexes')
 local prechecks = require('records.blocks.prechecks')
 local relations = require('records.read.relations')
@@ -114,6 +115,10 @@ function COMPILE_CLAUSE.related(relation, meter)
     return function(block, selection)
         if not uses_list and state.list ~= nil and relations.can_list(relation) then
             test = compile_listed(relation, state.list, meter)
+            uses_list = true
+        elseif not uses_list and state.id_set then
+            local precheck = id_sets.build_precheck(state.id_set, relation.near)
+            test = field_tests.new({field = relation.near, precheck = precheck, decide = look_up}, meter)
             uses_list = true
         end
         test(block, selection)

@@ -10,8 +10,10 @@
 -- `near` of a row with the field `far` of a related row. A relation or an index column `is_exact` if it compares values as a filter does.
 local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
+local columns = require('records.blocks.columns')
 local cursors = require('records.read.cursors')
 local filter = require('records.read.filter')
+local id_sets = require('records.read.id_sets')
 local msgpack = require('msgpack')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
@@ -401,9 +403,37 @@ function sources.count_affordable_rows(lookup_steps, meter)
     return math.min(rows, MAX_LISTED_ROWS - (meter.listed_count or 0))
 end
 
+-- Returns the ids of all matches of a relation, or false if they do not fit into a set.
+---@return IdSet|false
+local function scan_ids(relation, meter)
+    local compiled = relation.filters[1]
+    local set = id_sets.new()
+    local cursor = scans.open({meter = meter}, paths.whole(relation.space.indexes[1]))
+    local block = meter:take_block()
+    local fits
+    repeat
+        sources.list_busy_relations(compiled, meter)
+        local has_more = cursors.read_block(cursor, block, blocks.MAX_ROWS, meter)
+        block_filters.keep_matches(block, compiled, meter)
+        fits = id_sets.add_block(set, block, relation.far)
+    until not has_more or not fits
+    meter:give_back(block)
+    return fits and set
+end
+
+-- True if the lookups of a relation have taken as long as a scan of its space would, although no list has room for that space.
+---@param state RelationState
+local function needs_id_set(relation, state, meter)
+    local has_integers = columns.kind_of(relation.near) == 'integer' and columns.kind_of(relation.far) == 'integer'
+    if state.id_set ~= nil or not has_integers or relation.is_recursive or not relations.can_scan(relation, meter) then
+        return false
+    end
+    return row_versions.estimate_length(relation.space.indexes[1].handle) <= LISTED_ROWS_PER_STEP * state.lookup_steps
+end
+
 local function list_if_busy(relation, meter)
     local state = meter:state_of(relation)
-    local is_busy = state.list == nil and state.lookup_steps >= (state.next_listing_at or MANY_LOOKUP_STEPS)
+    local is_busy = state.list == nil and not state.id_set and state.lookup_steps >= (state.next_listing_at or MANY_LOOKUP_STEPS)
     if not is_busy or not relations.can_list(relation) or not meter:can_read_ahead(relation.space) then
         return
     end
@@ -411,6 +441,9 @@ local function list_if_busy(relation, meter)
     local values = sources.find_related_values(relation, sources.count_affordable_rows(state.lookup_steps, meter), meter)
     if values ~= nil then
         meter.listed_count = (meter.listed_count or 0) + #values
+        meter:allow_last_scan()
+    elseif needs_id_set(relation, state, meter) then
+        state.id_set = scan_ids(relation, meter)
         meter:allow_last_scan()
     end
 end
