@@ -59,6 +59,7 @@ export function evaluate(run: Run): readonly Check[] {
     ...run.rebuildChecks,
     ...run.taskChecks,
     ...run.largeChecks,
+    ...run.sumChecks,
     ...(run.archive?.checks ?? []),
   ];
 }

@@ -30,6 +30,7 @@ import { SeparateGateway } from './processes/separate-gateway.js';
 import { killInRebuild } from './rebuild.js';
 import type { RunContext } from './run-context.js';
 import { starve } from './starvation.js';
+import { SumTrial } from './sums/sum-trial.js';
 import { TaskTrial } from './tasks/task-trial.js';
 import { FaultSeries, type FaultSite, type TimedFaults } from './timed-faults.js';
 
@@ -101,16 +102,19 @@ export async function runFaults(options: RunOptions) {
     const other = load.isPrivate ? await startGateway('other-gateway', options, releases) : null;
     const queries = other && startLiveQueries([served.url, other.url], load.clients.counterId);
     releases.push(async () => queries?.stop());
+    const sums = other && (await startSumTrial(options, other));
     const trial = other && (await startArchiveTrial(options, other, releases));
     const taskTrials = await startTaskTrials(options, releases);
     const large = await startLargeWrites(options, releases);
     const series = await FaultSeries.start('clients', site, large?.bursts ?? null);
     let injecting = injectFaults(options, series, load, lighter);
     injecting = large?.writes.writeDuring(injecting) ?? injecting;
+    injecting = sums?.readDuring(injecting) ?? injecting;
     for (const taskTrial of taskTrials) injecting = taskTrial.disturbDuring(injecting);
     const injected = await (trial?.disturbDuring(injecting) ?? injecting);
     await cluster.restart(...cluster.names);
     const largeChecks = large === null ? [] : [await large.writes.finish(), large.bursts.checkBackups()];
+    const sumChecks = sums === null ? [] : [await sums.finish()];
     const recovered = await recover(target, load, series);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
     const liveQueries = (await queries?.finish(served.client)) ?? [];
@@ -128,6 +132,7 @@ export async function runFaults(options: RunOptions) {
       counts,
       taskChecks,
       largeChecks,
+      sumChecks,
       comparison,
       archive,
       remainingRows,
@@ -186,6 +191,12 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
     await clients.unsubscribe((await gateway.readView()).leader);
   });
   return { gateway, client, api, history, isPrivate, clients, stopClients };
+}
+
+/** Resolves to null for the drill, whose times the reads would disturb. */
+async function startSumTrial({ plan, target: { cluster } }: RunOptions, { url }: Served) {
+  if (plan.mode !== 'chaos' || !(cluster instanceof PrivateCluster)) return null;
+  return SumTrial.start({ cluster, url, seed: plan.seed });
 }
 
 /** Resolves to null for a run without `--archive`. */

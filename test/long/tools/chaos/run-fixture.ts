@@ -135,6 +135,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
     rebuildChecks: [],
     taskChecks: [],
     largeChecks: [],
+    sumChecks: [],
     comparison: { name: 'same rows', basis: '3 nodes have the same rows', problems: [] },
     archive: null,
     liveQueries: [],
