@@ -126,6 +126,9 @@ test.each([
   expect(await readDishes(ids)).toEqual(stored);
 });
 
+const drawBits = (id: number) =>
+  Array.from(createHash('md5').update(String(id)).digest().subarray(0, 6), (byte) => byte % 2);
+
 test('a preview with more differences than its token can list still protects the other values', async () => {
   const header = `id,${stockFields.join()}`;
   const rowCount = 6_000;
@@ -134,8 +137,6 @@ test('a preview with more differences than its token can list still protects the
     'stocks.csv',
     csvOf(header, rowCount, (id) => `${id},0,0,0,0,0,0`),
   );
-  const drawBits = (id: number) =>
-    Array.from(createHash('md5').update(String(id)).digest().subarray(0, 6), (byte) => byte % 2);
   const file = csvOf(header, rowCount, (id) => `${id},${id === 1 ? '0,0,0,0,0,0' : drawBits(id).join()}`);
   const path = await preview('stocks.csv?upsert', file);
   expect(path.length).toBeLessThan(200);

@@ -20,6 +20,13 @@ const largeIds = Array.from({ length: 20 }, (_, index) => index + 1);
 const refusal = { extensions: { code: 'LIMIT_EXCEEDED', limit: 'mutationBytes' } };
 const refusalOfCode = /^LIMIT_EXCEEDED: The rows of one transaction may have 2 MiB/;
 
+const writeAll = (verb: string, ids: readonly number[], values: string) => {
+  const items = ids.map((id) => `{ id: ${id}, ${values} }`).join();
+  return `${verb}Files(input: { files: [${items}] }) { bookmark }`;
+};
+
+const alone = (id: number) => `m${id}: updateFile(input: { id: ${id}, body: $value }) { bookmark }`;
+
 describe('the rows of a mutation', alsoOnTarantool2, () => {
   const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces }) });
   const evaluate = (code: string) => cluster().evaluate('only', code);
@@ -44,11 +51,6 @@ describe('the rows of a mutation', alsoOnTarantool2, () => {
     await send();
     return Number(await evaluate('return statements'));
   }
-
-  const writeAll = (verb: string, ids: readonly number[], values: string) => {
-    const items = ids.map((id) => `{ id: ${id}, ${values} }`).join();
-    return `${verb}Files(input: { files: [${items}] }) { bookmark }`;
-  };
 
   test('can be just below the limit', async () => {
     await gateway.ask(`mutation { ${writeAll('update', [1, 2], 'isSeen: true')} }`);
@@ -88,7 +90,6 @@ describe('the rows of a mutation', alsoOnTarantool2, () => {
   });
 
   const text = largeText.slice(0, 500_000);
-  const alone = (id: number) => `m${id}: updateFile(input: { id: ${id}, body: $value }) { bookmark }`;
   test.each([
     ['a text', `($value: String) { ${writeAll('update', largeIds, 'body: $value')} }`, text],
     ['JSON', `($value: JSON) { ${writeAll('update', largeIds, 'data: $value')} }`, [text]],

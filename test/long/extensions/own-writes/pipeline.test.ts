@@ -103,6 +103,10 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
     return rich.map((account) => account['balance']);
   };
   const lock: Script<'accounts'> = async ({ accounts }) => (await accounts.get(id)) !== null;
+  const refuse: Script<'accounts'> = async (db) => {
+    throw new OperationError('NO_FUNDS', `The balance is ${String(await look('balance')(db))}`);
+  };
+
   const fail: Script<'accounts'> = async (db) => {
     await deposit(db);
     throw new Error('Not now');
@@ -208,9 +212,6 @@ describe('pipelined calls on a hot row', alsoOnTarantool2, () => {
   });
 
   test('the retry of a failed call does not quote the value of a refused write', async () => {
-    const refuse: Script<'accounts'> = async (db) => {
-      throw new OperationError('NO_FUNDS', `The balance is ${String(await look('balance')(db))}`);
-    };
     const options = { key: 'failed-call' };
     expect(await runScript(ann, refuse, options)).toMatch(/The balance is 100$/);
 

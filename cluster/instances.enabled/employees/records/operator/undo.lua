@@ -46,7 +46,7 @@ local IN_MEMTX = false
 ---@field first integer? The number in the log of the oldest change to undo. Null if another shard has that change.
 ---@field last integer The number of the newest change of the row.
 ---@field last_of_key integer? The number of the newest undone change of a unique key.
----@field sources table<string, integer>? For each field that gets a former value, the change that has replaced it. Nil for all from `first`.
+---@field sources table<string, integer>? By restored field, the change that has replaced its value. Nil: all from `first`.
 ---@field finding table? With sharding: what the command has read on other shards about the keys and references of the row.
 
 ---@class UndoItem The state of the undo of one row.
