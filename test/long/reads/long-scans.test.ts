@@ -93,12 +93,12 @@ test('the groups of a reference in a large space are complete', async () => {
   ]);
 });
 
-test('the top of as many groups as the limit allows is found by their sums, and more groups are refused', async () => {
-  const top = (filter: string) =>
-    `{ items(filter: ${filter}) { groups(by: [CODE], orderBy: { sum: RANK, direction: DESC }, first: 1) { by { code } sum { rank size } } } }`;
+const askTopGroup = (filter: string) =>
+  `{ items(filter: ${filter}) { groups(by: [CODE], orderBy: { sum: RANK, direction: DESC }, first: 1) { by { code } sum { rank size } } } }`;
 
-  const { items } = await send(top('{ id: { lte: 100000 } }'));
-  const { errors } = await post(top('{}'));
+test('the top of as many groups as the limit allows is found by their sums, and more groups are refused', async () => {
+  const { items } = await send(askTopGroup('{ id: { lte: 100000 } }'));
+  const { errors } = await post(askTopGroup('{}'));
 
   expect(items.groups).toEqual([{ by: { code: 'c100000' }, sum: { rank: '100000', size: '1' } }]);
   expect(errors).toMatchObject([{ extensions: { code: 'LIMIT_EXCEEDED', limit: 'formedGroups' } }]);

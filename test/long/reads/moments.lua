@@ -77,22 +77,24 @@ function disturbance.fill(given_prefix)
     end)
 end
 
+local function disturb_and_yield(meter)
+    -- A read that has not begun may see any rows.
+    if meter.steps > 0 then
+        disturb()
+    end
+    return originals.yield(meter)
+end
+
+local function disturb_and_parse(kind, request, ...)
+    if request.after ~= nil then
+        disturb()
+    end
+    return originals.parse(kind, request, ...)
+end
+
 function disturbance.start(given_prefix)
     prefix, rounds_left, round_count = given_prefix, 12, 0
-    slices.start = start_brief_slice
-    function Meter.yield(meter)
-        -- A read that has not begun may see any rows.
-        if meter.steps > 0 then
-            disturb()
-        end
-        return originals.yield(meter)
-    end
-    function queries.parse(kind, request, ...)
-        if request.after ~= nil then
-            disturb()
-        end
-        return originals.parse(kind, request, ...)
-    end
+    Meter.yield, queries.parse, slices.start = disturb_and_yield, disturb_and_parse, start_brief_slice
 end
 
 --- Returns how often rows were written.

@@ -35,6 +35,9 @@ const { gateway, lua, post, send } = useProject(
   { names: ['instance001'] },
 );
 
+const isServed = async () =>
+  (await post('{ diskItems { totalCount } hashedItems { totalCount } }')).errors === undefined;
+
 beforeAll(async () => {
   await lua(`
     box.schema.space.create('disk_owners', {engine = 'vinyl'}):create_index('id')
@@ -46,8 +49,6 @@ beforeAll(async () => {
     box.schema.space.create('hashed_items'):create_index('id', {type = 'HASH'})
     box.atomic(function() for id = 1, 1000 do box.space.hashed_items:insert({id, 1}) end end)`);
   await lua(await readFile(new URL('moments.lua', import.meta.url), 'utf8'), ownerCount, itemCount);
-  const isServed = async () =>
-    (await post('{ diskItems { totalCount } hashedItems { totalCount } }')).errors === undefined;
   await waitFor('the spaces are served', isServed, patience);
 });
 
@@ -174,9 +175,23 @@ test('a truncation ends a moment', async () => {
   expect(outcome).toBe('MOMENT_LOST');
 });
 
-describe('the memory for changed rows', () => {
-  /** Lua that keeps so many MiB of row versions. */
-  const change = (mebibytes: number) => `
+test('a moment does not take a new space for the dropped space with its id', async () => {
+  const outcome = await lua(`${heldReads}
+    local id = box.space.hashed_items.id
+    local function recreate()
+      box.space.hashed_items:drop()
+      box.schema.space.create('hashed_items', {id = id}):create_index('id', {type = 'HASH'})
+      box.space.hashed_items:insert({1, 1})
+    end
+    recreate()
+    local token = begin('hashed_items')
+    recreate()
+    return sum('hashed_items', token)`);
+  expect(outcome).toBe('MOMENT_LOST');
+});
+
+/** Lua that keeps so many MiB of row versions. */
+const change = (mebibytes: number) => `
     for _ = 1, ${mebibytes} do
       box.atomic(function()
         require('records.catalog.triggers').skip_all()
@@ -184,6 +199,7 @@ describe('the memory for changed rows', () => {
       end)
     end`;
 
+describe('the memory for changed rows', () => {
   test('serves a read just below its limit, and fails only the largest read above it', async () => {
     onTestFinished(async () => void (await lua('box.space.items:delete(1)')));
     const outcomes = await lua(`${heldReads}

@@ -425,7 +425,7 @@ describe('with many rows', () => {
       await letTimePass(leader, 2.5e-3);
       const page = await ask(leader, 'pages', question);
       // A call with a filter looks at the clock after each row, and always examines one.
-      expect(page).toEqual({ rows: [], scanned_to: [1_000_000], examined: 1 });
+      expect(page).toEqual({ rows: [], scanned_to: [1_000_000], examined: 1, moment: expect.any(String) });
       const count = await ask(leader, 'count', { filter: { name: { contains: 'straw' } } });
       expect(count['examined']).toBe(1);
       expect(count['scanned_to']).not.toBeNull();

@@ -13,14 +13,14 @@ local has_events, trigger = pcall(require, 'trigger')
 
 local journals = {}
 
----@class Change An item of a linked list. A moment refers to its first item, so the garbage collector frees the items before that.
----@field previous cdata? The row before the change. Nil for an insertion.
----@field row cdata? The row after the change. Nil for a removal.
----@field next Change? Nil in the last item, which is empty until the next change.
+---@class RowChange An item of a linked list. A moment refers to its first item, so the garbage collector frees the items before that.
+---@field previous Tuple? The row before the change. Nil for an insertion.
+---@field row Tuple? The row after the change. Nil for a removal.
+---@field next RowChange? Nil in the last item, which is empty until the next change.
 
 ---@class Journal
----@field space_id integer
----@field last Change
+---@field space table
+---@field last RowChange
 ---@field bytes number The memory of all changes since the journal was begun.
 ---@field is_by_statements boolean True for memtx without MVCC.
 
@@ -38,7 +38,7 @@ local listener
 local has_commit_trigger = false
 
 --- Returns the memory that a change keeps from being freed.
----@param change Change
+---@param change RowChange
 function journals.measure(change)
     local previous_bytes = change.previous and tuple_fields.measure(change.previous) or 0
     local row_bytes = change.row and tuple_fields.measure(change.row) or 0
@@ -72,6 +72,11 @@ local function append_statement(space_id, previous, row)
     run_for_writer(append, space_id, previous, row)
 end
 
+local function append_vinyl_statement(space_id, previous, row)
+    run_for_writer(vinyl_statements.note, space_id, previous, row)
+    append_statement(space_id, previous, row)
+end
+
 local function append_transaction(statements)
     for _, previous, row, space_id in statements() do
         if open_journals[space_id] ~= nil and not vinyl_statements.is_observed(space_id) then
@@ -94,7 +99,7 @@ end
 ---@param space table? A space of Tarantool.
 function journals.prepare(space)
     if space ~= nil and space.engine == 'vinyl' then
-        vinyl_statements.observe(space, append_statement)
+        vinyl_statements.observe(space, append_vinyl_statement)
     end
 end
 
@@ -102,7 +107,7 @@ end
 local function begin(space)
     local is_memtx = space.engine ~= 'vinyl'
     local has_mvcc = has_events and box.cfg.memtx_use_mvcc_engine
-    local journal = {space_id = space.id, last = {}, bytes = 0, is_by_statements = is_memtx and not has_mvcc}
+    local journal = {space = space, last = {}, bytes = 0, is_by_statements = is_memtx and not has_mvcc}
     if journal.is_by_statements then
         statement_triggers.set(space.id, append_statement)
     elseif is_memtx and not has_commit_trigger then
@@ -118,7 +123,10 @@ end
 ---@return Journal
 function journals.open(space)
     journals.prepare(space)
-    open_journals[space.id] = open_journals[space.id] or begin(space)
+    -- A new space can have the id of a dropped one.
+    if open_journals[space.id] == nil or open_journals[space.id].space ~= space then
+        open_journals[space.id] = begin(space)
+    end
     return open_journals[space.id]
 end
 

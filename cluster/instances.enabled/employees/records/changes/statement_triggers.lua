@@ -7,7 +7,8 @@ local statement_triggers = {
     NAME = 'records.moments',
 }
 
----@alias StatementObserver fun(space_id: integer, previous: cdata?, row: cdata?)
+---@alias Tuple any A row of Tarantool.
+---@alias StatementObserver fun(space_id: integer, previous: Tuple?, row: Tuple?)
 
 ---@type table<integer, {space: table, handler: function}> By the id of the space, on Tarantool 2.6.
 local attached = {}

@@ -11,17 +11,18 @@ local triggers = require('records.catalog.triggers')
 local vinyl_statements = {}
 
 ---@class BusyRow A primary key that open transactions have written.
----@field committed cdata? The committed row with this key.
+---@field committed Tuple? The committed row with this key.
 ---@field statements table<VinylStatement, true>
 
 ---@class VinylStatement
 ---@field busy_rows table<string, BusyRow> Those of its space.
 ---@field key string
----@field row cdata? The row that the statement has written.
+---@field row Tuple? The row that the statement has written.
 
 ---@class ObservedSpace
 ---@field space table
----@field key_definition table? Extracts the primary key.
+---@field key_parts table? The parts of the primary index.
+---@field key_definition table? Extracts these parts.
 ---@field busy_rows table<string, BusyRow> By the encoded primary key.
 
 ---@type table<integer, ObservedSpace> By the id of the space.
@@ -31,7 +32,11 @@ local statements_by_transaction = {}
 
 ---@param state ObservedSpace
 local function encode_key(state, row)
-    state.key_definition = state.key_definition or indexes.definition_of(state.space.index[0])
+    local primary = state.space.index[0]
+    if state.key_parts ~= primary.parts then
+        state.key_definition = indexes.definition_of(primary)
+        state.key_parts = primary.parts
+    end
     return msgpack.encode(state.key_definition:extract_key(row))
 end
 
@@ -67,8 +72,10 @@ local function begin_transaction(id)
     box.on_rollback(function() forget_transaction(id) end)
 end
 
----@param state ObservedSpace
-local function note_statement(state, previous, row)
+--- Keeps a statement on a tracked space until its transaction ends.
+---@param space_id integer
+function vinyl_statements.note(space_id, previous, row)
+    local state = observed[space_id]
     local id = triggers.transaction_id()
     if statements_by_transaction[id] == nil then
         begin_transaction(id)
@@ -80,19 +87,17 @@ local function note_statement(state, previous, row)
     table.insert(statements_by_transaction[id], statement)
 end
 
---- Begins to track a space, unless it is tracked already. `on_statement` gets each of its statements.
+--- Begins to track a space, unless it is tracked already. `on_statement` gets each of its statements, and must pass it to note().
 ---@param space table A space of Tarantool.
 ---@param on_statement StatementObserver
 function vinyl_statements.observe(space, on_statement)
     if observed[space.id] ~= nil and observed[space.id].space == space then
         return
     end
-    local state = {space = space, busy_rows = {}}
-    observed[space.id] = state
+    observed[space.id] = {space = space, busy_rows = {}}
     statement_triggers.set(space.id, function(space_id, previous, row)
         -- On Tarantool 3, the trigger belongs to the id, which another space can get.
         if (previous or row) and box.space[space_id] == space then
-            note_statement(state, previous, row)
             on_statement(space_id, previous, row)
         end
     end)
@@ -105,7 +110,7 @@ end
 
 --- Returns the uncommitted statements on a space, as changes of its committed rows.
 ---@param space_id integer
----@return Change[]
+---@return RowChange[]
 function vinyl_statements.list_uncommitted(space_id)
     local changes = {}
     for _, busy_row in pairs(observed[space_id].busy_rows) do

@@ -20,15 +20,15 @@ local moment_cursors = {}
 ---@field view View
 ---@field opened OpenedCursor
 ---@field sign 1|-1 The direction.
----@field last cdata|false A row at the last position that the cursor has passed.
----@field ahead cdata[]? The rows that were taken from `source`, and not passed yet. The next row is last.
+---@field last Tuple|false A row at the last position that the cursor has passed.
+---@field ahead Tuple[]? The rows that were taken from `source`, and not passed yet. The next row is last.
 ---@field has_source_ended boolean
 ---@field overlay Overlay?
 ---@field overlay_size integer? The size for which the next three fields are valid.
----@field head cdata? The next entry of the overlay.
+---@field head Tuple? The next entry of the overlay.
 ---@field chunk_number integer?
 ---@field slot integer?
----@field key_tuple cdata?
+---@field key_tuple Tuple?
 
 local SIGNS = {ALL = 1, EQ = 1, GE = 1, GT = 1, REQ = -1, LE = -1, LT = -1}
 -- Skipping this many new rows takes about 0.1 ms.
@@ -51,7 +51,7 @@ end
 
 ---@param cursor MomentCursor
 local function move_head(cursor, chunk_number, slot)
-    local overlay = cursor.overlay
+    local overlay = assert(cursor.overlay)
     local entry = overlay:get(chunk_number, slot)
     local ends_with_key = cursor.opened.options.iterator == 'EQ' or cursor.opened.options.iterator == 'REQ'
     if entry and ends_with_key and overlay.definition:compare_with_key(entry, cursor.key_tuple) ~= 0 then

@@ -212,7 +212,8 @@ end
 local function has_same_spaces(moment)
     for name in pairs(moment.positions) do
         local space = box.space[name]
-        if space == nil or moment.truncations[space.id] ~= count_truncations(space.id) then
+        local view = space and moment.views[space.id]
+        if view == nil or view.journal.space ~= space or moment.truncations[space.id] ~= count_truncations(space.id) then
             return false
         end
     end

@@ -14,12 +14,12 @@ local overlays = {}
 
 ---@class Overlay
 ---@field definition table The key_def that compares positions.
----@field chunks cdata[][] The sorted entries. No chunk is empty.
+---@field chunks Tuple[][] The sorted entries. No chunk is empty.
 ---@field size integer The number of entries.
----@field is_absent table<cdata, true>
+---@field is_absent table<Tuple, true>
 ---@field has_moves boolean True if a row was added or removed, or has changed its position.
 ---@field id_number integer? For a primary key that is one integer: the number of its field.
----@field by_id table<integer, cdata> The entries of such an index, for lookups without comparisons.
+---@field by_id table<integer, Tuple> The entries of such an index, for lookups without comparisons.
 local Overlay = {}
 Overlay.__index = Overlay
 
@@ -79,7 +79,7 @@ local function search(overlay, compare, target, min_difference)
 end
 
 --- Returns an entry, or nil beyond either end.
----@return cdata?
+---@return Tuple?
 function Overlay:get(chunk_number, slot)
     local chunk = self.chunks[chunk_number]
     return chunk and chunk[slot]
@@ -98,8 +98,8 @@ function Overlay:step(chunk_number, slot, sign)
 end
 
 ---@class OverlayStart Where a scan begins. It has either a row or a key.
----@field row cdata?
----@field key table|cdata|nil Values for the first parts of the index.
+---@field row Tuple?
+---@field key table|Tuple|nil Values for the first parts of the index.
 ---@field is_exclusive boolean?
 
 --- Returns the chunk and the slot of the first entry of a scan. They are valid until `size` changes.
@@ -117,7 +117,7 @@ end
 
 --- Returns the first entry with a key, or nil.
 ---@param key any A list or a tuple with values for the first parts of the index, or a single value.
----@return cdata?
+---@return Tuple?
 function Overlay:find(key)
     if self.id_number ~= nil and type(key) == 'number' and math.abs(key) < FIRST_CDATA then
         return self.by_id[key]
@@ -128,14 +128,14 @@ function Overlay:find(key)
 end
 
 --- Returns the entry at the position of a row, or nil.
----@return cdata?
+---@return Tuple?
 function Overlay:find_at(row)
     local entry = self:get(search(self, self.definition.compare, row, 0))
     return entry and self.definition:compare(entry, row) == 0 and entry or nil
 end
 
 --- Returns the entries that are rows of the moment.
----@return cdata[]
+---@return Tuple[]
 function Overlay:list_former_rows()
     local rows = {}
     for _, chunk in ipairs(self.chunks) do
@@ -178,7 +178,7 @@ local function insert(overlay, row)
 end
 
 --- Adds the next change of the space.
----@param change Change
+---@param change RowChange
 function Overlay:add(change)
     local previous, row = change.previous, change.row
     if previous then

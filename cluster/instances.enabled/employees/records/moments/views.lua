@@ -15,11 +15,11 @@ local DROPPED = {next = {}}
 
 ---@class IndexView
 ---@field overlay Overlay
----@field next_change Change The first change that the overlay lacks.
+---@field next_change RowChange The first change that the overlay lacks.
 
 ---@class View
 ---@field journal Journal
----@field first Change The first change since the moment. It has no `next` while the space is unchanged.
+---@field first RowChange The first change since the moment. It has no `next` while the space is unchanged.
 ---@field journal_bytes_before number The size of the journal when the view began.
 ---@field own_bytes number The memory that it shares with no other view.
 ---@field by_index table<integer, IndexView>
@@ -64,7 +64,7 @@ function View:check()
 end
 
 --- Moves the view back to the time before a change. Only for a view that no read has used yet.
----@param change Change
+---@param change RowChange
 function View:prepend(change)
     self:check()
     change.next = self.first
@@ -129,9 +129,9 @@ end
 --- Returns the row of the moment with a primary key, or nil. Can yield.
 ---@param primary table The primary index.
 ---@param key any
----@param current cdata? The row that the index has returned for this key, with a reference unless the read never yields.
+---@param current Tuple? The row that the index has returned for this key, with a reference unless the read never yields.
 ---@param meter Meter
----@return cdata?
+---@return Tuple?
 function View:correct(primary, key, current, meter)
     local overlay = self:get_overlay(primary, meter)
     local entry = overlay:find(key)

@@ -17,7 +17,7 @@ local BYTES = ffi.typeof('uint8_t[?]')
 local id_sets = {}
 
 ---@class IdSet
----@field bits cdata
+---@field bits ffi.cdata*
 ---@field capacity integer All ids of the set are below this number.
 
 ---@return IdSet

@@ -305,7 +305,7 @@ end
 
 --- Parses a read of serializable code. Raises the reply if another node or a later attempt can serve the read.
 ---@param read {kind: 'row'|'page'|'count'|'groups', request: table}
----@param scope ReadScope
+---@param scope {catalog: table, engine: 'memtx'|'vinyl'}
 ---@return Query?
 ---@return 'shard'|'engine'|nil obstacle Why the read is impossible there.
 function single_reads.parse_serializable(read, scope)
