@@ -133,26 +133,29 @@ const heldReads = `
 test.each(['items', 'disk_items'])(
   'a moment of %s has all or nothing of a transaction that is being committed',
   async (space) => {
-    const { before, during, later } = Object(
+    const { before, during, later, isVisibleEarly } = Object(
       await lua(
         `${heldReads}
       local name = ...
       local space = box.space[name]
       local first, second = unpack(space:select({}, {limit = 2}))
       local before = sum(name)
-      local writer = require('fiber').new(box.atomic, function()
+      local writer = require('fiber').create(box.atomic, function()
         space:update(first[1], {{'+', 3, 1}})
         space:update(second[1], {{'+', 3, 2}})
       end)
       writer:set_joinable(true)
-      local token = begin(name)
+      local moments = require('records.moments.moments')
+      local token = moments.lend(moments.open({[name] = true}))
       local during = sum(name, token)
       assert(writer:join())
-      return {before = before, during = during, later = sum(name, token)}`,
+      -- Without MVCC, memtx shows a transaction while its commit waits for the log.
+      local is_visible_early = space.engine == 'memtx' and not box.cfg.memtx_use_mvcc_engine
+      return {isVisibleEarly = is_visible_early, before = before, during = during, later = sum(name, token)}`,
         space,
       ),
     );
-    expect([before, before + 3]).toContain(during);
+    expect(during).toBe(isVisibleEarly ? before + 3 : before);
     expect(later).toBe(during);
   },
 );
