@@ -35,6 +35,9 @@ const { gateway, lua, post, send } = useProject(
   { names: ['instance001'] },
 );
 
+const isServed = async () =>
+  (await post('{ diskItems { totalCount } hashedItems { totalCount } }')).errors === undefined;
+
 beforeAll(async () => {
   await lua(`
     box.schema.space.create('disk_owners', {engine = 'vinyl'}):create_index('id')
@@ -46,8 +49,6 @@ beforeAll(async () => {
     box.schema.space.create('hashed_items'):create_index('id', {type = 'HASH'})
     box.atomic(function() for id = 1, 1000 do box.space.hashed_items:insert({id, 1}) end end)`);
   await lua(await readFile(new URL('moments.lua', import.meta.url), 'utf8'), ownerCount, itemCount);
-  const isServed = async () =>
-    (await post('{ diskItems { totalCount } hashedItems { totalCount } }')).errors === undefined;
   await waitFor('the spaces are served', isServed, patience);
 });
 
@@ -132,26 +133,29 @@ const heldReads = `
 test.each(['items', 'disk_items'])(
   'a moment of %s has all or nothing of a transaction that is being committed',
   async (space) => {
-    const { before, during, later } = Object(
+    const { before, during, later, isVisibleEarly } = Object(
       await lua(
         `${heldReads}
       local name = ...
       local space = box.space[name]
       local first, second = unpack(space:select({}, {limit = 2}))
       local before = sum(name)
-      local writer = require('fiber').new(box.atomic, function()
+      local writer = require('fiber').create(box.atomic, function()
         space:update(first[1], {{'+', 3, 1}})
         space:update(second[1], {{'+', 3, 2}})
       end)
       writer:set_joinable(true)
-      local token = begin(name)
+      local moments = require('records.moments.moments')
+      local token = moments.lend(moments.open({[name] = true}))
       local during = sum(name, token)
       assert(writer:join())
-      return {before = before, during = during, later = sum(name, token)}`,
+      -- Without MVCC, memtx shows a transaction while its commit waits for the log.
+      local is_visible_early = space.engine == 'memtx' and not box.cfg.memtx_use_mvcc_engine
+      return {isVisibleEarly = is_visible_early, before = before, during = during, later = sum(name, token)}`,
         space,
       ),
     );
-    expect([before, before + 3]).toContain(during);
+    expect(during).toBe(isVisibleEarly ? before + 3 : before);
     expect(later).toBe(during);
   },
 );
@@ -174,9 +178,23 @@ test('a truncation ends a moment', async () => {
   expect(outcome).toBe('MOMENT_LOST');
 });
 
-describe('the memory for changed rows', () => {
-  /** Lua that keeps so many MiB of row versions. */
-  const change = (mebibytes: number) => `
+test('a moment does not take a new space for the dropped space with its id', async () => {
+  const outcome = await lua(`${heldReads}
+    local id = box.space.hashed_items.id
+    local function recreate()
+      box.space.hashed_items:drop()
+      box.schema.space.create('hashed_items', {id = id}):create_index('id', {type = 'HASH'})
+      box.space.hashed_items:insert({1, 1})
+    end
+    recreate()
+    local token = begin('hashed_items')
+    recreate()
+    return sum('hashed_items', token)`);
+  expect(outcome).toBe('MOMENT_LOST');
+});
+
+/** Lua that keeps so many MiB of row versions. */
+const change = (mebibytes: number) => `
     for _ = 1, ${mebibytes} do
       box.atomic(function()
         require('records.catalog.triggers').skip_all()
@@ -184,6 +202,7 @@ describe('the memory for changed rows', () => {
       end)
     end`;
 
+describe('the memory for changed rows', () => {
   test('serves a read just below its limit, and fails only the largest read above it', async () => {
     onTestFinished(async () => void (await lua('box.space.items:delete(1)')));
     const outcomes = await lua(`${heldReads}
