@@ -7,6 +7,9 @@ local problems = {
 -- Bytes. The gateway accepts less than 500 for path and message together.
 local MAX_PATH_BYTES, MAX_MESSAGE_BYTES = 90, 400
 
+-- Ten UUIDs would leave no room for the rest of a message.
+local MAX_IDS_BYTES = 150
+
 -- Cuts at a UTF-8 character boundary.
 local function shorten(text, bytes)
     return #text > bytes and text:sub(1, bytes):gsub('[\192-\255][\128-\191]*$', '') .. '...' or text
@@ -44,8 +47,12 @@ end
 
 -- Formats the first ids of `count` rows: 'row 7', 'rows 7 and 9', or 'rows 1, 2, ..., 10 and 90 more'.
 function problems.rows(ids, count)
-    local texts = {}
+    local texts, bytes = {}, 0
     for i = 1, math.min(#ids, count, problems.MAX_IDS) do
+        bytes = bytes + #tostring(ids[i])
+        if bytes > MAX_IDS_BYTES and i > 2 then
+            break
+        end
         texts[i] = ids[i]
     end
     if count > #texts then
