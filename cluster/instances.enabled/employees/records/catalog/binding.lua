@@ -36,8 +36,17 @@ local binding = {}
 ---@field compared_by string? The collation of the field.
 ---@field sharding table? The sharding rule. Only the field with the bucket id has this key (catalog/bucket_field.lua).
 
+--- The keys of a declared field (declaration/declared_field.lua) that decide which values its rows have.
+---@class FieldValueKeys
+---@field type_name string
+---@field collation string?
+---@field is_nullable boolean?
+---@field is_indexed boolean?
+---@field has_default boolean?
+---@field defaults_to_now boolean?
+
 --- A copy of a declared field, with these changes and additions.
----@class BoundField
+---@class BoundField: FieldValueKeys
 ---@field name string The declared name.
 ---@field stored_name string
 ---@field number integer The position in a stored row.
@@ -56,6 +65,10 @@ local binding = {}
 ---@field origin table The declared space.
 ---@field fields BoundField[] One field for each position of a stored row.
 ---@field listed BoundField[] The declared fields, in the declared order.
+---@field key BoundField[]
+---@field sharding_key BoundField[]?
+---@field unique BoundField[][]
+---@field rows any[][] The initial rows, with their values in the declared order.
 ---@field conditional_keys ConditionalKey[]
 ---@field conflict string? The reason why the space cannot be served.
 ---@field changes_meaning boolean? True if catalog/meanings.lua has found the conflict.

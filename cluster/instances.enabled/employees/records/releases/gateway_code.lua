@@ -28,9 +28,10 @@ end
 
 --- Records the optional argument of a status poll. Commands, and gateways before version 0.11.0, send no `code`.
 function gateway_code.note_poll(poll)
-    if type(poll) == 'table' and type(poll.code) == 'string' then
+    local code = type(poll) == 'table' and parse_text(poll.code)
+    if code then
         local host = gateways.get_calling_host()
-        polls[box.session.id()] = {code = parse_text(poll.code), release = parse_text(poll.release), host = host, polled_at = fiber.clock()}
+        polls[box.session.id()] = {code = code, release = parse_text(poll.release), host = host, polled_at = fiber.clock()}
     end
 end
 
