@@ -5,6 +5,7 @@ import {
   getRows,
   getSpace,
   isInUniqueKey,
+  listUniqueKeys,
   type Data,
   type Declaration,
   type Field,
@@ -36,15 +37,16 @@ interface ChangeScope {
 type ConvertRow = (row: Row) => Row;
 
 /** Edits the space. Returns what becomes of each row, unless the rows stay as they are. */
-type Change = (scope: ChangeScope) => ConvertRow | undefined;
+export type Change = (scope: ChangeScope) => ConvertRow | undefined;
 
-const addedPrefix = 'new_';
+export const addedPrefix = 'new_';
 
 export const isAdded = ({ name }: Field): boolean => name.startsWith(addedPrefix);
 
-/** No rule or index over several fields names these fields. */
-function listFreeFields({ fields, indexes = [] }: Space): readonly Field[] {
-  return fields.filter((field) => isAdded(field) && !indexes.flat().includes(field.name));
+/** No rule, key or index over several fields names these fields. */
+export function listFreeFields(space: Space): readonly Field[] {
+  const names = [...(space.indexes ?? []), ...listUniqueKeys(space).map(({ fields }) => fields)].flat();
+  return space.fields.filter((field) => isAdded(field) && !names.includes(field.name));
 }
 
 const listIndexableFields = ({ fields, key }: Space): readonly Field[] =>
@@ -52,7 +54,7 @@ const listIndexableFields = ({ fields, key }: Space): readonly Field[] =>
     (field) => canBeIndexed(field) && !key.includes(field.name) && field.references === undefined,
   );
 
-const addFields: Change = ({ dice, space, suffix }) => {
+export const addFields: Change = ({ dice, space, suffix }) => {
   const kinds = [
     ...dice.someOf(Object.entries<FieldKind>(fieldKinds), 2, 2),
     ['flag', fieldKinds.is_open] as const,
@@ -67,7 +69,7 @@ const addFields: Change = ({ dice, space, suffix }) => {
   return (row) => ({ ...row, ...Object.fromEntries(values) });
 };
 
-const addTimestamp: Change = ({ dice, space, suffix }) => {
+export const addTimestamp: Change = ({ dice, space, suffix }) => {
   if (dice.chance(0.7)) return undefined;
   const name = `since_${suffix}`;
   space.fields.push({ name, type: 'datetime', default: 'now', domain: { values: [], operators: [] } });
@@ -75,7 +77,7 @@ const addTimestamp: Change = ({ dice, space, suffix }) => {
 };
 
 /** The new index over several fields makes sure that the space is rebuilt. */
-const addIndexes: Change = ({ dice, space }) => {
+export const addIndexes: Change = ({ dice, space }) => {
   const fields = listIndexableFields(space);
   // A rebuild stores the defaults of the indexed fields, and must tell a missing value from a falsy one.
   for (const field of fields) if (dice.chance(field.default ? 0.6 : 0.2)) field.index = true;
@@ -90,7 +92,7 @@ const addIndexes: Change = ({ dice, space }) => {
   return undefined;
 };
 
-const renameField: Change = ({ dice, space, suffix }) => {
+export const renameField: Change = ({ dice, space, suffix }) => {
   const [field] = dice.someOf(
     listFreeFields(space).filter((each) => each.renamed_from === undefined),
     0,
@@ -102,7 +104,7 @@ const renameField: Change = ({ dice, space, suffix }) => {
   return ({ [former]: value = null, ...others }) => ({ ...others, [name]: value });
 };
 
-const eraseField: Change = ({ dice, space }) => {
+export const eraseField: Change = ({ dice, space }) => {
   const [field] = dice.someOf(
     listFreeFields(space).filter((each) => each.renamed_from === undefined),
     0,
@@ -115,7 +117,7 @@ const eraseField: Change = ({ dice, space }) => {
 };
 
 /** Older rows keep the default that they have shown. */
-const changeDefaults: Change = ({ dice, space }) => {
+export const changeDefaults: Change = ({ dice, space }) => {
   const fields = space.fields.filter((field) => field.default !== undefined && field.default !== 'now');
   for (const field of dice.someOf(fields, 1, 4)) field.default = drawDefault(dice, field);
   return undefined;
@@ -148,7 +150,7 @@ const addUniqueKey: Change = ({ dice, space }) => {
   return undefined;
 };
 
-const addCollation: Change = ({ declaration, space }) => {
+export const addCollation: Change = ({ declaration, space }) => {
   const field = space.fields.find(({ name, immutable }) => name === 'word' && immutable !== true);
   // A rule cannot compare a claim with a collated field.
   const isCompared = JSON.stringify(declareWithoutRows(declaration)).includes('"claim":"word"');

@@ -44,6 +44,13 @@ const enqueue = (kind) => (args, db) => {
 const findArgs = { space: t.string, options: t.json };
 export const storedRows = query({ returns: t.json, permission, rows: 'all' }, (_args, db) => readAll(db));
 export const findStored = query({ args: findArgs, returns: t.json, permission, rows: 'all' }, find);
+export const findStoredIds = query(
+  { args: { space: t.string, filters: t.json }, returns: t.json, permission, rows: 'all' },
+  async ({ space, filters }, db) => {
+    const lists = await Promise.all(filters.map((filter) => db[space].find({ filter })));
+    return lists.map((rows) => rows.map(({ id }) => id));
+  },
+);
 export const findVisible = query({ args: findArgs, returns: t.json, permission }, find);
 export const makeWrites = mutation({ args: { calls: t.json }, returns: t.boolean, writes, permission }, ({ calls }, db) =>
   makeCalls(db, calls),

@@ -184,7 +184,7 @@ export class Project {
 
   async readSchema(): Promise<GraphQLSchema> {
     const { data, errors } = await this.getCaller('ann').post<IntrospectionQuery>(
-      getIntrospectionQuery({ descriptions: false }),
+      getIntrospectionQuery({ descriptions: false, inputValueDeprecation: true }),
     );
     if (data == null) throw new Error(JSON.stringify(errors));
     return buildClientSchema(data);

@@ -23,6 +23,9 @@ export const suites: Readonly<Record<'rules' | 'bulkActions' | 'each' | 'rebuild
 /** For declarations from which rules are then omitted. These need not have each key. */
 export const omissionSuite: Suite = { seeds: [600, 605], fullSeeds: [600, 639] };
 
+/** For sequences of releases. These need not have each key either. */
+export const releaseSuite: Suite = { seeds: [700, 700], fullSeeds: [700, 705] };
+
 const listRange = ([first, last]: SeedRange): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
