@@ -44,6 +44,7 @@ import { createNodeOpener } from './select-only/select-only-node.js';
 import { listPresetErrorCodes } from './records/model/errors.js';
 import { buildPollArguments } from './records/protocol/declaration.js';
 import type { GatewayCode } from './tarantool/node-status.js';
+import { createReachReader } from './records/store/changes/history-reach.js';
 import { ReleaseFollower } from './admin/release/follower.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import { createClusterSource } from './shards/cluster-source.js';
@@ -368,5 +369,12 @@ async function loadMetrics(
   const source = createClusterSource(shards);
   const allErrorCodes = [...Object.keys(errorCodes), ...listPresetErrorCodes(cluster.spaces)];
   const { createMetrics } = await import('./observability/metrics.js');
-  return createMetrics(source, { clock: systemClock, logOutput, errorCodes: allErrorCodes, tasks });
+  const readHistoryReach = createReachReader(shards, systemClock);
+  return createMetrics(source, {
+    clock: systemClock,
+    logOutput,
+    errorCodes: allErrorCodes,
+    tasks,
+    readHistoryReach,
+  });
 }

@@ -3,6 +3,7 @@ import type { Clock } from '../base/clock.js';
 import { addBucketGauges } from './bucket-metrics.js';
 import { observeCalls } from './call-metrics.js';
 import type { ClusterSource, ReplicaSetSource } from './cluster-source.js';
+import { observeHistory, type ReadHistoryReach } from './history-metrics.js';
 import type { LogOutput } from './log-output.js';
 import { type OperationMetrics, observeOperations } from './operation-metrics.js';
 import { addCounter } from './prometheus.js';
@@ -33,6 +34,7 @@ interface MetricsOptions {
   /** The error codes whose counters are exported as 0 from the start. Otherwise an alert on an increase would miss the first error. */
   readonly errorCodes: readonly string[];
   readonly tasks?: TaskSource;
+  readonly readHistoryReach?: ReadHistoryReach;
   /** An empty registry that gets the metrics. */
   readonly registry?: Registry;
 }
@@ -42,7 +44,14 @@ const noTasks: TaskSource = { listNames: () => [], readQueues: async () => [] };
 /** Registers all metrics, and starts to listen to the cluster. */
 export function createMetrics(
   source: MetricsSource,
-  { clock, logOutput, errorCodes, tasks = noTasks, registry = new Registry() }: MetricsOptions,
+  {
+    clock,
+    logOutput,
+    errorCodes,
+    tasks = noTasks,
+    readHistoryReach = async () => [],
+    registry = new Registry(),
+  }: MetricsOptions,
 ): Metrics {
   collectDefaultMetrics({ register: registry });
 
@@ -60,13 +69,14 @@ export function createMetrics(
     () => [{ value: logOutput.dropped }],
   );
   const taskMetrics = observeTasks(registry, tasks);
+  const refreshHistory = observeHistory(registry, readHistoryReach);
 
   return {
     contentType: registry.contentType,
     operations: observeOperations(registry, errorCodes),
     attempts: taskMetrics,
     async text() {
-      await taskMetrics.refresh();
+      await Promise.all([taskMetrics.refresh(), refreshHistory()]);
       return registry.metrics();
     },
     stop() {

@@ -29,6 +29,8 @@ export const nodeFeatures = {
   cascadedErasure: '0.11.0',
   /** Refuses a gateway whose rules a complete release has replaced. */
   retiredDeclarations: '0.11.0',
+  /** Tells how far back the change log of each space reaches. */
+  logReach: '0.11.0',
 } as const;
 
 export type NodeFeature = keyof typeof nodeFeatures;

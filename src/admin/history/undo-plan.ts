@@ -87,6 +87,7 @@ export async function planUndo(
   const taskTransactions = findTaskTransactions(rows, transactions);
   if (includesTasks) for (const transaction of taskTransactions) transactions.add(transaction);
   const taskWrites = { count: taskTransactions.size, areIncluded: includesTasks };
+  assertLogHasAllParts(rows, transactions);
 
   for (const { space, id, changes } of rows) {
     const { reversal, later } = decideRowUndo(space, changes, transactions);
@@ -101,6 +102,18 @@ export async function planUndo(
     .filter((reversal) => reversal !== undefined)
     .toSorted(compareNewestFirst);
   return { selected, reversals, overtaken, reusedIdConflicts: conflicts, spacesWithShortLogs, taskWrites };
+}
+
+/** @throws OperatorError if the log has lost what one of the transactions has changed in some space */
+function assertLogHasAllParts(rows: readonly RowChanges[], transactions: ReadonlySet<string>): void {
+  for (const { changes } of rows) {
+    const partial = changes.find(({ isPartial, transaction }) => isPartial && transactions.has(transaction));
+    if (partial === undefined) continue;
+    throw new OperatorError(
+      `Nothing was undone: the transaction ${partial.transaction} has also changed a space whose log no longer reaches back to it`,
+      [`select other changes, or ${backupAdvice}`],
+    );
+  }
 }
 
 /** Resolves to the changes to undo, the newest first. Rejects if the selection reaches further back than the log. */

@@ -52,6 +52,8 @@ export interface AuthoredLogEntry extends ChangeLogEntry {
   readonly transactionNumber: number;
   /** Null if the log has not recorded an author. */
   readonly author: Author | null;
+  /** True if this entry shows that the log has lost what its transaction has changed in another space. */
+  readonly isPartial: boolean;
 }
 
 /** A part of a change log: consecutive entries, of which the first directly follows the position `start`. */
@@ -127,7 +129,12 @@ const segmentFields = z.object({
   buckets: z.string().optional(),
   erasures: z.number().optional(),
 });
-const searchFields = z.object({ entries: z.array(listSchema), before: z.number().default(0) });
+const searchFields = z.object({
+  entries: z.array(listSchema),
+  before: z.number().default(0),
+  partial: z.array(z.number()).default([]),
+});
+const reachFields = z.object({ reach: z.array(z.tuple([z.string(), z.number()])) });
 const keyFields = z.object({
   cursor_key: z.object({ secret: z.string(), accepts_unsigned: z.boolean() }).optional(),
 });
@@ -216,13 +223,32 @@ export async function searchLog(
   const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
 
   const { start, entries } = parseSegment(space, reply);
-  const { before, entries: rawEntries } = parseReplyFields(searchFields, reply, 'records.get');
-  const changes = entries.map((entry, index) => addTransactionAndAuthor(entry, rawEntries[index] ?? []));
+  const { before, partial, entries: rawEntries } = parseReplyFields(searchFields, reply, 'records.get');
+  const changes = entries.map((entry, index) =>
+    Object.assign(addTransactionAndAuthor(entry, rawEntries[index] ?? []), {
+      isPartial: partial.includes(entry.number),
+    }),
+  );
   return { changes, before, start };
 }
 
+/** Reads for how many seconds the log of each space has all changes. Needs version 0.11. Rejects like `ReplicaSet.read`. */
+export async function readLogReach(
+  replicaSet: Pick<ReplicaSet, 'read'>,
+  options: ReplicaSetRequestOptions,
+): Promise<readonly { readonly space: string; readonly seconds: number }[]> {
+  const reply = await readFromLeader(replicaSet, [{ changes: { reach: true } }], options);
+  return parseReplyFields(reachFields, reply, 'records.get').reach.map(([space, seconds]) => ({
+    space,
+    seconds,
+  }));
+}
+
 /** Adds the transaction and the author to a parsed entry. An entry that version 0.4 has written has neither in its raw `values`. */
-function addTransactionAndAuthor(entry: ChangeLogEntry, values: readonly unknown[]): AuthoredLogEntry {
+function addTransactionAndAuthor(
+  entry: ChangeLogEntry,
+  values: readonly unknown[],
+): Omit<AuthoredLogEntry, 'isPartial'> {
   const { transactionNumber = 0 } = entry;
   const transaction = `${entry.at.toString(transactionIdRadix)}-${transactionNumber.toString(transactionIdRadix)}`;
 

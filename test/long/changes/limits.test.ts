@@ -25,12 +25,14 @@ async function setLimits(limits: object): Promise<void> {
 }
 
 test('the cursor of the oldest entry is valid, and the one before it has expired', async () => {
-  await setLimits({ max_rows: spaceCount + 100 });
+  // Only the largest space loses entries.
+  const maxRows = Number(await run(`return log:len() - log:count('notes')`)) + 101;
+  await setLimits({ max_rows: maxRows });
   const expired = await waitForList(gateway.url, notes);
   await run(`notes:replace({1, 'oldest'})`);
   const oldest = await waitForList(gateway.url, notes);
   await run('for i = 1, 100 do notes:replace({1, tostring(i)}) end');
-  await waitUntil(`log:len() == ${spaceCount + 100}`);
+  await waitUntil(`log:len() == ${maxRows}`);
   await (await follow([gateway], notes, expired)).expectFailure('CURSOR_EXPIRED');
   expect(await (await follow([gateway], notes, oldest)).expectComplete()).toHaveLength(100);
 });

@@ -13,7 +13,14 @@ const rowOf = (name = '-') => (name === '-' ? null : hideFields(employees, new R
 /** A story has the names of one row, with the author of each change in between. `-` is no row. */
 function changesOf(story: string): readonly VisiblePastChange[] {
   const words = story.split(' ');
-  const common = { kind: 'UPDATED', id: '1', at: new Date(0), shard: '', bytes: 0 } as const;
+  const common = {
+    kind: 'UPDATED',
+    id: '1',
+    at: new Date(0),
+    shard: '',
+    bytes: 0,
+    isPartial: false,
+  } as const;
   const changeAt = (who: string, number: number): VisiblePastChange => ({
     ...common,
     number,

@@ -24,6 +24,8 @@ export interface VisiblePastChange {
   readonly transaction: string;
   /** Null if the log has not recorded an author. */
   readonly author: Author | null;
+  /** True if this change shows that the log has lost what its transaction has changed in another space. */
+  readonly isPartial: boolean;
   /** The shard whose log has the entry of this change. */
   readonly shard: string;
   /** The number of the log entry. */
@@ -163,9 +165,9 @@ function toPastChange(entry: AuthoredLogEntry, shard: string, view: CallerView):
   const kind = variant === 'GONE' ? 'REMOVED' : variant;
   const previous = kind === 'ADDED' ? null : view.maskPast(entry.previous);
   const row = kind === 'REMOVED' ? null : view.maskPast(entry.row);
-  const { number, bytes, transaction, author } = entry;
+  const { number, bytes, transaction, author, isPartial } = entry;
   const id = String((row ?? previous)?.id);
   // Times in the log are in microseconds.
   const at = new Date(entry.at / 1000);
-  return { kind, id, at, previous, row, transaction, author, shard, number, bytes };
+  return { kind, id, at, previous, row, transaction, author, isPartial, shard, number, bytes };
 }

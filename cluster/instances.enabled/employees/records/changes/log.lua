@@ -5,7 +5,8 @@
 -- is the wall clock in microseconds. {number, at} is a position, which no other cluster and no other history has.
 --
 --   'change', previous, row   either row can be null. Since version 0.5 there follow a number that, with `at`, identifies the
---                             transaction; and for the write of a gateway, its subject and operation; and for that of a task, its depth
+--                             transaction; and for the write of a gateway, its subject and operation; and for that of a task, its depth.
+--                             changes/chains.lua can add further fields
 --   'erased'                  a change whose rows were erased. Subscribers take it for a reset
 --   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows
 --   'link', target, bucket    a bucket has moved: read the log of target = {shard, number} too, and up to that number first
@@ -13,6 +14,7 @@
 --
 -- While a space is recorded, _schema has the number of its last reset. Removing that row needs no memory. Unlike the entries, the rows
 -- of _schema are visible before they are confirmed.
+local chains = require('records.changes.chains')
 local ffi = require('ffi')
 local fiber = require('fiber')
 local indexes = require('records.catalog.indexes')
@@ -124,6 +126,9 @@ local function append(name, kind, first, second, transaction, author)
     local at = (kind == 'change' or kind == 'part') and stamped.at or now()
     author = author or NO_AUTHOR
     local entry = {name, numbers[name], at, kind, first, second, transaction, author[1], author[2], author[3]}
+    if kind == 'change' then
+        chains.extend(entry)
+    end
     local inserted = assert(box.space[log.NAME]:insert(entry), 'A trigger has skipped an entry of the change log')
     grown_bytes = grown_bytes + tuple_fields.measure(inserted)
     if grown_bytes >= GROWTH_BYTES then
@@ -146,6 +151,7 @@ function log.append_change(name, previous, row, transaction, author)
     if transaction ~= stamped.id then
         stamped.id = transaction
         stamped.at = now()
+        chains.begin()
     end
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     local previous_bytes = previous and tuple_fields.measure(previous) or 0
@@ -158,6 +164,18 @@ function log.append_change(name, previous, row, transaction, author)
         append(name, 'part', rows:sub(first, first + size - 1))
     end
     return append(name, 'change', box.NULL, box.NULL, transaction, author)
+end
+
+-- Call this after a rollback to a savepoint, if the transaction then changes further rows.
+function log.note_rollback()
+    if log.index() ~= nil then
+        chains.forget_rolled_back(log.index())
+    end
+end
+
+-- True if readers of the log can still get an entry.
+function log.has(name, number)
+    return number >= (log.reset_number(name) or math.huge) and log.index():get({name, number}) ~= nil
 end
 
 function log.has_any(name, first, last)

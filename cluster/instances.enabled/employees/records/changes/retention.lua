@@ -1,9 +1,13 @@
--- Limits the change log by age, rows and bytes: the leader removes the oldest entries. An entry is the position from which
--- the next one is read, so it has the age of the next one, and the newest entry of a space stays.
+-- Limits the change log by age, rows and bytes. A full log loses the oldest entries of its largest space, so that a busy space does not
+-- push out the history of the others. Entries that a change task has not read go last.
+--
+-- An entry is the position from which the next one is read, so it has the age of the next one, and the newest entry of a space stays.
+local chains = require('records.changes.chains')
 local fiber = require('fiber')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
+local log_sizes = require('records.changes.log_sizes')
 local recorder = require('records.changes.recorder')
 local slices = require('records.storage.slices')
 local sweeper = require('records.storage.sweeper')
@@ -31,12 +35,15 @@ local CALM_INTERVAL_PER_SPACE, FULL_INTERVAL_PER_SPACE = 0.01, 0.001
 local settings = {}
 local next_calm_sweep_at, next_full_sweep_at = 0, 0
 
-function retention.configure(given)
+--- `find_cursors` returns, by the name of a space, the number up to which all of its change tasks have read.
+---@param find_cursors fun(): table<string, integer>
+function retention.configure(given, find_cursors)
     given = type(given) == 'table' and given or {}
     settings = {
         ttl = given.ttl or DEFAULT_TTL,
         max_rows = given.max_rows or DEFAULT_MAX_ROWS,
         max_bytes = given.max_bytes or DEFAULT_SHARE * tonumber(box.cfg.memtx_memory),
+        find_cursors = find_cursors,
     }
 end
 
@@ -60,30 +67,66 @@ end
 local function open_queues()
     local queues = {}
     local index = {handle = log.index(), is_borrowing = indexes.CAN_BORROW}
+    local cursors = settings.find_cursors()
     for name in log.names() do
-        table.insert(queues, advance(advance({name = name, next_entry = indexes.open(index, {name})})))
+        local queue = {name = name, next_entry = indexes.open(index, {name}), size = log_sizes.get(name), cursor = cursors[name] or math.huge}
+        table.insert(queues, advance(advance(queue)))
     end
     return queues
 end
 
--- The keys of the oldest entries of all spaces that are beyond a limit.
+local function find_oldest(queues)
+    local oldest = queues[1]
+    for _, queue in ipairs(queues) do
+        oldest = queue.at < oldest.at and queue or oldest
+    end
+    return oldest
+end
+
+-- `first` can be nil.
+local function choose_larger(first, second, unit)
+    if first ~= nil and first.size[unit] >= second.size[unit] then
+        return first
+    end
+    return second
+end
+
+-- Returns the queue that loses an entry when the log is full, or nil. `unit` is that of the exceeded limit: 'rows' or 'bytes'.
+local function find_largest(queues, unit)
+    local largest_read, largest_unread
+    for _, queue in ipairs(queues) do
+        local has_spare_entry = queue.at ~= math.huge
+        if has_spare_entry and queue.number <= queue.cursor then
+            largest_read = choose_larger(largest_read, queue, unit)
+        elseif has_spare_entry then
+            largest_unread = choose_larger(largest_unread, queue, unit)
+        end
+    end
+    return largest_read or largest_unread
+end
+
+-- The keys of the entries that are beyond a limit. They no longer count in changes/log_sizes.lua.
 local function expired(queues)
     local space, found = box.space[log.NAME], {}
     -- Above the limits.
     local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
     local expired_at = 1e6 * (trusted_clock.earliest() - settings.ttl)
     local slice = slices.start()
-    while #queues > 0 and #found < MAX_BATCH and (#found < MIN_BATCH or not slice:is_over()) do
-        local oldest = queues[1]
-        for _, queue in ipairs(queues) do
-            oldest = queue.at < oldest.at and queue or oldest
+    local has_old_entries = #queues > 0
+    while #found < MAX_BATCH and (#found < MIN_BATCH or not slice:is_over()) do
+        local is_full = rows > 0 or bytes > 0
+        local queue = has_old_entries and find_oldest(queues)
+        has_old_entries = queue and queue.at <= expired_at
+        if not has_old_entries then
+            queue = is_full and find_largest(queues, bytes > 0 and 'bytes' or 'rows')
         end
-        if oldest.at == math.huge or (rows <= 0 and bytes <= 0 and (oldest.at > expired_at or #found >= MIN_BATCH)) then
+        if not queue or (not is_full and #found >= MIN_BATCH) then
             break
         end
-        table.insert(found, {oldest.name, oldest.number})
-        rows, bytes = rows - 1, bytes - oldest.bytes
-        advance(oldest)
+        table.insert(found, {queue.name, queue.number})
+        rows, bytes = rows - 1, bytes - queue.bytes
+        log_sizes.adjust(queue.name, queue.number, -1, -queue.bytes)
+        advance(queue)
     end
     return found
 end
@@ -93,18 +136,37 @@ local function has_room()
     return retention.get_share(space:len(), tonumber(space:bsize())) <= 1
 end
 
+local function mark_rest_of_transaction(removed)
+    -- A removal must succeed without free memory. `undo` then still says that the log of this space begins later.
+    local is_done, marked, added_bytes = pcall(chains.note_removal, log.index(), removed)
+    if is_done and marked ~= nil then
+        log_sizes.adjust(marked.space, marked.number, 0, added_bytes)
+    end
+end
+
+local function remove(keys)
+    local is_done, err = pcall(sweeper.remove, box.space[log.NAME], keys, mark_rest_of_transaction)
+    if not is_done then
+        log_sizes.forget()
+        error(err, 0)
+    end
+end
+
 function retention.sweep()
     if not leadership.may_write() or log.index() == nil then
         return false
     elseif fiber.clock() < (has_room() and next_calm_sweep_at or next_full_sweep_at) then
         return false
     end
+    if not has_room() then
+        log_sizes.update()
+    end
     local queues = open_queues()
     local keys = expired(queues)
     if #keys == 0 then
         next_calm_sweep_at = fiber.clock() + math.max(CALM_INTERVAL, #queues * CALM_INTERVAL_PER_SPACE)
     end
-    sweeper.remove(box.space[log.NAME], keys)
+    remove(keys)
     if #keys < MIN_BATCH or has_room() then
         next_full_sweep_at = fiber.clock() + #queues * FULL_INTERVAL_PER_SPACE
     end

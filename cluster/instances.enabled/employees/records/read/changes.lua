@@ -5,7 +5,10 @@
 -- A gateway that follows links adds `buckets = true`; without `from`, it gets the readable buckets.
 -- With `changes = {tests}`, a list of {field, conditions, text}, the reply has only `matches`: true for each text that does.
 -- With `changes = {history}`, a query of changes/history.lua, `start` is the oldest position, and `before` continues the search.
+-- `partial` has the numbers of the entries whose transaction has lost a part in another space: changes/chains.lua.
+-- With `changes = {reach = true}` and no space, the reply has only `reach`: a list of {space, seconds since its oldest position}.
 local buckets = require('records.catalog.buckets')
+local chains = require('records.changes.chains')
 local conditions = require('records.read.conditions')
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
@@ -21,6 +24,7 @@ local older_leaders = require('records.compat.older_leaders')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
 local spaces = require('records.catalog.spaces')
+local trusted_clock = require('replicaset.trusted_clock')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
 local yield_points = require('records.values.yield_points')
@@ -60,6 +64,16 @@ local function to_wire(space, entries)
     end
 end
 
+local function list_partial(entries)
+    local numbers = setmetatable({}, {__serialize = 'seq'})
+    for _, entry in ipairs(entries) do
+        if chains.is_broken(entry, log.has) then
+            table.insert(numbers, entry[2])
+        end
+    end
+    return numbers
+end
+
 -- Returns the reply, whose entries are as they are stored, and their space.
 local function read_entries(request, hash)
     local space, refusal = validation.parse(parse, request, hash)
@@ -84,6 +98,7 @@ local function read_entries(request, hash)
     local readable = request.buckets and from == nil and buckets.readable().text or nil
     return {
         status = 'ok', start = {start.number, start.at}, entries = entries, columns = space.columns, bytes = bytes,
+        partial = query ~= nil and list_partial(entries) or nil,
         buckets = readable, before = before, erasures = log.erasures(), cursor_key = from == nil and cursor_key.get() or nil,
     }, space
 end
@@ -99,8 +114,23 @@ local function match_texts(request, hash)
     return {status = 'ok', matches = matches}
 end
 
+local function measure_reach(hash)
+    local reach = setmetatable({}, {__serialize = 'seq'})
+    for name, space in pairs(spaces.catalog(hash).declared) do
+        local is_here = space.sharding_key ~= nil or buckets.is_home()
+        if is_here and recorder.position(name) ~= nil then
+            local seconds = trusted_clock.now() - tonumber(log.find(name, 0).at) / 1e6
+            table.insert(reach, {space.declared_name, math.max(0, seconds)})
+        end
+    end
+    return {status = 'ok', reach = reach}
+end
+
 local function read(request, _, hash)
-    if request.changes.tests ~= nil then
+    if request.changes.reach == true then
+        local reply, refusal = validation.parse(measure_reach, hash)
+        return reply or refusal
+    elseif request.changes.tests ~= nil then
         local reply, refusal = validation.parse(match_texts, request, hash)
         return reply or refusal
     end

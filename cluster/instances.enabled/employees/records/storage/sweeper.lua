@@ -23,7 +23,8 @@ local DEFAULT_BUSY_PAUSE = 0
 local DEFAULT_IDLE_PAUSE = 1
 
 -- Removes the rows with these primary keys, in one transaction for each slice of CPU time. Subscribers are not told of the removal.
-function sweeper.remove(space, keys)
+-- The optional on_removed(row) runs in that transaction.
+function sweeper.remove(space, keys, on_removed)
     local removed = 0
     while removed < #keys do
         write_gate.pass_or_raise()
@@ -37,6 +38,9 @@ function sweeper.remove(space, keys)
             local row = space:delete(keys[removed])
             if row then
                 bytes = bytes + box.tuple.bsize(row)
+            end
+            if row and on_removed ~= nil then
+                on_removed(row)
             end
         until removed == #keys or slice:is_over()
 

@@ -1,6 +1,7 @@
 -- Applies the write of custom code that sees its own writes: a batch with the key `transaction`. Unlike in another batch, each step is
 -- authorized after the steps before it, each read is verified where the code has made it, and the outcome has a result instead of rows.
 -- src/records/store/transaction/transaction.ts explains the whole mechanism.
+local change_log = require('records.changes.log')
 local drawn_ids = require('records.write.drawn_ids')
 local guards = require('records.write.guards')
 local msgpack = require('msgpack')
@@ -141,6 +142,7 @@ local function apply_permitted_rows(transaction, separable, applied, verify_read
         local rejection = apply_range(transaction, first, last, applied, verify_reads)
         if rejection ~= nil and rejection.code:endswith('_FORBIDDEN') then
             box.rollback_to_savepoint(before)
+            change_log.note_rollback()
             separable.is_refused[position] = true
             rejection = leave_out(transaction, first, last, applied, verify_reads)
         end
