@@ -44,6 +44,7 @@ export async function planUndo(
   const taskTransactions = findTaskTransactions(rows, transactions);
   const taskWrites = { count: taskTransactions.size, areIncluded: includesTasks };
   const included = includesTasks ? new Set([...transactions, ...taskTransactions]) : transactions;
+  assertLogHasAllParts(rows, included);
   const scope = new UndoScope(rows, { transactions: included, isPartial });
   if (includesTasks) {
     // The writes of tasks stay with the transaction that has caused them.
@@ -100,6 +101,18 @@ async function readRowsSince(source: FileJob, selected: readonly VisiblePastChan
     for (const [id, changes] of groupByRowId(log.changes)) rows.push({ space, id, changes });
   }
   return { rows, spacesWithShortLogs };
+}
+
+/** @throws OperatorError if the log has lost what one of the transactions has changed in some space */
+function assertLogHasAllParts(rows: readonly RowChanges[], transactions: ReadonlySet<string>): void {
+  for (const { changes } of rows) {
+    const partial = changes.find(({ isPartial, transaction }) => isPartial && transactions.has(transaction));
+    if (partial === undefined) continue;
+    throw new OperatorError(
+      `Nothing was undone: the transaction ${partial.transaction} has also changed a space whose log no longer reaches back to it`,
+      [`select other changes, or ${backupAdvice}`],
+    );
+  }
 }
 
 /** Resolves to the changes to undo, the newest first. Rejects if the selection reaches further back than the log. */

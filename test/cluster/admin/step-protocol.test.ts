@@ -136,7 +136,14 @@ function testSteps(version: 'current' | '0.5.0'): void {
     });
     const search = { hash, space: 'books', ids: [1], referrer: { space: 'books', field: 'id' } };
     if (isCurrent) expect(await run('erasure.find_referrers', search)).toEqual([]);
-    const movedRow = { space: 'books', first: null, last: 1, finding: undefined };
+    const movedRow = {
+      space: 'books',
+      first: null,
+      last: 1,
+      last_of_key: 1,
+      sources: {},
+      finding: undefined,
+    };
     expect(await run('undo.apply', { hash, rows: [movedRow] })).toEqual([{ code: 'MOVED', field: [] }]);
     if (isCurrent)
       expect(await run('undo.check', { hash, rows: [movedRow] })).toMatchObject([

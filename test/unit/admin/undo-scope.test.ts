@@ -19,7 +19,14 @@ function parseStory(story: string, id: number): RowChanges {
   const words = story.split(' ');
   const toRow = (version = '-') =>
     version === '-' ? null : hideFields(employees, new Row([id, version[0], version[1] ?? '']), null);
-  const common = { kind: 'UPDATED', id: String(id), at: new Date(0), shard: '', bytes: 0 } as const;
+  const common = {
+    kind: 'UPDATED',
+    id: String(id),
+    at: new Date(0),
+    shard: '',
+    bytes: 0,
+    isPartial: false,
+  } as const;
   const changeAt = (who: string, number: number): VisiblePastChange => ({
     ...common,
     number,

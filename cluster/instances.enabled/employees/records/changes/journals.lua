@@ -13,14 +13,14 @@ local has_events, trigger = pcall(require, 'trigger')
 
 local journals = {}
 
----@class RowChange An item of a linked list. A moment refers to its first item, so the garbage collector frees the items before that.
+---@class JournalItem An item of a linked list. A moment refers to its first item, so the garbage collector frees the items before that.
 ---@field previous Tuple? The row before the change. Nil for an insertion.
 ---@field row Tuple? The row after the change. Nil for a removal.
----@field next RowChange? Nil in the last item, which is empty until the next change.
+---@field next JournalItem? Nil in the last item, which is empty until the next change.
 
 ---@class Journal
 ---@field space table
----@field last RowChange
+---@field last JournalItem
 ---@field bytes number The memory of all changes since the journal was begun.
 ---@field is_by_statements boolean True for memtx without MVCC.
 
@@ -38,7 +38,7 @@ local listener
 local has_commit_trigger = false
 
 --- Returns the memory that a change keeps from being freed.
----@param change RowChange
+---@param change JournalItem
 function journals.measure(change)
     local previous_bytes = change.previous and tuple_fields.measure(change.previous) or 0
     local row_bytes = change.row and tuple_fields.measure(change.row) or 0

@@ -110,7 +110,7 @@ end
 
 --- Returns the uncommitted statements on a space, as changes of its committed rows.
 ---@param space_id integer
----@return RowChange[]
+---@return JournalItem[]
 function vinyl_statements.list_uncommitted(space_id)
     local changes = {}
     for _, busy_row in pairs(observed[space_id].busy_rows) do

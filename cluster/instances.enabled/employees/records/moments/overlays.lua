@@ -178,7 +178,7 @@ local function insert(overlay, row)
 end
 
 --- Adds the next change of the space.
----@param change RowChange
+---@param change JournalItem
 function Overlay:add(change)
     local previous, row = change.previous, change.row
     if previous then

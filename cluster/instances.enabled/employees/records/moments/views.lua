@@ -15,11 +15,11 @@ local DROPPED = {next = {}}
 
 ---@class IndexView
 ---@field overlay Overlay
----@field next_change RowChange The first change that the overlay lacks.
+---@field next_change JournalItem The first change that the overlay lacks.
 
 ---@class View
 ---@field journal Journal
----@field first RowChange The first change since the moment. It has no `next` while the space is unchanged.
+---@field first JournalItem The first change since the moment. It has no `next` while the space is unchanged.
 ---@field journal_bytes_before number The size of the journal when the view began.
 ---@field own_bytes number The memory that it shares with no other view.
 ---@field by_index table<integer, IndexView>
@@ -64,7 +64,7 @@ function View:check()
 end
 
 --- Moves the view back to the time before a change. Only for a view that no read has used yet.
----@param change RowChange
+---@param change JournalItem
 function View:prepend(change)
     self:check()
     change.next = self.first
