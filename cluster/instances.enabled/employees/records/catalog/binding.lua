@@ -54,6 +54,7 @@ local binding = {}
 ---@field origin table The declared field.
 ---@field entry FormatEntry? Nil if the field is not stored yet.
 ---@field references string? The stored name of the space that the field refers to.
+---@field is_serial boolean?
 ---@field is_hidden boolean? True if the field is stored, but not declared.
 ---@field is_incompatible boolean? True if the stored type cannot be converted to the declared type.
 ---@field namesake integer? The position of another stored field that has the declared name.
