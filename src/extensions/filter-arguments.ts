@@ -5,7 +5,11 @@ import { createViewpointWithoutRules } from '../records/query/derived-definition
 import { toDependencyFilter } from '../records/query/derived-reads.js';
 import { listRelatedSpaceNames, type RowFilter } from '../records/query/filter.js';
 import type { Input } from '../records/query/inputs.js';
-import { createMissingConditionError, parseFilter, parseFilterOfCode } from '../records/query/parse-filter.js';
+import {
+  createMissingConditionError,
+  parseFilter,
+  parseFilterOfCode,
+} from '../records/query/parse-filter.js';
 import { leaderMode } from '../records/query/read-mode.js';
 import type { CustomOperation, FilterShape, TypeShape } from './declaration.js';
 

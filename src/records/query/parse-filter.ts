@@ -74,7 +74,10 @@ interface ParseContext {
 
 /** Null could mean "is null" or "any value", and the wrong guess selects all rows. */
 export const createMissingConditionError = (path: string): Error =>
-  new BadInputError(path, 'has no value: give it one, or leave the condition out. To find null, use isNull: true');
+  new BadInputError(
+    path,
+    'has no value: give it one, or leave the condition out. To find null, use isNull: true',
+  );
 
 /**
  * Converts the argument `filter` for the nodes. `spaces` has the spaces that relations can lead to, and is null for a subscription.
