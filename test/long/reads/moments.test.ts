@@ -193,12 +193,13 @@ test('a moment does not take a new space for the dropped space with its id', asy
   expect(outcome).toBe('MOMENT_LOST');
 });
 
-/** Lua that keeps so many MiB of row versions. */
-const change = (mebibytes: number) => `
-    for _ = 1, ${mebibytes} do
+/** Lua that changes a row of 0.5 MiB so many times. An upsert returns no row, which Lua would keep until it collects its garbage. */
+const change = (count: number) => `
+    for _ = 1, ${count} do
       box.atomic(function()
         require('records.catalog.triggers').skip_all()
-        box.space.items:replace({1, 1, 1, 1, 'red', ('x'):rep(2 ^ 19 - 1000)})
+        local padding = ('x'):rep(2 ^ 19 - 1000)
+        box.space.items:upsert({1, 1, 1, 1, 'red', padding}, {{'=', 'padding', padding}})
       end)
     end`;
 

@@ -38,6 +38,7 @@ local INTERRUPTED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The 
 ---@field readable table? With sharding, the buckets that the shard had. The views keep their rows, also after they have left.
 ---@field schema_version integer
 ---@field reader_count integer The calls that are using it.
+---@field sorted_runs table<SortedRun, true> For its lists: read/sorted_runs.lua.
 ---@field token string?
 ---@field expires_at number The end of its lease, on fiber.clock().
 ---@field failure table? The reply for its reads, once it is dropped.
@@ -94,6 +95,7 @@ end
 local function drop(moment, failure)
     kept[moment] = nil
     moment.failure = failure
+    moment.sorted_runs = {}
     for _, view in pairs(moment.views) do
         view:drop(failure)
     end
@@ -129,7 +131,8 @@ local function close_if_unused(moment)
     if moment.reader_count > 0 or fiber.clock() < moment.expires_at then
         return
     end
-    kept[moment] = nil
+    -- Compiled code can keep a reference to a moment for good. Its views must not keep all later changes then.
+    drop(moment, moment.failure or LOST)
     if lent[moment.token] == moment then
         lent[moment.token] = nil
     end
@@ -172,6 +175,7 @@ function moments.open(names)
         truncations = {},
         readable = buckets.is_on() and buckets.readable() or nil,
         schema_version = binding.schema_version(),
+        sorted_runs = {},
         reader_count = 0,
         expires_at = 0,
     }, Moment)
@@ -242,6 +246,12 @@ function moments.run(moment, fn, ...)
         close_if_unused(moment)
     end
     return fibers.finally(leave, fn, ...)
+end
+
+--- Returns the moments that reads can still use.
+---@return table<Moment, true>
+function moments.get_kept()
+    return kept
 end
 
 --- True if this fiber is in run(), and a space has changed since that moment. For the probes of an index that have no meter.

@@ -76,4 +76,10 @@ function best_rows.add(best, query, row)
     end
 end
 
+---@param best BestRows
+---@return {rows: cdata[], keys: any[][]}
+function best_rows.finish(best)
+    return best
+end
+
 return best_rows

@@ -21,6 +21,7 @@ local residuals = require('records.read.residuals')
 local row_versions = require('records.storage.row_versions')
 local scans = require('records.read.scans')
 local sizes = require('records.read.sizes')
+local sorted_runs = require('records.read.sorted_runs')
 local sources = require('records.read.sources')
 
 local executor = {}
@@ -38,7 +39,8 @@ local MAX_SHORT_SORT_ROWS = 50000
 ---@field value any The id of the current parent, if one plan serves the lists of many parents.
 ---@field parent_row table? A row that has only this id, in the field that refers to the parent, so that a filter can test the id.
 ---@field collection table
----@field best BestRows? The rows of a page that do not arrive in order.
+---@field best (BestRows|SortedRun)? The rows of a page that do not arrive in order.
+---@field sorter table The module for `best`: read/best_rows.lua or read/sorted_runs.lua.
 ---@field cursor Cursor?
 ---@field is_seeking boolean? True until a continued scan has found its first row. The time of the read then starts again.
 ---@field row_count integer The rows that the scan has read.
@@ -64,24 +66,30 @@ local function new_run(query, meter)
     }
 end
 
+local function finish_sorted(run, page)
+    run.collection.rows = page.rows
+    run.collection.keys = page.keys
+    return run.collector.finish(run.collection, run.query, run.meter, page.rows[run.query.limit])
+end
+
 local function finish(run, last_row)
     if run.best ~= nil then
-        run.collection.rows = run.best.rows
-        run.collection.keys = run.best.keys
-        last_row = run.best.rows[run.query.limit]
+        return finish_sorted(run, run.sorter.finish(run.best, run.query))
     end
     return run.collector.finish(run.collection, run.query, run.meter, last_row)
 end
 
 local function prepare_for_any_order(run)
     if run.query.kind == 'page' and run.best == nil then
-        run.best = best_rows.new(run.query)
+        local sorted_run = sorted_runs.new(run.query, run.meter)
+        run.best = sorted_run or best_rows.new(run.query)
+        run.sorter = sorted_run and sorted_runs or best_rows
     end
 end
 
 -- True if a row sorts after the end of the page, given the rows that were kept so far.
 local function is_too_late(run, row)
-    return run.best ~= nil and best_rows.is_too_late(run.best, run.query, row)
+    return run.best ~= nil and run.sorter.is_too_late(run.best, run.query, row)
 end
 
 -- True if a row must be dropped before it is compared with others. A derived value is dear, and can fail. So it is computed only for
@@ -95,7 +103,7 @@ local function keep_if_matching(run, compiled, row)
     if not filter.examine(compiled, row, run.meter) then
         return false
     elseif run.best ~= nil then
-        best_rows.add(run.best, run.query, row)
+        run.sorter.add(run.best, run.query, row)
     else
         run.collector.add(run.collection, row, run.query)
     end
@@ -210,7 +218,7 @@ local function add_last_rows(run, block, count)
         local position = selection.positions[selection.count]
         selection.count = selection.count - 1
         if not is_too_late(run, blocks.get_row(block, position)) then
-            best_rows.add(run.best, run.query, cursors.keep(block, position, run.meter))
+            run.sorter.add(run.best, run.query, cursors.keep(block, position, run.meter))
         end
         run.meter:pause()
     end
@@ -421,6 +429,10 @@ end
 ---@param meter Meter
 ---@return Outcome
 function executor.run(query, meter)
+    local sorted_page = sorted_runs.find_page(query)
+    if sorted_page ~= nil then
+        return finish_sorted(new_run(query, meter), sorted_page)
+    end
     -- A scan that was given up goes on where it was, if the planner proposes its path again.
     local scans_by_path = {}
     return planner.propose(query, meter, function(plan)

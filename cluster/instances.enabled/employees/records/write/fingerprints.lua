@@ -3,8 +3,8 @@
 -- fingerprint that it had there. Any other request is hashed with all of its arguments.
 local digest = require('digest')
 local digests = require('records.values.digests')
+local encode_canonically = require('records.values.canonical_encoding')
 local json = require('json')
-local msgpack = require('msgpack')
 local spaces = require('records.catalog.spaces')
 local translation = require('records.write.translation')
 local validation = require('records.values.validation')
@@ -20,19 +20,6 @@ local USUAL_PART_COUNT = 12
 
 -- Declared here because it is recursive: the hash of a request includes the hashes of its nested writes.
 local hash_request
-
--- Encodes equal values as equal bytes, by sorting the entries of each table. Unlike JSON, it keeps all digits of a number.
-local function encode_canonically(value)
-    if type(value) ~= 'table' then
-        return msgpack.encode(value)
-    end
-    local entries = {}
-    for key, item in pairs(value) do
-        table.insert(entries, encode_canonically(key) .. encode_canonically(item))
-    end
-    table.sort(entries)
-    return msgpack.encode(entries)
-end
 
 -- True if the field was required when it was created. `field.entry` is its entry in the stored format of the space, which has
 -- `was_required` only if the field has become required or optional since.
