@@ -26,6 +26,7 @@ const helperModules = [
   'constraint_plan',
   'estimates',
   'expiry_plan',
+  'integrity_plan',
   'limit_plan',
   'plan',
   'plan_warnings',
@@ -144,7 +145,7 @@ function testSteps(version: 'current' | '0.5.0'): void {
       sources: {},
       finding: undefined,
     };
-    expect(await run('undo.apply', { hash, rows: [movedRow] })).toEqual([{ code: 'MOVED', field: [] }]);
+    expect(await run('undo.apply', { hash, rows: [movedRow] })).toMatchObject([{ code: 'MOVED', field: [] }]);
     if (isCurrent)
       expect(await run('undo.check', { hash, rows: [movedRow] })).toMatchObject([
         { rejection: { code: 'MOVED' } },

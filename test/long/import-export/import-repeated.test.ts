@@ -123,10 +123,12 @@ test('new rows keep their time of the last update, also if they refer to a later
   const file = 'id,parentId,updatedAt\r\n1,2,2001-01-01T00:00:00.000Z\r\n2,,2002-01-01T00:00:00.000Z\r\n';
   expect((await importAs('folders.csv', file)).output).not.toContain('warning');
   expect((await run('export', 'folders')).output).toContain(file);
-  expect((await importAs('folders.csv', file, '--upsert')).output).toContain(
+  expect((await importAs('folders.csv', file.replace('1,2,', '1,,'), '--upsert')).output).toContain(
     '"updatedAt" is skipped for stored rows',
   );
-  expect((await run('export', 'folders')).output).not.toContain('2002-01-01');
+  const { output } = await run('export', 'folders');
+  expect(output).not.toContain('2001-01-01');
+  expect(output).toContain('2002-01-01');
 });
 
 test('the command prints its guess and the changes by column, and takes each --ignore', async () => {

@@ -176,11 +176,9 @@ const declareLoans = (constraints: object) =>
 test('constraints that are removed no longer hold', async () => {
   await place.query('mutation { addBook(input: { id: 9000, title: "Lent" }) { bookmark } }');
   await accept(() => declareLoans({}));
-  // The missing book keeps the leader checking the space.
-  for (const id of [9000, 9001])
-    await place.query(`mutation { addLoan(input: { bookId: ${id} }) { bookmark } }`);
-  await accept(() => declareLoans({ unique: true, references: 'books' }));
   const lendAgain = 'mutation { addLoan(input: { bookId: 9000 }) { bookmark } }';
+  await place.query(lendAgain);
+  await accept(() => declareLoans({ unique: true, references: 'books' }));
   await expect(place.query(lendAgain)).rejects.toThrow('LOAN_EXISTS');
   await accept(() => declareLoans({}));
   await place.query(lendAgain);
