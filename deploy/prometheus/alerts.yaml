@@ -152,6 +152,12 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations: { summary: 'The queue of {{ $labels.task }} is full, and takes no new tasks' }
+      - alert: ChangeTaskBehind
+        expr: max by (shard, task) (last_over_time(employee_gateway_task_change_backlog_ratio[1m])) > 0.1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backlog of {{ $labels.task }} is at {{ $value | humanizePercentage }}. At 100%, writes to its space are refused'
       - alert: TasksPaused
         expr: max(last_over_time(employee_gateway_tasks_paused[1m])) == 1
         for: 5m

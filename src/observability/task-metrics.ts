@@ -65,6 +65,15 @@ function addQueueGauges(registry: Registry, getQueues: () => readonly ObservedTa
   addGauge(
     registry,
     {
+      name: 'task_change_backlog_ratio',
+      help: 'Share of its limits that the backlog of a change task takes. At 1, writes to its space are refused',
+      labelNames,
+    },
+    readEachKind(({ backlog, backlogShare }) => (backlog === null ? [] : [{ value: backlogShare }])),
+  );
+  addGauge(
+    registry,
+    {
       name: 'tasks_paused',
       help: '1 while tasks, schedules and expiry are paused, else 0',
       labelNames: ['shard'],

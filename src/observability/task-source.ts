@@ -32,6 +32,7 @@ export interface ObservedTaskKind {
   readonly oldestDueSeconds: number;
   readonly isFull: boolean;
   readonly backlog: number | null;
+  readonly backlogShare: number;
 }
 
 /** The stored tasks of one shard. */

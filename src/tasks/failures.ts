@@ -5,7 +5,7 @@ import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { BytesExceededError, MutationOutcomeUnknownError, WorkLimitError } from '../records/model/errors.js';
 import type { TaskFailure } from '../records/protocol/task-calls.js';
 import { ReadsChangedError } from '../records/query/read.js';
-import { LeaseLostError, TaskQueueFullError } from '../records/query/tasks.js';
+import { LeaseLostError, TaskBacklogError, TaskQueueFullError } from '../records/query/tasks.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -84,8 +84,8 @@ export function decideRetryTime(
   if (error instanceof OperationError) return 0;
   // Writes that were computed from rows can fit once these rows have changed.
   if (!hasRead && exceedsWriteLimit(error)) return 0;
-  // A restart of the gateway is not the fault of the task, so even a task without retries runs again.
-  return isRestart(error) ? Number.MAX_SAFE_INTEGER : declaredMs;
+  // A restart of the gateway or the backlog of another task is not the fault of this task, so even a task without retries runs again.
+  return isRestart(error) || error instanceof TaskBacklogError ? Number.MAX_SAFE_INTEGER : declaredMs;
 }
 
 /** Like `decideRetryTime`, for one row of a task with `each`. */

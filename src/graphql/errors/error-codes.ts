@@ -186,7 +186,7 @@ export const errorCodeGroups = {
     },
     TASK_QUEUE_FULL: {
       cause:
-        'The mutation would enqueue a [task](tasks.md#options) whose queue is full. `task` has its name.',
+        'The mutation would enqueue a [task](tasks.md#options) whose queue is full, or change a space whose task is [far behind](tasks.md#a-task-that-falls-behind). `task` has its name.',
       remedy: 'Retry later.',
       retryable: true,
     },

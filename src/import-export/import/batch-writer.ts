@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readRowId, type Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
 import type { FieldValues, Write, WriteStep } from '../../records/query/write.js';
+import { sendDespiteBacklog } from '../../tasks/backlog-wait.js';
 import type { FileJob } from '../file-job.js';
 import type { FileRow, FileProblem } from '../read/row-file.js';
 import { batchTimeoutMs } from './batches.js';
@@ -203,13 +204,17 @@ export class BatchWriter {
 
     const exemptions = { skipsTransitions: run.isByOperator, completesReferences: this.#isReferencePass };
 
-    const store = await this.#job.beginBatch(batchTimeoutMs);
-    run.onSending?.(batch);
-    const outcome = await store.write(
-      { ...write, ...exemptions, mode: 'import', digest, advancesIds, keepsTimes, keepsUnchangedAuthors },
-      idempotencyKey,
-      'import',
-    );
+    const send = async () => {
+      const store = await this.#job.beginBatch(batchTimeoutMs);
+      run.onSending?.(batch);
+      return store.write(
+        { ...write, ...exemptions, mode: 'import', digest, advancesIds, keepsTimes, keepsUnchangedAuthors },
+        idempotencyKey,
+        'import',
+      );
+    };
+    const { context, signal } = this.#job;
+    const outcome = await sendDespiteBacklog(send, { clock: context.clock, signal });
 
     // `outcome.added` lists only the upserts that found no stored row.
     const addedByUpserts = outcome.added.length;

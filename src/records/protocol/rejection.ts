@@ -31,7 +31,7 @@ import {
   getWriteCodeKind,
   hasReadsAfterSteps,
 } from '../query/write.js';
-import { LeaseLostError, TaskForwardedError, TaskQueueFullError } from '../query/tasks.js';
+import { LeaseLostError, TaskForwardedError, TaskBacklogError, TaskQueueFullError } from '../query/tasks.js';
 import { parseReplyFields } from './replies.js';
 import { createViolationError, violationCode, violationToInputError } from './violations.js';
 import {
@@ -65,6 +65,8 @@ const rejectionSchema = writeProblemSchema.extend({
   read: z.string().optional(),
   /** The name of the task, for TASK_QUEUE_FULL. */
   task: z.string().default(''),
+  /** For TASK_QUEUE_FULL because of a backlog: how far the task has read the change log. */
+  position: z.number().optional(),
   /** The bucket of each step, followed by the bucket of each read, for SEVERAL_SHARDS. */
   row_buckets: z.array(z.number().nullable()).default([]),
 });
@@ -179,7 +181,10 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   // answers a dry run.
   if (code === 'KEY_UNUSED') return new KeyUnusedError();
   if (code === 'TRIAL_PASSED') return new TrialPassedError();
-  if (code === 'TASK_QUEUE_FULL') return new TaskQueueFullError(rejection.task);
+  if (code === 'TASK_QUEUE_FULL') {
+    const { task, position } = rejection;
+    return position === undefined ? new TaskQueueFullError(task) : new TaskBacklogError(task, position);
+  }
   if (code === 'LEASE_LOST') return new LeaseLostError();
   // Only the write of a task is not sent on by the writer itself.
   if (code === 'FORWARDED') return new TaskForwardedError(rejection.bucket);

@@ -57,6 +57,7 @@ const kindSummarySchema = z.object({
   is_declared: z.boolean(),
   is_full: z.boolean().default(false),
   backlog: z.number().optional(),
+  backlog_share: z.number().default(0),
   unrecorded_space: z.string().optional(),
 });
 

@@ -85,14 +85,23 @@ export interface TaskCompletion {
 
 /** A kind of task has reached its limit. Nothing was applied, and the request can be repeated. */
 export class TaskQueueFullError extends StoreError {
-  constructor(task: string) {
+  constructor(task: string, remedy = 'Try again later') {
+    const message = `Too many tasks of ${task} are waiting; this attempt was not applied. ${remedy}`;
+    super('TASK_QUEUE_FULL', message, { task });
+  }
+}
+
+/** A change task is so far behind that the leader refuses further changes of its space. */
+export class TaskBacklogError extends TaskQueueFullError {
+  /** Changes as long as the task makes progress. */
+  readonly position: number;
+
+  constructor(task: string, position: number) {
     super(
-      'TASK_QUEUE_FULL',
-      `Too many tasks of ${task} are waiting; this attempt was not applied. Try again later`,
-      {
-        task,
-      },
+      task,
+      `Try again when a gateway has run them. An operator can instead give up the waiting changes: employee-gateway tasks skip --kind ${task}`,
     );
+    this.position = position;
   }
 }
 

@@ -13,6 +13,8 @@ export interface KindSummary {
   readonly isFull: boolean;
   /** For a kind with `on`, the entries of the change log that it has not read. Otherwise null. */
   readonly backlog: number | null;
+  /** The share of its limits that the backlog takes. From 1 on, writes to the space are refused. */
+  readonly backlogShare: number;
   /** False if no running gateway has a task of this name. */
   readonly isKnown: boolean;
   /** The space of `on`, if its changes are not recorded and therefore make no tasks. Otherwise null. */

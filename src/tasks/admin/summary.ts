@@ -14,6 +14,7 @@ const decodeKind = (kind: SummaryReply['kinds'][number]): KindSummary => ({
   oldestDueSeconds: kind.overdue_ms / 1_000,
   isFull: kind.is_full,
   backlog: kind.backlog ?? null,
+  backlogShare: kind.backlog_share,
   isKnown: kind.is_declared,
   unrecordedSpace: kind.unrecorded_space ?? null,
 });
@@ -26,6 +27,7 @@ const addKinds = (first: KindSummary, second: KindSummary): KindSummary => ({
   oldestDueSeconds: Math.max(first.oldestDueSeconds, second.oldestDueSeconds),
   isFull: first.isFull || second.isFull,
   backlog: first.backlog === null ? second.backlog : first.backlog + (second.backlog ?? 0),
+  backlogShare: Math.max(first.backlogShare, second.backlogShare),
   isKnown: first.isKnown || second.isKnown,
   unrecordedSpace: first.unrecordedSpace ?? second.unrecordedSpace,
 });

@@ -3,10 +3,12 @@ import { type AdvanceRequest, encodeQueueLimits } from '../../records/protocol/t
 import {
   type BatchRow,
   LeaseLostError,
+  TaskBacklogError,
   TaskForwardedError,
   type TaskCompletion,
   type TaskProgress,
 } from '../../records/query/tasks.js';
+import { sendDespiteBacklog } from '../backlog-wait.js';
 import { isInterruption } from '../failures.js';
 import { noteForwarding } from '../forwarded.js';
 import { type AttemptContext, commitTask, type TaskWork } from '../task-call.js';
@@ -91,9 +93,10 @@ export class ProgressWriter {
     completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
   ): Promise<BatchOutcome> {
     try {
-      return { refusedRows: await commitTask(this.#context, work, completion) };
+      const commit = () => commitTask(this.#context, work, completion);
+      return { refusedRows: await sendDespiteBacklog(commit, this.#context) };
     } catch (error) {
-      if (isInterruption(error)) throw error;
+      if (isInterruption(error) || error instanceof TaskBacklogError) throw error;
       return { error };
     }
   }

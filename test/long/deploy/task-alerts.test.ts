@@ -19,6 +19,11 @@ test.each<[string, Samples, Alert[]]>([
   ['a failed task', { [failed]: 1 }, [{ alertname: 'TasksFailed' }]],
   ['a retried task', { [failed]: '1x7 0x3' }, []],
   ['a full queue', { [full]: 1 }, [{ alertname: 'TaskQueueFull' }]],
+  [
+    'a growing backlog',
+    { 'task_change_backlog_ratio{task="mail"}': 0.2 },
+    [{ alertname: 'ChangeTaskBehind' }],
+  ],
   ['a pause, which explains overdue tasks', { [due]: 900, tasks_paused: 1 }, [{ alertname: 'TasksPaused' }]],
   ['a short pause', { tasks_paused: '0x7 1x3' }, []],
   [

@@ -175,7 +175,7 @@ describe('a row that fills its kind', () => {
   );
 });
 
-test('a full kind reports at once that the log has dropped its changes', async () => {
+test('a full kind reports at once that the log has no memory for the changes of another program', async () => {
   const gate = createGate();
   probe.behave = () => gate.promise;
   const addNotes = `for id = ..., select(2, ...) do box.space.notes:insert({id, 1, ('x'):rep(5000)}) end`;
@@ -183,10 +183,11 @@ test('a full kind reports at once that the log has dropped its changes', async (
   await waitFor('the kind is full', () =>
     lua(`return require('records.tasks.queue').is_full('onNote', {max_rows = 1e6, max_bytes = 1e5})`),
   );
-  await lua(addNotes, 200, 420);
+  await lua(addNotes, 200, 15_000);
   await waitFor('the gap is reported', async () =>
     (await readFailures('onNote')).includes('log lacks changes'),
   );
+  await lua(`box.atomic(require('records.tasks.followers').skip, {kind = 'onNote'})`);
   gate.resolve();
 });
 

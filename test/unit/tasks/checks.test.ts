@@ -11,6 +11,7 @@ const healthy: KindSummary = {
   oldestDueSeconds: 2,
   isFull: false,
   backlog: null,
+  backlogShare: 0,
   isKnown: true,
   unrecordedSpace: null,
 };

@@ -37,7 +37,6 @@ const addTogether = (id: number, ...spaces: readonly string[]) =>
     spaces,
   );
 const undoPrice = (id: number) => command(`undo prices ${id} --since 1h --apply`);
-const countEntries = (name: string) => lua(`return box.space['records.changes']:count(...)`, name);
 
 test('a busy space does not push the changes of other spaces out of the log', async () => {
   await send('mutation { addPrice(input: { id: 1, value: 5 }) { bookmark } }');
@@ -74,25 +73,4 @@ test('a metric shows how far back each history reaches', async () => {
   const readReach = (name: string) =>
     Number(new RegExp(`history_reach_seconds{space="${name}"} (.+)`).exec(text)?.[1]);
   expect(readReach('positions')).toBeLessThan(readReach('prices'));
-});
-
-test('the changes that a task has not read go last, also in the largest space', async () => {
-  await insertRows(cluster(), { space: 'dishes', first: 101, last: 700, row: '{id, 0}' });
-  await lua(`
-    local storage = require('records.tasks.storage')
-    storage.create()
-    storage.update_kind('onPosition', {{'=', 'cursors', {positions = require('records.changes.log').last('positions').number}}})
-    require('records.tasks.declared_kinds').note({kinds = {{name = 'onPosition'}}})`);
-  await insertRows(cluster(), {
-    space: 'positions',
-    first: lastPosition + 1,
-    last: lastPosition + 900,
-    row: '{id, 0}',
-  });
-  await waitFor(
-    'the log is trimmed',
-    () => lua(`return box.space['records.changes']:len() <= ${maxRows}`),
-    patience,
-  );
-  expect(await countEntries('positions')).toBeGreaterThanOrEqual(900);
 });

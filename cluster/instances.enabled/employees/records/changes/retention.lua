@@ -1,5 +1,5 @@
 -- Limits the change log by age, rows and bytes. A full log loses the oldest entries of its largest space, so that a busy space does not
--- push out the history of the others. Entries that a change task has not read go last.
+-- push out the history of the others. What a change task has not read stays, and does not count: tasks/backlogs.lua.
 --
 -- An entry is the position from which the next one is read, so it has the age of the next one, and the newest entry of a space stays.
 local chains = require('records.changes.chains')
@@ -35,15 +35,16 @@ local CALM_INTERVAL_PER_SPACE, FULL_INTERVAL_PER_SPACE = 0.01, 0.001
 local settings = {}
 local next_calm_sweep_at, next_full_sweep_at = 0, 0
 
---- `find_cursors` returns, by the name of a space, the number up to which all of its change tasks have read.
----@param find_cursors fun(): table<string, integer>
-function retention.configure(given, find_cursors)
+local NO_BACKLOG = {cursor = math.huge, rows = 0, bytes = 0}
+
+---@param list_backlogs fun(): table<string, Backlog> By the name of a space.
+function retention.configure(given, list_backlogs)
     given = type(given) == 'table' and given or {}
     settings = {
         ttl = given.ttl or DEFAULT_TTL,
         max_rows = given.max_rows or DEFAULT_MAX_ROWS,
         max_bytes = given.max_bytes or DEFAULT_SHARE * tonumber(box.cfg.memtx_memory),
-        find_cursors = find_cursors,
+        list_backlogs = list_backlogs,
     }
 end
 
@@ -52,24 +53,31 @@ function retention.get_share(rows, bytes)
     return math.max(rows / settings.max_rows, bytes / settings.max_bytes)
 end
 
--- Moves to the next entry of a space, which has `number` and `bytes`. `at` is the time of the one after it.
+function retention.get_max_bytes()
+    return settings.max_bytes
+end
+
+-- Moves to the next entry of a space, which has `number` and `bytes`. `at` is the time of the one after it, or infinite if it must stay.
 local function advance(queue)
     queue.number, queue.bytes, queue.at = queue.next_number, queue.next_bytes, math.huge
     local entry = queue.next_entry()
     if entry then
         local number, at = box.tuple.slice(entry, 1, 3)
         queue.next_number, queue.next_bytes, queue.at = number, box.tuple.bsize(entry), tonumber(at)
+        if queue.number ~= nil and queue.number >= queue.backlog.cursor then
+            queue.at = math.huge
+        end
     end
     return queue
 end
 
 -- Returns the oldest entry of each space, as advance() describes it.
-local function open_queues()
+local function open_queues(backlogs)
     local queues = {}
     local index = {handle = log.index(), is_borrowing = indexes.CAN_BORROW}
-    local cursors = settings.find_cursors()
     for name in log.names() do
-        local queue = {name = name, next_entry = indexes.open(index, {name}), size = log_sizes.get(name), cursor = cursors[name] or math.huge}
+        local queue = {name = name, next_entry = indexes.open(index, {name}), size = log_sizes.get(name)}
+        queue.backlog = backlogs[name] or NO_BACKLOG
         table.insert(queues, advance(advance(queue)))
     end
     return queues
@@ -83,33 +91,33 @@ local function find_oldest(queues)
     return oldest
 end
 
--- `first` can be nil.
-local function choose_larger(first, second, unit)
-    if first ~= nil and first.size[unit] >= second.size[unit] then
-        return first
-    end
-    return second
-end
-
 -- Returns the queue that loses an entry when the log is full, or nil. `unit` is that of the exceeded limit: 'rows' or 'bytes'.
 local function find_largest(queues, unit)
-    local largest_read, largest_unread
+    local largest, largest_size = nil, -math.huge
     for _, queue in ipairs(queues) do
-        local has_spare_entry = queue.at ~= math.huge
-        if has_spare_entry and queue.number <= queue.cursor then
-            largest_read = choose_larger(largest_read, queue, unit)
-        elseif has_spare_entry then
-            largest_unread = choose_larger(largest_unread, queue, unit)
+        local size = queue.size[unit] - queue.backlog[unit]
+        if queue.at ~= math.huge and size > largest_size then
+            largest, largest_size = queue, size
         end
     end
-    return largest_read or largest_unread
+    return largest
+end
+
+-- Returns the entries and the bytes above the limits.
+---@param backlogs table<string, Backlog>
+local function measure_excess(backlogs)
+    local space = box.space[log.NAME]
+    local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
+    for _, backlog in pairs(backlogs) do
+        rows, bytes = rows - backlog.rows, bytes - backlog.bytes
+    end
+    return rows, bytes
 end
 
 -- The keys of the entries that are beyond a limit. They no longer count in changes/log_sizes.lua.
-local function expired(queues)
-    local space, found = box.space[log.NAME], {}
-    -- Above the limits.
-    local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
+local function expired(queues, backlogs)
+    local found = {}
+    local rows, bytes = measure_excess(backlogs)
     local expired_at = 1e6 * (trusted_clock.earliest() - settings.ttl)
     local slice = slices.start()
     local has_old_entries = #queues > 0
@@ -131,9 +139,9 @@ local function expired(queues)
     return found
 end
 
-local function has_room()
-    local space = box.space[log.NAME]
-    return retention.get_share(space:len(), tonumber(space:bsize())) <= 1
+local function has_room(backlogs)
+    local rows, bytes = measure_excess(backlogs)
+    return rows <= 0 and bytes <= 0
 end
 
 local function mark_rest_of_transaction(removed)
@@ -155,19 +163,21 @@ end
 function retention.sweep()
     if not leadership.may_write() or log.index() == nil then
         return false
-    elseif fiber.clock() < (has_room() and next_calm_sweep_at or next_full_sweep_at) then
+    end
+    local backlogs = settings.list_backlogs()
+    if fiber.clock() < (has_room(backlogs) and next_calm_sweep_at or next_full_sweep_at) then
         return false
     end
-    if not has_room() then
+    if not has_room(backlogs) then
         log_sizes.update()
     end
-    local queues = open_queues()
-    local keys = expired(queues)
+    local queues = open_queues(backlogs)
+    local keys = expired(queues, backlogs)
     if #keys == 0 then
         next_calm_sweep_at = fiber.clock() + math.max(CALM_INTERVAL, #queues * CALM_INTERVAL_PER_SPACE)
     end
     remove(keys)
-    if #keys < MIN_BATCH or has_room() then
+    if #keys < MIN_BATCH or has_room(backlogs) then
         next_full_sweep_at = fiber.clock() + #queues * FULL_INTERVAL_PER_SPACE
     end
     -- Resumes the recording after a lack of memory.

@@ -1,5 +1,6 @@
 -- Removes expired rows by the step `remove_many` of records.write, so that they are ordinary removals. No outcome is stored: no client
 -- retries such a removal, and a row that is still there is simply found again.
+local backlogs = require('records.tasks.backlogs')
 local buckets = require('records.catalog.buckets')
 local dependents = require('records.write.dependents')
 local fibers = require('replicaset.fibers')
@@ -97,7 +98,7 @@ end
 -- `attempts` is the state of long_writes.apply().
 ---@return RemovalResult
 local function run_transaction(step, attempts, is_allowed)
-    if not write_gate.pass({is_bulk = true}) or not is_allowed() then
+    if not write_gate.pass({is_bulk = true}) or not is_allowed() or backlogs.find_rejection(steps.targets(step, {}), true) then
         return POSTPONED
     end
 

@@ -184,6 +184,17 @@ function gateways.of_commands()
     return names
 end
 
+-- True if any gateway polls now. A command does not count.
+---@return boolean
+function gateways.any_polls()
+    for _, caller in pairs(variant_callers) do
+        if is_recent(caller.gateway_polled_at) then
+            return true
+        end
+    end
+    return false
+end
+
 -- True if a gateway with the declaration of this node has polled it recently.
 function gateways.any_agrees()
     local caller = callers[own_file.hash]

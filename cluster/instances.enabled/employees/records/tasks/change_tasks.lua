@@ -1,8 +1,8 @@
 -- Makes a task for each matching entry of the change log, for the kinds that are declared with `on`. The cursor of a kind advances in
 -- the transaction that adds its tasks, so each change gets exactly one task.
 --
--- A full kind leaves the changes in the log. If the tasks of one row keep it full, the other rows would wait for days, or lose their
--- changes. Then that row gives up its oldest blocked tasks instead, and keeps the newest.
+-- A full kind leaves the changes in the log: tasks/backlogs.lua. If the tasks of one row keep it full, the other rows would wait for days,
+-- and then their writes would be refused. So that row gives up its oldest blocked tasks instead, and keeps the newest.
 local buckets = require('records.catalog.buckets')
 local history = require('records.changes.history')
 local json = require('json')
@@ -39,9 +39,7 @@ local BATCH = {entries = 500, bytes = 2 ^ 20}
 local MAX_DEPTH = 32
 -- Leaves room in a tuple for the other fields of a task, and for its error.
 local TUPLE_RESERVE_BYTES = 8192
--- A row whose task fails can keep this share of a full kind.
-local FAIR_SHARE = 1 / 10
--- Unread changes that take this share of the log are about to be dropped.
+-- A backlog of this size is about to hold up the writes to its space.
 local URGENT_LOG_SHARE = 1 / 2
 
 ---@class Subscription What one kind follows on this shard.
@@ -238,11 +236,11 @@ end
 -- For a full kind: returns the lane that must make room for the entries after a cursor. Returns nil if these can wait.
 ---@param subscription Subscription
 local function find_lane_to_shorten(subscription, cursor)
-    local lane = long_lanes.find_longest(subscription.kind)
+    local lane = long_lanes.find_oversized(subscription.kind)
     if lane == nil then
         return nil
     end
-    local holds_up_others = lane.is_failing and lane.share > FAIR_SHARE and not is_only_lane_waiting(subscription, cursor, lane.name)
+    local holds_up_others = lane.is_failing and not is_only_lane_waiting(subscription, cursor, lane.name)
     if holds_up_others or estimate_unread_share(subscription.space.name, cursor) >= URGENT_LOG_SHARE then
         return lane.name
     end

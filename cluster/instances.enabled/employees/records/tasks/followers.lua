@@ -1,9 +1,9 @@
 -- Shows operators which kinds follow the changes of a space, and lets a kind skip its backlog. The cursor of a kind stays when its code
 -- is gone, because a leader cannot tell that from a downtime of the gateways. All functions work without the spaces of tasks.
+local backlogs = require('records.tasks.backlogs')
 local batches = require('records.storage.batches')
 local declared_kinds = require('records.tasks.declared_kinds')
 local fiber = require('fiber')
-local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local spaces = require('records.catalog.spaces')
 local storage = require('records.tasks.storage')
@@ -13,11 +13,6 @@ local followers = {}
 -- Longer than the time between two requests of a running gateway: tasks/calls.lua.
 local ROLL_CALL_SECONDS = 1.5
 local POLL_SECONDS = 0.02
--- As long as tasks/declared_kinds.lua remembers a kind.
-local NEW_LEADER_SECONDS = 30
-
--- When find_cursors() was first called in the current term, by fiber.clock().
-local first_call = {}
 
 ---@class Follower
 ---@field name string
@@ -77,30 +72,6 @@ function followers.list(request)
     return {followers = collect(catalog, fiber.clock() - ROLL_CALL_SECONDS)}
 end
 
--- Returns, by the stored name of a space, the number up to which all running kinds have read its log. Until a new leader has heard from the
--- gateways, each kind counts as running.
----@return table<string, integer>
-function followers.find_cursors()
-    local cursors = {}
-    if storage.tasks() == nil then
-        return cursors
-    end
-    local running_kinds = declared_kinds.list()
-    if first_call.term ~= leadership.term() then
-        first_call = {term = leadership.term(), at = fiber.clock()}
-    end
-    local is_new_leader = fiber.clock() < first_call.at + NEW_LEADER_SECONDS
-    for _, kind in box.space[storage.KINDS]:pairs() do
-        local is_running = is_new_leader or running_kinds[kind.name] ~= nil
-        if is_running and not storage.get_extras(kind).starts_anew then
-            for space_name, cursor in pairs(kind.cursors) do
-                cursors[space_name] = math.min(cursor, cursors[space_name] or cursor)
-            end
-        end
-    end
-    return cursors
-end
-
 -- Drops the backlog of a kind, in the open transaction. If no gateway has the kind, it later begins like a new kind.
 ---@param request {kind: string}
 function followers.skip(request)
@@ -119,6 +90,7 @@ function followers.skip(request)
     end
     storage.update_kind(request.kind, {{'=', 'cursors', cursors}})
     storage.set_extra(request.kind, 'starts_anew', true)
+    backlogs.forget(request.kind)
     return {is_follower = true, skipped = skipped}
 end
 

@@ -1,5 +1,6 @@
 -- Shows the tasks of this shard to operators: counts and lists, never arguments or rows. All functions run outside a transaction, can
 -- yield, and work without the spaces of tasks.
+local backlogs = require('records.tasks.backlogs')
 local buckets = require('records.catalog.buckets')
 local change_tasks = require('records.tasks.change_tasks')
 local declared_kinds = require('records.tasks.declared_kinds')
@@ -155,6 +156,7 @@ local function add_declared_facts(summary, declared)
     local catalog = spaces.catalog(declared.hash)
     local subscription = change_tasks.subscribe(kind, catalog)
     summary.backlog = subscription and change_tasks.count_backlog(subscription) or 0
+    summary.backlog_share = subscription and backlogs.get_share(kind.name, subscription.space.name) or 0
     if not is_recorded(kind.on.space, catalog) then
         summary.unrecorded_space = kind.on.space
     end

@@ -6,6 +6,8 @@ local long_lanes = {}
 
 -- The oldest and the newest blocked tasks that are examined. A lane that fills its kind has tasks among them.
 local SAMPLE_SIZE = 50
+-- One row can keep this share of a full kind.
+local FAIR_SHARE = 1 / 10
 
 ---@class LongLane
 ---@field name string
@@ -37,16 +39,16 @@ local function describe_lane(kind, sample)
     return {name = sample.lane, share = share, is_failing = head ~= nil and head.failure ~= nil}
 end
 
--- Returns nil if no lane with a superseded task was found.
+-- Returns the longest lane if it has more than its fair share.
 ---@param kind DeclaredKind
 ---@return LongLane?
-function long_lanes.find_longest(kind)
+function long_lanes.find_oversized(kind)
     local longest
     for _, iterator in ipairs({'EQ', 'REQ'}) do
         local previous_lane
         for _, task in storage.tasks().index.queue:pairs({kind.name, 'blocked'}, {iterator = iterator}):take(SAMPLE_SIZE) do
             local lane = task.lane ~= previous_lane and describe_lane(kind, task)
-            if lane and (longest == nil or lane.share > longest.share) then
+            if lane and lane.share > FAIR_SHARE and (longest == nil or lane.share > longest.share) then
                 longest = lane
             end
             previous_lane = task.lane

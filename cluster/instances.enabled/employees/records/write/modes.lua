@@ -1,5 +1,6 @@
 -- The modes of records.write, as in src/records/query/write.ts. Each has a function for its work, which returns the reply.
 local attempts = require('records.write.attempts')
+local backlogs = require('records.tasks.backlogs')
 local dry_runs = require('records.write.dry_runs')
 local given_ids = require('records.write.given_ids')
 local repeated_reads = require('records.write.repeated_reads')
@@ -26,6 +27,14 @@ local modes = {}
 ---@class WriteMode
 ---@field apply fun(write: Write): table
 ---@field run fun(write: Write): table Calls `write.apply`, and decides what becomes of its changes.
+
+--- True for a batch of an import, or of a task with `each`.
+---@param request table
+---@return boolean
+function modes.is_bulk(request)
+    local completed = request.tasks and request.tasks.completed
+    return request.omits_rows == true or (completed ~= nil and completed.batch ~= nil)
+end
 
 -- Evaluates the relations of the caller's rules. Returns a rejection, or a false value.
 local function authorize(write)
@@ -109,17 +118,30 @@ local function apply_trial(write)
     return reply
 end
 
-local function respecting_turns(apply)
+-- Raises the rejection, so that it is not stored as the outcome, and a retry can succeed.
+local function respect_backlogs(write)
+    local completed = write.request.tasks and write.request.tasks.completed
+    local is_bulk = modes.is_bulk(write.request)
+    local follows_from_change = completed ~= nil and completed.depth > 0
+    local rejection = (is_bulk or not follows_from_change) and backlogs.find_rejection(write.step.targets, is_bulk)
+    if rejection then
+        error(rejection, 0)
+    end
+end
+
+-- For the modes that change rows.
+local function committing(apply)
     return function(write)
+        respect_backlogs(write)
         return turns.respect(write, apply)
     end
 end
 
-local CLIENT = {apply = respecting_turns(apply_client_write), run = attempts.commit}
-local CODE = {apply = respecting_turns(apply_code_write), run = attempts.commit}
+local CLIENT = {apply = committing(apply_client_write), run = attempts.commit}
+local CODE = {apply = committing(apply_code_write), run = attempts.commit}
 local PROBE = {apply = apply_probe, run = attempts.commit}
 local DRY_RUN = {apply = apply_dry_run, run = attempts.roll_back}
-local IMPORT = {apply = respecting_turns(apply_import), run = attempts.commit}
+local IMPORT = {apply = committing(apply_import), run = attempts.commit}
 local TRIAL = {apply = apply_trial, run = attempts.check}
 
 ---@param request table

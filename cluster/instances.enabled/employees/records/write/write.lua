@@ -3,6 +3,7 @@
 -- finished request therefore changes nothing.
 local attempts = require('records.write.attempts')
 local authors = require('records.values.authors')
+local backlogs = require('records.tasks.backlogs')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
@@ -158,6 +159,10 @@ local function serve(request, options, hash, author, extras)
     end
     if extras.closes_run ~= nil then
         open_runs.close(extras.closes_run)
+    end
+    if modes.is_bulk(request) then
+        -- Between two sweeps, bulk work could use up the room that is meant for other writes.
+        backlogs.update()
     end
     local schema_version = binding.schema_version()
     local step, refusal = parse_in_turn(request, options, hash, expires_at)

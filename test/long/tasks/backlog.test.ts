@@ -1,0 +1,178 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { writeOperations } from '../../../tools/testkit/private-config.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { run } from '../../support/adopted.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
+import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { insertRows } from '../../support/insert-rows.js';
+import { createGate, probeSource, TaskProbe } from '../../support/task-probe.js';
+import { isKindIdle } from './project.js';
+
+/* A change task is slower than the writes to its space. Each test continues the one before. */
+
+const maxLogRows = 2_000;
+const spaces = {
+  teams: { fields: fieldsOf('id:unsigned name:string?') },
+  users: {
+    fields: fieldsOf('id:unsigned score:unsigned? team_id:unsigned?', {
+      team_id: { references: 'teams', on_remove: 'set_null' },
+    }),
+  },
+};
+const rescore = `
+import { task } from 'employee-gateway';
+${probeSource}
+export const rescore = task({ each: { space: 'users' }, writes: ['users'] }, ({ row }, db) => {
+  db.users.update(row.id, { score: 2 });
+});`;
+const onUser = `
+export const onUser = task({ on: { space: 'users' }, maxQueued: 200, concurrency: 50, writes: ['users'] }, async ({ after }, db, run) => {
+  await probe('onUser', after, run);
+  if (after.score === 7) db.users.update(after.id, { score: 8 });
+});`;
+
+const cluster = useCluster({
+  names: ['a1'],
+  adjust: withSettings({ spaces, changes: { max_rows: maxLogRows } }),
+});
+const patience = { timeoutMs: 60_000 };
+let gateway: TestGateway;
+let probe = TaskProbe.install();
+let lastId = 0;
+
+const lua = (chunk: string, ...args: unknown[]) => cluster().evaluate('a1', chunk, ...args);
+const command = (line: string) => run(line.split(' '), { CLUSTER_CONFIG: cluster().definition.path });
+const waitUntilIdle = () =>
+  waitFor('all changes have had their tasks', () => lua(isKindIdle, 'onUser'), patience);
+const readShare = async () =>
+  Number(await lua(`return require('records.tasks.backlogs').get_share('onUser', 'users')`));
+const countFailed = () => lua(`return box.space['records.task_kinds']:get('onUser').failed`);
+const countUsers = async () => Number(await lua('return box.space.users:len()'));
+const addUser = (fields = '') =>
+  gateway.ask(`mutation { addUser(input: { id: ${++lastId} ${fields} }) { bookmark } }`);
+
+function holdTasks() {
+  const gate = createGate();
+  probe.behave = () => gate.promise;
+  return gate;
+}
+
+async function importUsers(count: number) {
+  const path = join(cluster().directory, `${lastId}.csv`);
+  const ids = Array.from({ length: count }, () => ++lastId);
+  await writeFile(path, `id,score\n${ids.join(',1\n')},1\n`);
+  return command(`import users ${path}`);
+}
+
+/** Writes in Lua, which no backlog holds up. */
+async function overfill(): Promise<void> {
+  const first = lastId + 1;
+  lastId += maxLogRows + 500;
+  await insertRows(cluster(), { space: 'users', first, last: lastId, row: '{id, 1}' });
+  await waitFor('the backlog is full', async () => (await readShare()) >= 1);
+}
+
+beforeAll(async () => {
+  await writeOperations(cluster().definition.path, rescore + onUser);
+  await waitForSchema(cluster());
+  gateway = await startGateway(cluster(), { STOP_TIMEOUT_MS: '100' });
+  await waitUntilIdle();
+});
+beforeEach(() => {
+  probe = TaskProbe.install();
+});
+afterAll(() => gateway?.stop());
+
+test('an import waits for the task, while other writes go on, and no change is lost', async () => {
+  const gate = holdTasks();
+  const importing = importUsers(3 * maxLogRows);
+  await waitFor('the import is held up', async () => (await readShare()) >= 0.75);
+
+  await gateway.ask('mutation { addTeam(input: { id: 1 }) { bookmark } }');
+  await addUser('teamId: 1');
+  expect(await countUsers()).toBeLessThan(1.5 * maxLogRows);
+  gate.resolve();
+
+  expect(await importing).toMatchObject({ code: 0 });
+  await waitUntilIdle();
+  expect(new Set(probe.listCalls('onUser').map(({ input }) => input['id'])).size).toBe(lastId);
+  expect(await countFailed()).toBe(0);
+});
+
+test('a task with each waits too, and calls its function once for each row', async () => {
+  const gate = holdTasks();
+  const running = command('tasks run rescore');
+  await waitFor('the task is held up', async () => (await readShare()) >= 0.75);
+  await expect(addUser()).resolves.toBeDefined();
+  gate.resolve();
+
+  expect(await running).toMatchObject({ code: 0 });
+  await waitUntilIdle();
+  expect(probe.listCalls('onUser').filter(({ input }) => input['score'] === 2)).toHaveLength(lastId - 1);
+  expect(await countFailed()).toBe(0);
+});
+
+test('a full backlog refuses writes to its space, also by a cascade, but not those of the task', async () => {
+  const gate = holdTasks();
+  await addUser('score: 7');
+  const rewrittenId = lastId;
+  await overfill();
+
+  const refusal = { extensions: { code: 'TASK_QUEUE_FULL', task: 'onUser', retryable: true } };
+  await expect(addUser()).rejects.toThrow('employee-gateway tasks skip --kind onUser');
+  const removal = gateway.ask('mutation { removeTeam(input: { id: 1 }) { bookmark } }');
+  await expect(removal).rejects.toMatchObject(refusal);
+  await gateway.ask('mutation { updateTeam(input: { id: 1, name: "Blue" }) { bookmark } }');
+
+  const later = holdTasks();
+  gate.resolve();
+  await waitFor('the task has written', () => lua('return box.space.users:get(...).score == 8', rewrittenId));
+  expect(await readShare()).toBeGreaterThanOrEqual(1);
+  later.resolve();
+  await waitUntilIdle();
+  expect(await countFailed()).toBe(0);
+});
+
+test('a backlog does not shorten the history of another space', async () => {
+  expect((await command('history teams 1')).output).toContain('Blue');
+});
+
+test('the backlog of one row refuses no write', async () => {
+  const gate = holdTasks();
+  const update100Times = `for _ = 1, 100 do box.space.users:update(1, {{'+', 'score', 10}}) end`;
+  for (let count = 0; count < 2 * maxLogRows; count += 100)
+    await lua(`box.atomic(function() ${update100Times} end)`);
+  await expect(addUser()).resolves.toBeDefined();
+  gate.resolve();
+  await waitUntilIdle();
+});
+
+test('erase works with a full backlog, and tasks skip releases the writes', async () => {
+  const gate = holdTasks();
+  await overfill();
+  await lua('box.space.users:delete(2)');
+  expect(await command('erase users 2')).toMatchObject({ code: 0 });
+
+  expect(await command('tasks skip --kind onUser')).toMatchObject({ code: 0 });
+  await expect(addUser()).resolves.toBeDefined();
+  gate.resolve();
+  await waitUntilIdle();
+});
+
+test('an import waits for a gateway, and not for a task that was removed', async () => {
+  await gateway.stop();
+  const importing = importUsers(3 * maxLogRows);
+  await waitFor('the import is held up', async () => (await readShare()) >= 0.75);
+  expect(await countUsers()).toBeLessThan(lastId - maxLogRows);
+
+  await writeOperations(cluster().definition.path, rescore);
+  gateway = await startGateway(cluster());
+  await expect(addUser()).resolves.toBeDefined();
+  expect(await importing).toMatchObject({ code: 0 });
+  const isTrimmed = () => lua(`return box.space['records.changes']:len() <= ${maxLogRows}`);
+  await waitFor('the log has given up the backlog', isTrimmed, patience);
+}, 90_000);
