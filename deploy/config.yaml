@@ -31,6 +31,10 @@ iproto:
 replication:
   failover: election
 
+wal:
+  # A write is on the disks of a majority before it is acknowledged. With `write`, a power failure of several hosts can lose it.
+  mode: fsync
+
 roles: [roles.records, roles.failover]
 roles_cfg:
   roles.records:

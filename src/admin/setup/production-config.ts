@@ -40,11 +40,19 @@ const localOptions = [
   'iproto.advertise.sharding.uri',
   'iproto.advertise.sharding.password',
   'replication.peers',
-  // A faster mode on a developer's machine must not cost production its durability.
   'wal.mode',
 ];
 
 const directoryOptions = ['process.work_dir', 'snapshot.dir', 'wal.dir', 'vinyl.dir'];
+
+/**
+ * A faster mode on a developer's machine must not cost production its durability. The file says so itself, because some nodes that read it
+ * lack the default options: those of Tarantool Enterprise, and those that an upgrade has not reached.
+ */
+const productionOptions = `
+wal:
+  mode: fsync
+`;
 
 /** The config.yaml for production, while it is derived from the config.yaml of the project. */
 export class ProductionConfig {
@@ -67,6 +75,7 @@ export class ProductionConfig {
       for (const option of localOptions) removePath(scope, option.split('.'));
     }
     this.listenOn('0.0.0.0');
+    mergePatch(this.#root, getRoot(parseEditable(productionOptions)));
     const overrides = parseOverrides(overridesText);
     if (overrides !== null) mergePatch(this.#root, overrides);
     this.#overrideScopes = this.#findOverrideScopes(overrides);

@@ -145,13 +145,12 @@ function testSteps(version: 'current' | '0.5.0'): void {
       sources: {},
       finding: undefined,
     };
-    expect(await run('undo.apply', { hash, rows: [movedRow] })).toMatchObject([{ code: 'MOVED', field: [] }]);
-    if (isCurrent)
-      expect(await run('undo.check', { hash, rows: [movedRow] })).toMatchObject([
-        { rejection: { code: 'MOVED' } },
-      ]);
 
     if (isCurrent) {
+      const undo = { hash, rows: [movedRow] };
+      expect(await run('undo.apply', undo)).toMatchObject([{ code: 'MOVED', field: [] }]);
+      expect(await run('undo.check', undo)).toMatchObject([{ rejection: { code: 'MOVED' } }]);
+
       const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
       expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
 

@@ -92,7 +92,8 @@ test('an unsafe option of the project is refused', async () => {
 test('production does not inherit wal.mode: write from the project', async () => {
   const project = await createProject(`${exampleConfig}wal: { mode: write }\n`);
   await project.setUp(threeHosts);
-  expect((await project.readCluster()).defaultedOptions).toContainEqual({ name: 'wal.mode', value: 'fsync' });
+  const [options] = listNodeOptions(await project.read('deploy/config.yaml'));
+  expect(options).toHaveProperty('wal.mode', 'fsync');
 });
 
 test('overrides add a shard, whose login gets an address and a password', async () => {

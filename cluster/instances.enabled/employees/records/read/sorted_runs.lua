@@ -182,7 +182,7 @@ end
 
 --- Completes a run after its scan, and returns its first page.
 ---@param run SortedRun
----@return {rows: cdata[], keys: any[][]}
+---@return {rows: Tuple[], keys: any[][]}
 function sorted_runs.finish(run, query)
     sort(run.keys, query.parts, run.meter)
     run.meter = nil
@@ -192,7 +192,7 @@ end
 
 --- Returns the page of a query, if an earlier scan has sorted all of its rows.
 ---@param query Query
----@return {rows: cdata[], keys: any[][]}?
+---@return {rows: Tuple[], keys: any[][]}?
 function sorted_runs.find_page(query)
     local run = find_run(query)
     if run == nil or run.meter ~= nil then
