@@ -24,6 +24,7 @@ import {
   type SpaceFeature,
   type SchemaMember,
 } from './feature.js';
+import { restoreOmittedKeys } from './omitted-variables.js';
 import { listFieldsSelectedOfRows } from './selections.js';
 
 interface ChangesArgs {
@@ -64,7 +65,7 @@ const buildResolvers = (space: Space): SchemaMember => ({
     const { store, resumeAfter, progress } = context;
     // The filter of a subscription cannot use relations, so the parser gets no related spaces.
     const relatedSpaces = null;
-    const rowFilter = parseFilter(space, filter, relatedSpaces);
+    const rowFilter = parseFilter(space, restoreOmittedKeys(filter, info), relatedSpaces);
     // `resumeAfter` is set when the subscription continues after a reconnect, or after a change of the spaces in config.yaml.
     const cursor = resumeAfter ?? after ?? null;
     const position = cursor === null ? null : decodeChangesCursor(space, cursor);

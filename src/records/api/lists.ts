@@ -15,6 +15,7 @@ import {
   type ListSizeEstimate,
 } from './feature.js';
 import { cacheByArguments, cacheBySelection } from './field-cache.js';
+import { restoreOmittedKeys } from './omitted-variables.js';
 import {
   createPageRequest,
   defaultPageSize,
@@ -119,7 +120,7 @@ function defineListQuery(space: Space, spaces: readonly Space[]): GeneratedField
 export function createListFieldParser(space: Space, spaces: readonly Space[]) {
   const getSelection = cacheBySelection((info) => parseConnectionSelection(space, info));
   return cacheByArguments((args: PageArgs, info) => ({
-    list: parseListArguments(space, args, spaces),
+    list: parseListArguments(space, { ...args, filter: restoreOmittedKeys(args.filter, info) }, spaces),
     selection: getSelection(info),
   }));
 }

@@ -25,8 +25,8 @@ import type { Input } from './inputs.js';
 
 /*
  * Validates the GraphQL argument `filter` of a space, and converts it into the `RowFilter` that is sent to the Tarantool nodes.
- * GraphQL drops a key whose variable is omitted, which leaves an empty condition. That is ignored: a function here returns null if its
- * whole part of the filter is empty.
+ * A key whose variable is omitted is missing or undefined, which leaves an empty condition. That is ignored: a function here returns null
+ * if its whole part of the filter is empty.
  */
 
 /**

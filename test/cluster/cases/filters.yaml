@@ -138,6 +138,15 @@ cases:
   a part of or whose variable is omitted is ignored:
     request: 'query ($shelf: String) { books(filter: { or: [{ shelf: { eq: $shelf } }, { floor: { eq: 0 } }] }) { totalCount } }'
     data: { books: { totalCount: 4 } }
+  a filter whose only key has an omitted variable is ignored, unlike an empty filter:
+    - request: 'query ($state: StringFilter) { books(filter: { or: [{ state: $state }, { floor: { eq: 0 } }] }) { totalCount } }'
+      data: { books: { totalCount: 4 } }
+    - request: 'query ($state: StringFilter) { books(filter: { floor: { eq: 0 }, not: { state: $state } }) { totalCount } }'
+      data: { books: { totalCount: 4 } }
+    - request: 'query ($text: String) { books(filter: { not: { or: { search: $text } } }) { totalCount } }'
+      data: { books: { totalCount: 12 } }
+    - request: 'query ($state: StringFilter) { books(filter: { state: $state, or: [{}, { floor: { eq: 0 } }] }) { totalCount } }'
+      data: { books: { totalCount: 12 } }
   a condition with null is refused:
     - request: 'query ($shelf: String) { books(filter: { shelf: { eq: $shelf } }) { totalCount } }'
       variables: { shelf: null }

@@ -60,6 +60,13 @@ cases:
   an empty filter by a relation matches the rows that have one:
     list: 'players(filter: { team: {} })'
     ids: [1, 2, 3, 4, 6]
+  a relation whose only key has an omitted variable is ignored:
+    request: |-
+      query ($floor: NullableIntFilter) {
+        players(filter: { team: { floor: $floor } }) { totalCount }
+        player(id: 2) { pupils(filter: { team: { floor: $floor } }) { totalCount } }
+      }
+    data: { players: { totalCount: 6 }, player: { pupils: { totalCount: 1 } } }
   not of a relation matches the rows without one:
     list: 'players(filter: { not: { team: {} } })'
     ids: [5]

@@ -64,6 +64,19 @@ test.each(transports.slice(1))('$name: sends each kind of change, and ends at a 
   expect((await received(4)).slice(3)).toMatchObject(failure({ code: 'CURSOR_EXPIRED' }));
 });
 
+test('a not whose only key has an omitted variable withholds no change', async () => {
+  const transport = overSocket(gateway);
+  onTestFinished(() => transport.dispose());
+  const { results } = transport.listen({
+    query: `subscription ($after: String, $name: StringFilter) {
+      change: employeeChanged(after: $after, filter: { not: { name: $name } }) { kind } }`,
+    variables: { after: await cursorOf() },
+  });
+  await update('name: "Anna"');
+  await waitFor('a change', () => results.length > 0);
+  expect(changesIn(results)).toEqual([{ kind: 'UPDATED' }]);
+});
+
 test('a private field is hidden in both rows, and its change is no event', async () => {
   const selection = 'employee { name salary } previous { salary }';
   const all = await follow(selection);
