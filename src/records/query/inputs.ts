@@ -242,13 +242,20 @@ export function parseChanges(space: Space, input: Input, path = 'input'): FieldV
  */
 export function parseExpected(space: Space, given: unknown, path = 'input'): FieldValues {
   return parseGivenFields(space, asObject(given), (value, field) => {
-    // Null is ignored for a field that is not nullable.
-    if (value === null) return field.isNullable ? null : undefined;
+    const fieldPath = `${path}.expected.${field.graphqlName}`;
+    if (value === null) {
+      if (field.isNullable) return null;
+      // No row has this value, and without the comparison the write would overwrite any change.
+      throw new BadInputError(
+        fieldPath,
+        'must not be null, because the field is not nullable: give the value that you have read, or leave the field out',
+      );
+    }
 
     // Times, and ids other than generated numbers, must be converted to their stored form.
     const isIdText = !field.isSerial && getFieldType(field).scalar === GraphQLID;
     return isIdText || field.type === 'datetime'
-      ? parseOperand(value, field, `${path}.expected.${field.graphqlName}`)
+      ? parseOperand(value, field, fieldPath)
       : toStoredFieldValue(field, value);
   });
 }

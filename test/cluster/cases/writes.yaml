@@ -78,6 +78,12 @@ cases:
     - request: &claim 'mutation { updateOrder(input: { id: 4, note: "mine", expected: { note: null, total: 40 } }) { order { note } } }'
       data: { updateOrder: { order: { note: mine } } }
     - { request: *claim, errors: [{ code: ORDER_CHANGED, id: '4', field: input.expected }] }
+  null in expected is refused for a field that is not nullable:
+    - request: 'mutation { updateOrder(input: { id: 4, total: 1, expected: { total: null } }) { bookmark } }'
+      errors: &nullExpected [{ code: BAD_USER_INPUT, field: input.expected.total }]
+    - request: 'mutation { removeOrder(input: { id: 4, expected: { total: null } }) { bookmark } }'
+      errors: *nullExpected
+    - { request: '{ order(id: 4) { total } }', data: { order: { total: 40 } } }
   a removal compares expected:
     - request: 'mutation { removeOrder(input: { id: 5, expected: { total: 51 } }) { bookmark } }'
       errors: [{ code: ORDER_CHANGED, errors: [{ field: input.expected, code: CHANGED }] }]

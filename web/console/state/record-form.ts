@@ -190,7 +190,8 @@ export function buildRemovalInput({ fields }: SpaceDescription, row: ApiRow): ob
 function canExpect(seen: CellValue, { row, field }: { row: ApiRow; field: FieldDescription }): boolean {
   // Bytes that are not valid UTF-8 are read as U+FFFD, so such a string never equals the stored bytes.
   const hasLostBytes = String(seen).includes('\ufffd');
-  return field.can.expect && !hasLostBytes && !hasInvalidStoredValue(row, field);
+  const isMissing = seen === null && !field.isNullable;
+  return field.can.expect && !isMissing && !hasLostBytes && !hasInvalidStoredValue(row, field);
 }
 
 /**

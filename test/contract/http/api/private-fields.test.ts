@@ -80,19 +80,17 @@ test.each([
   expect(gateway.replicaSet.calls).toEqual([]);
 });
 
-test('a null that is no condition needs no permission', async () => {
+test.each([
+  ['filter.email', '{ employees(filter: {email: null}) { totalCount } }'],
+  [
+    'input.expected.salary',
+    'mutation { updateEmployee(input: {id: 1, name: "A", expected: {salary: null}}) { bookmark } }',
+  ],
+])('a null in %s is refused as invalid, and reaches no node', async (field, query) => {
   await startWithout('emails:read', 'salaries:read');
-  const { body } = await gateway.post(`{
-    employees(filter: {email: null, salary: null}) { totalCount }
-    department(id: 1) { employees(filter: {email: null}) { totalCount } }
-  }`);
-  expect(body).toEqual({
-    data: { employees: { totalCount: 2 }, department: { employees: { totalCount: 2 } } },
-  });
-  const update = await gateway.post(
-    'mutation { updateEmployee(input: {id: 1, name: "A", expected: {salary: null}}) { employee { name } } }',
-  );
-  expect(update.body).toEqual({ data: { updateEmployee: { employee: { name: 'A' } } } });
+  const { body } = await gateway.post(query);
+  expect(body.errors).toMatchObject([{ extensions: { code: 'BAD_USER_INPUT', field } }]);
+  expect(gateway.replicaSet.calls).toEqual([]);
 });
 
 describe('a relation is null, with an error,', () => {
