@@ -17,6 +17,7 @@ import {
   describeKeptMarker,
 } from './null-markers.js';
 import { maxProblemsPerLine, CellMistake, quoteExcerpt, type FilePass } from './row-file.js';
+import { readRecordsWithoutTotals } from './totals.js';
 
 /* Reads the rows of a CSV file or of a sheet. */
 
@@ -27,7 +28,7 @@ type BoundColumns = readonly (BoundColumn | null)[];
 export function createGridPass(body: GridBody, columns: BoundColumns, context: FileReadContext): FilePass {
   const reader = new RowReader(body, columns, context);
   return async function* startPass() {
-    for await (const records of body.readRecords()) yield () => reader.readRows(records);
+    for await (const records of readRecordsWithoutTotals(body)) yield () => reader.readRows(records);
   };
 }
 

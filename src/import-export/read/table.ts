@@ -7,6 +7,7 @@ import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-r
 import { emptyLineMessage, listNamedMarkers } from './null-markers.js';
 import { CellMistake, createUnreadableError, type ByteSource, type FileReadOptions } from './row-file.js';
 import { assertNoUnits, detectShape, canBeRow } from './table-shape.js';
+import { readRecordsWithoutTotals } from './totals.js';
 
 /* Reads a file without a space, by the code that also reads it for an import. */
 
@@ -102,7 +103,7 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
     prefersDecimalPoint: prefersDecimalPoint(body),
     warnings,
     async *records() {
-      for await (const records of body.readRecords()) {
+      for await (const records of readRecordsWithoutTotals(body)) {
         const rows = records.filter(isRow);
         if (!body.isSheet) for (const row of rows) noteUnquotedCells(row);
         if (rows.length > 0) yield rows.map(toTableRecord);

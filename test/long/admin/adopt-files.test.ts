@@ -585,9 +585,14 @@ test('an option for a file that does not exist is refused', async () => {
   );
 });
 
-test('a row of totals is pointed out', async () => {
-  const { report } = await adopt({ 'sales.csv': 'id,n\n1,5\n2,6\nTotal,11\n' });
-  expect(report).toContain('data/sales.csv: warning: Line 4 looks like a row of totals');
+test('a file with a row of totals gets no space', async () => {
+  const { spaces, report } = await adopt({
+    'sales.csv': 'id,n\n1,5\n2,6\nTotal,11\n',
+    'firms.csv': 'name,n\nShell,5\nEni,6\nTotal,7\n',
+  });
+  expect(Object.keys(spaces)).toEqual(['firms']);
+  expect(report).toContain('data/sales.csv:4: This line has the totals of the rows above it');
+  expect(report).toContain('data/firms.csv: warning: Line 4 looks like a row of totals');
 });
 
 test('files that differ only in their ending get a space each', async () => {

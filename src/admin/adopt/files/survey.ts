@@ -5,6 +5,7 @@ import type { ContentOptions } from '../../../import-export/read/content.js';
 import { isBlank } from '../../../import-export/read/csv-records.js';
 import { createUnreadableError } from '../../../import-export/read/row-file.js';
 import { openTable, type Table, type TableRecord } from '../../../import-export/read/table.js';
+import { hasTotalsLabel } from '../../../import-export/read/totals.js';
 import { ColumnProfile } from './column-profile.js';
 import { cellTypes, scalarTypes } from './probes.js';
 
@@ -40,7 +41,7 @@ export interface TableSurvey {
   readonly unquotedColumns: ReadonlySet<number>;
   /** The lines of the rows with more cells than the header. Their cells can be in the wrong columns, so nothing is inferred from them. */
   readonly overlongLines: ReadonlySet<number>;
-  /** The line of the last row, if that row seems to sum up the others. */
+  /** The line of the last row, if that row has a label such as `Total`. With the sum of the other rows, the file is refused. */
   readonly totalsLine: number | null;
   /** Reads the rows again, including the overlong ones. */
   records(): AsyncIterable<readonly TableRecord[]>;
@@ -88,12 +89,8 @@ export async function surveyTable(
   };
 }
 
-const totalsLabel = /^\s*(grand |sub)?(totals?|sum|summe|gesamt|totale|totaal)\s*:?\s*$/i;
-
-function findTotalsLine(record: TableRecord | null): number | null {
-  const label = record?.cells.find((cell) => !isBlank(cell ?? null));
-  return record !== null && totalsLabel.test(label ?? '') ? record.line : null;
-}
+const findTotalsLine = (record: TableRecord | null): number | null =>
+  record !== null && hasTotalsLabel(record.cells) ? record.line : null;
 
 function isOverlong({ cells }: TableRecord, { headers }: Table): boolean {
   if (headers === null || cells.length <= headers.length) return false;
