@@ -102,18 +102,15 @@ export class ColumnRegistry {
       }
 
       const parsed = json === undefined ? readCell(text) : validate(toExactJsonInput(json));
-      const value = parsed instanceof CellMistake ? parsed : (units?.findOtherCurrency(text) ?? parsed);
+      const value = parsed instanceof CellMistake ? parsed : (units?.findOtherUnit(text) ?? parsed);
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
       if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);
-
-      const mismatch = units?.findOtherScale(text) ?? null;
-      if (mismatch !== null) this.#warnings.add(mismatch);
     };
   }
 
   #getUnits(header: string): ColumnUnits {
-    const units = this.#unitsByHeader.get(header) ?? new ColumnUnits(header, this.#settings);
+    const units = this.#unitsByHeader.get(header) ?? new ColumnUnits(this.#settings);
     this.#unitsByHeader.set(header, units);
     return units;
   }

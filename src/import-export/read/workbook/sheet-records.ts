@@ -45,8 +45,8 @@ class SheetListener implements XmlListener {
   #rowCount = 0;
   /** The cells of the current row, by the index of their column. */
   readonly #cells = new Map<number, Cell>();
-  /** The first currency in each column. */
-  readonly #currencies = new Map<number, string>();
+  /** The first unit in each column, such as `$` or `kg`. */
+  readonly #units = new Map<number, string>();
   #columnIndex = -1;
   #cellAttributes: Attributes = {};
   #hasFormula = false;
@@ -147,22 +147,16 @@ class SheetListener implements XmlListener {
     return { text, kind: 'string' };
   }
 
-  #isOtherCurrency(unit: string): boolean {
-    const symbol = currencySymbol.exec(unit)?.[0];
-    return symbol !== undefined && this.#currencies.get(this.#columnIndex)?.includes(symbol) === false;
-  }
-
-  /** A number is read without the text of its format. Only the one currency of a column goes without saying. */
-  #warnOfUnit(unit: string): void {
+  /** A number is read without the first unit of its column, with a warning unless that is a currency. */
+  #noteUnit(unit: string): void {
     const index = this.#columnIndex;
-    if (!this.#currencies.has(index) && currencySymbol.test(unit)) this.#currencies.set(index, unit);
-    const currency = this.#currencies.get(index);
-    if (unit === currency || this.#isOtherCurrency(unit)) return;
+    if (this.#units.has(index)) return;
 
-    const units = [currency ?? [], unit].flat().map(quoteExcerpt).join(' and ');
-    this.#context.warnings.add(
-      `The numbers of column ${index + 1} are read without the ${units} of their format`,
-    );
+    this.#units.set(index, unit);
+    if (!currencySymbol.test(unit))
+      this.#context.warnings.add(
+        `The numbers of column ${index + 1} are read without the ${quoteExcerpt(unit)} of their format`,
+      );
   }
 
   #readNumber(stored: string): Cell {
@@ -172,9 +166,9 @@ class SheetListener implements XmlListener {
     const { formats, dateSystem } = this.#context;
     const format = formats[Number(this.#cellAttributes['s'] ?? 0)] ?? generalFormat;
     if (format.kind === 'number' && format.unit) {
-      this.#warnOfUnit(format.unit);
-      // No field for numbers accepts this text, so the amounts of two currencies are never merged.
-      if (this.#isOtherCurrency(format.unit))
+      this.#noteUnit(format.unit);
+      // No field for numbers accepts this text, so the amounts of two units are never merged.
+      if (format.unit !== this.#units.get(this.#columnIndex))
         return { text: `${formatNumberCell(stored, format)} (${format.unit})`, kind: 'string' };
     }
     const isDate = format.kind !== 'number' && format.kind !== 'percent';

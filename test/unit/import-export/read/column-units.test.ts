@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { ColumnUnits } from '../../../../src/import-export/read/column-units.js';
 import { spaceWith } from '../../spaces/declared.js';
 import { read } from './reading.js';
 
@@ -11,10 +10,14 @@ test('an amount in a second currency is refused', async () => {
 });
 
 test.each([
-  [['0', '7 %'], null],
-  [['7 %', '7'], '52% is read as 0.52, but 52 stays 52'],
-])('the last of %j has the warning %j', (cells, warning) => {
-  const units = new ColumnUnits('Amount', { percent: 'fraction' });
-  const warnings = cells.map((cell) => units.findOtherScale(cell));
-  expect(warnings.at(-1)).toEqual(warning === null ? null : expect.stringContaining(warning));
+  ['number', '52%', '0.52', '3 price: "0.52" has no percent sign'],
+  ['fraction', '7', '7 %', '3 price: "7 %" has a percent sign'],
+] as const)('with --percent %s, %s above %s is refused', async (percent, first, second, message) => {
+  const { messages } = await read(space, `id,price\n1,${first}\n2,${second}`, { percent });
+  expect(messages).toEqual([expect.stringContaining(message)]);
+});
+
+test('a zero needs no percent sign', async () => {
+  const { messages } = await read(space, 'id,price\n1,0\n2,52%\n3,0.00', { percent: 'number' });
+  expect(messages).toEqual([]);
 });

@@ -140,10 +140,3 @@ test('with --null -, the other cells that could be null are named in warnings', 
     expect.stringContaining('"-" is read as no value'),
   ]);
 });
-
-test('percentages beside plain numbers get a warning', async () => {
-  expect((await read(space, 'price\n52%\n0.52', { percent: 'number' })).warnings).toEqual([
-    expect.stringContaining('has percentages and plain numbers'),
-  ]);
-  expect((await read(space, 'price\n52%\n0', { percent: 'number' })).warnings).toEqual([]);
-});

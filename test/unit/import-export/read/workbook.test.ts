@@ -158,18 +158,19 @@ test.each([
   expect((await read(space, content)).values).toEqual([[undefined, 'a', price]]);
 });
 
-test('an amount whose format has a second currency is refused', async () => {
+test.each([
+  ['"$"#,##0', '[$¥-411]#,##0', '¥'],
+  ['0" USD"', '[$EUR] 0', 'EUR'],
+  ['"US$"0', '"CA$"0', 'CA$'],
+  ['0" kg"', 'General" g"', 'g'],
+])('below the format %s, a number with the format %s is refused', async (first, second, unit) => {
   const rows = [textCells('price'), '<c s="1"><v>10</v></c>', '<c s="2"><v>1000</v></c>'];
-  const formats = ['"$"#,##0', '[$¥-411]#,##0'];
-  const { messages } = await read(space, zipOf(workbookParts({ A: rows }, { formats })));
-  expect(messages).toEqual([expect.stringContaining('3 price: "1000 (¥)" must be a number')]);
+  const { messages } = await read(space, zipOf(workbookParts({ A: rows }, { formats: [first, second] })));
+  expect(messages).toEqual([expect.stringContaining(`3 price: "1000 (${unit})" must be a number`)]);
 });
 
 test.each([
-  [
-    ['0" kg"', 'General" g"'],
-    ['"kg"', '"g"'],
-  ],
+  [['0" kg"', 'General" kg"'], ['"kg"']],
   [['"$"#,##0', '_($* #,##0.00_);[Red]0'], []],
 ])('the formats %j in one column give warnings of %j', async (formats, units) => {
   const rows = [textCells('price'), '<c s="1"><v>10</v></c>', '<c s="2"><v>1000</v></c>'];
