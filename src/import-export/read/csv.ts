@@ -11,6 +11,7 @@ import {
   placeholders,
   askAboutNull,
   doubtfulMarkers,
+  emptyCellsMessage,
   emptyLineMessage,
   listNamedMarkers,
   nullMarkers,
@@ -38,7 +39,8 @@ class RowReader {
   readonly #cells: GridCells;
   readonly #columns: BoundColumns;
   readonly #context: FileReadContext;
-  readonly #isSingleNullableColumn: boolean;
+  /** True if a row can consist of nulls, and so look like a blank line. */
+  readonly #areAllNullable: boolean;
   /** True unless the user has said what `NULL` means. A marker such as `-` does not say that. */
   readonly #judgesMarkers: boolean;
   /** The markers that show a dump: `\N`, and each marker that was found in place of a number, a date or the like. */
@@ -52,7 +54,7 @@ class RowReader {
     this.#columns = columns;
     this.#context = context;
     const fields = [...context.columns.headersByField.keys()];
-    this.#isSingleNullableColumn = columns.length === 1 && fields.every(({ isNullable }) => isNullable);
+    this.#areAllNullable = fields.every(({ isNullable }) => isNullable);
 
     const markers = listNamedMarkers(context.options);
     this.#judgesMarkers = markers.every((marker) => doubtfulMarkers.includes(marker));
@@ -72,22 +74,29 @@ class RowReader {
   /** False for a blank line that only serves as spacing. */
   #hasData(record: CsvRecord, row: RowDraft): boolean {
     if (!record.cells.every(isBlank)) return true;
-    if (!this.#body.hasUtf8Mark || this.#body.header.isMissing) return false;
+    const { hasUtf8Mark, isSheet, header } = this.#body;
+    if (header.isMissing || !(hasUtf8Mark || isSheet)) return false;
     // With the byte order mark, the file can be an export, in which a blank line can be a real row. That is so if the only column
-    // is nullable, or if a cell has a value: a quoted empty string, or spaces.
-    return this.#isSingleNullableColumn || row.values.some((value) => value !== null);
+    // is nullable, or if a cell has a value: a quoted empty string, or spaces. A sheet has blank records only if it looks like an export.
+    const isSingleNull = hasUtf8Mark && this.#areAllNullable && this.#columns.length === 1;
+    return isSingleNull || row.values.some((value) => value !== null);
   }
 
   #canBeNull({ cells }: CsvRecord): boolean {
-    return (
-      this.#isSingleNullableColumn && !this.#body.header.isMissing && cells.length === 1 && cells[0] === null
-    );
+    if (!this.#areAllNullable || this.#body.header.isMissing) return false;
+    return cells.length === this.#columns.length && cells.every((cell) => cell === null);
   }
 
-  /** The option `null` shows that a program has written the file, which adds no lines for spacing. */
+  /**
+   * With one column, the option `null` shows that a program has written the file, which adds no lines for spacing. Lines such as `,,` are
+   * common in files from spreadsheets, so the option must name the empty cell.
+   */
   #judgeEmptyLine(row: RowDraft): RowDraft {
-    if (this.#context.options.null === undefined)
-      row.problems.push({ line: row.line, column: null, message: emptyLineMessage });
+    const markers = listNamedMarkers(this.#context.options);
+    const isSingleColumn = this.#columns.length === 1;
+    const isRow = isSingleColumn ? markers.length > 0 : markers.includes('');
+    const message = isSingleColumn ? emptyLineMessage : emptyCellsMessage;
+    if (!isRow) row.problems.push({ line: row.line, column: null, message });
     return row;
   }
 

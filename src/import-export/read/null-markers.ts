@@ -39,3 +39,5 @@ export const describeKeptMarker = (marker: string, header: string): string =>
 
 /** PostgreSQL writes a null in a table with one column as an empty line. */
 export const emptyLineMessage = `This line is empty, which can be a null in a file with one column: if so, add --null ''. Otherwise remove the line`;
+
+export const emptyCellsMessage = `This line has only empty cells, which can be a row of nulls: if so, add --null ''. Otherwise remove the line`;

@@ -11,6 +11,8 @@ export interface SheetContext extends Pick<WorkbookIndex, 'dateSystem' | 'needsC
   readonly strings: readonly string[];
   readonly formats: readonly NumberFormat[];
   readonly warnings: Set<string>;
+  /** True for an export, in which a row of blank cells is a stored row. */
+  readonly keepsBlankRows: boolean;
 }
 
 /** Bounds the memory, because a few bytes can put a cell into the last of 16,384 columns. */
@@ -36,7 +38,7 @@ function parseColumnIndex(reference: string): number {
   return number - 1;
 }
 
-/** Turns the XML of a sheet into records. A row without values gives no record. */
+/** Turns the XML of a sheet into records. A row without values gives no record, except in an export. */
 class SheetListener implements XmlListener {
   readonly records: CsvRecord[] = [];
   readonly #context: SheetContext;
@@ -76,9 +78,10 @@ class SheetListener implements XmlListener {
 
   #finishRow(): void {
     const hasValue = [...this.#cells.values()].some(({ text }) => !isBlank(text));
-    if (!hasValue) return;
+    const hasCells = this.#columnIndex >= 0;
+    if (!hasValue && !(hasCells && this.#context.keepsBlankRows)) return;
 
-    const width = Math.max(...this.#cells.keys()) + 1;
+    const width = Math.max(0, ...this.#cells.keys()) + 1;
     const row = Array.from({ length: width }, (_, index) => this.#cells.get(index));
     const cells = row.map((cell) => cell?.text ?? null);
     const kinds = row.map((cell) => cell?.kind);

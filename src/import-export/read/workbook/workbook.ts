@@ -4,7 +4,7 @@ import { isNameInExport, maxStartRecords, type Grid, type GridBody } from '../gr
 import { createUnreadableError, quoteExcerpt, type ByteSource, type FileReadOptions } from '../row-file.js';
 import { Archive } from './archive.js';
 import { readNumberFormats, readSharedStrings, readWorkbookIndex, type SheetEntry } from './parts.js';
-import { hasValues, parseSheet } from './sheet-records.js';
+import { hasValues, parseSheet, type SheetContext } from './sheet-records.js';
 
 /*
  * Reads a sheet of an .xlsx workbook as a grid. The sheet is unpacked and parsed in small chunks, as fast as its rows are consumed. So
@@ -33,25 +33,28 @@ export async function openSheetGrid(
 
   const strings = await readSharedStrings(archive, stringsPath);
   const formats = await readNumberFormats(archive, stylesPath);
-  const readSheet = () =>
-    parseSheet(archive.readText(sheet.path), { strings, formats, warnings, ...settings });
+  const readSheet = ({ keepsBlankRows }: Pick<SheetContext, 'keepsBlankRows'>) =>
+    parseSheet(archive.readText(sheet.path), { strings, formats, warnings, keepsBlankRows, ...settings });
 
   async function openBody(header: CsvHeader): Promise<GridBody> {
     const listedWidth = header.isMissing ? (options.columns?.length ?? 0) : 0;
     const width = Math.max(header.cells.length, listedWidth);
-    async function* readRecords(): AsyncGenerator<readonly CsvRecord[]> {
-      for await (const records of readSheet()) yield records.map((record) => padRecord(record, width));
-    }
     // Spreadsheets save their strings in a shared list, and an export does not.
     const hasNamesOfExport = header.cells.every((cell) =>
       isNameInExport(cell?.replace(' (UTC)', '') ?? null),
     );
     const isExport = strings.length === 0 && header.line === 1 && hasNamesOfExport;
+
+    async function* readRecords(): AsyncGenerator<readonly CsvRecord[]> {
+      for await (const records of readSheet({ keepsBlankRows: isExport }))
+        yield records.map((record) => padRecord(record, width));
+    }
     return { header, hasUtf8Mark: false, isExport, isDump: false, isSheet: true, readRecords };
   }
 
   // A sheet has no delimiter. Messages join its cells with commas.
-  return { starts: [{ delimiter: ',', records: await readFirstRecords(readSheet()) }], openBody };
+  const records = await readFirstRecords(readSheet({ keepsBlankRows: false }));
+  return { starts: [{ delimiter: ',', records }], openBody };
 }
 
 /** A sheet does not store the empty cells at the end of a row. They must count as empty, and not as missing columns. */

@@ -136,10 +136,9 @@ test.each<['csv' | 'jsonl', Record<string, string>, Options]>([
 const unify = (value: unknown) => (typeof value === 'string' ? value.replace(/\.000Z$/, 'Z') : value);
 
 test('what an export wrote as a workbook comes back equal', async () => {
-  // A sheet has no quotes that would tell the string NULL from a marker, and no row that is all empty.
-  const tablesWithIds = tables.filter(({ columns }) => columns.includes(space.key[0]));
+  // A sheet has no quotes that would tell the string NULL from a marker, so the option `null` is given.
   await fc.assert(
-    fc.asyncProperty(tablesWithIds, async ({ columns, rows }) => {
+    fc.asyncProperty(tables, async ({ columns, rows }) => {
       const titled = columns.map((field) => ({ field, title: field.graphqlName }));
       const page = rows.map((row) => columns.map((field) => toOutput(row[field.index], field)));
       const content = await buffer(
