@@ -10,7 +10,7 @@ import { parseSortKey, type RowSortKey, type Order } from './order.js';
  * Unlike an offset, it stays valid when rows are added or removed, including its own row.
  */
 
-/** Precedes each stamp of enum-stamps.ts. Base64 ends at this character, so a gateway of version 0.8.0 reads the cursor without them. */
+/** Precedes each stamp: those of enum-stamps.ts, and then that of the collations. Base64 ends at this character, so a gateway of version 0.8.0 reads the cursor without them. */
 const stampSeparator = '=';
 
 /** The list that a cursor belongs to, in either direction. */
@@ -40,10 +40,22 @@ function formatOrderLabel(order: Order, getName: (field: SpaceField) => string):
 const isLabelForOrder = (label: string, order: Order): boolean =>
   label === formatOrderLabel(order, getStableName) || label === formatOrderLabel(order, getPresentName);
 
+const collationPrefix = 'c';
+
+/**
+ * A release that adds or removes a collation sorts the rows anew, so an earlier cursor would skip or repeat rows. The stamp has a digit for
+ * each string of the order that can have a collation. Returns an empty list if there is no such string.
+ */
+function createCollationStamps({ parts }: Order): readonly string[] {
+  const strings = parts.filter(({ type, isKey }) => type === 'string' && !isKey);
+  if (strings.length === 0) return [];
+  return [collationPrefix + strings.map(({ collation }) => (collation === null ? 0 : 1)).join('')];
+}
+
 /** A cursor contains the sort key. Sorting by a long string thus gives long cursors, which a client must send by POST. */
 export function encodeCursor(key: RowSortKey, { order, filterFingerprint }: CursorScope): string {
   const list = encodeList([formatOrderLabel(order, getStableName), filterFingerprint, ...key]);
-  return [list, ...createEnumStamps(key, order)].join(stampSeparator);
+  return [list, ...createEnumStamps(key, order), ...createCollationStamps(order)].join(stampSeparator);
 }
 
 /**
@@ -66,6 +78,9 @@ export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' 
       field,
       'must be a cursor from the same order: the values of an enum have changed',
     );
+  const collationStamp = stamps.find((stamp) => stamp.startsWith(collationPrefix));
+  if (collationStamp !== undefined && !createCollationStamps(scope.order).includes(collationStamp))
+    throw new BadInputError(field, 'must be a cursor from the same order: a collation has changed');
   if (filterFingerprint !== scope.filterFingerprint) {
     throw new BadInputError(field, 'must be a cursor from the same filter');
   }

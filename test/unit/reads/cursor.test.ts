@@ -33,8 +33,25 @@ describe('a cursor', () => {
     [[null, 7], fieldWith({ type: 'unsigned', default: 5 })],
   ])('has the key %j', (key, order) => {
     const cursor = encodeCursor(key, scope(order));
-    expect(cursor).toMatch(/^[\w-]+$/);
+    expect(cursor).toMatch(/^[\w-]+(=c0)?$/);
     expect(decodeCursor(cursor, scope(order), 'after')).toEqual(key);
+  });
+
+  const plain = scope(fieldWith({ type: 'string' }));
+  const collated = scope(fieldWith({ type: 'string', collation: 'unicode_ci' }));
+
+  test.each([
+    ['added', plain, collated],
+    ['removed', collated, plain],
+  ])('is rejected once a collation is %s, instead of skipping rows', (_change, before, after) => {
+    const cursor = encodeCursor(['Zoe', 7], before);
+    expect(decodeCursor(cursor, before, 'after')).toEqual(['Zoe', 7]);
+    expect(() => decodeCursor(cursor, after, 'after')).toThrow('a collation has changed');
+  });
+
+  test('of version 0.10.0, which has no stamp of the collation, stays valid', () => {
+    const cursor = forged(decodeList(encodeCursor(['Zoe', 7], collated)));
+    expect(decodeCursor(cursor, collated, 'after')).toEqual(['Zoe', 7]);
   });
 
   test('of another order or filter is rejected', () => {
