@@ -19,7 +19,7 @@ import { findRouteConflicts, parseRoute, type Route } from './routes/route.js';
 import { shareGraphQL } from './shared-graphql.js';
 import { findSources } from './sources.js';
 import { findTasksWithoutAs } from './tasks/missing-as.js';
-import { findScheduleWarnings, findTaskConflicts, parseTaskKind, type TaskKind } from './tasks/task-kind.js';
+import { findTaskConflicts, parseTaskKind, type TaskKind } from './tasks/task-kind.js';
 import { findNameConflicts } from './type-defs.js';
 
 /*
@@ -161,7 +161,6 @@ async function loadOperations(
   const { reportUnsafeTask = (problem) => problems.push(problem) } = context;
   for (const problem of findTasksWithoutAs(tasks, project.spaces)) reportUnsafeTask(problem);
   if (problems.length > 0) throw new OperatorError('Invalid operations', [...new Set(problems)]);
-  for (const warning of findScheduleWarnings(tasks)) context.warn(warning);
   return { operations, tasks, routes };
 }
 

@@ -1,7 +1,7 @@
 import { Cron } from 'croner';
 
 /** Returns how an expression that was written for another scheduler means other times here, or null. */
-export function findDialectProblem(expression: string): string | null {
+function findDialectProblem(expression: string): string | null {
   const fields = expression.trim().split(/\s+/);
   // `?` stands for a day of the month or of the week. At these positions, the fields begin with minutes.
   if (fields.length === 6 && (fields[2] === '?' || fields[4] === '?'))
@@ -17,13 +17,14 @@ export function findDialectProblem(expression: string): string | null {
 export class CronTimes {
   /** Differs between two schedules if their times can differ. */
   readonly text: string;
-  readonly expression: string;
   readonly #cron: Cron;
 
   /** @throws Error if the expression or the time zone is invalid, or if the expression has no future time */
   constructor(expression: string, timeZone: string) {
+    const dialectProblem = findDialectProblem(expression);
+    if (dialectProblem !== null) throw new Error(dialectProblem);
+
     this.text = `${expression} ${timeZone}`;
-    this.expression = expression;
     // Without a function, this object starts no timer.
     this.#cron = new Cron(expression, { timezone: timeZone });
     if (this.#cron.getPattern() === undefined) throw new Error('it is a date');

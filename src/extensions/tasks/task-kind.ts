@@ -25,7 +25,7 @@ import {
   nameSchema,
   type ProjectFunction,
 } from '../declaration.js';
-import { CronTimes, findDialectProblem } from './cron.js';
+import { CronTimes } from './cron.js';
 
 /* Validates what a project declares with `task` and `schedule` of api.ts. Each declaration is a kind, of which many tasks can be stored. */
 
@@ -211,8 +211,7 @@ function buildScheduleSchema(spaces: readonly Space[]) {
     try {
       return { ...options, args: {}, on: undefined, each: undefined, times: new CronTimes(cron, timeZone) };
     } catch (error) {
-      const reasons = [getErrorMessage(error), findDialectProblem(cron)].filter((text) => text !== null);
-      const message = `${cronMessage}: ${reasons.join('; ')}`;
+      const message = `${cronMessage}: ${getErrorMessage(error)}`;
       issues.push({ code: 'custom', path: ['cron'], message, input: cron });
       return z.NEVER;
     }
@@ -278,14 +277,6 @@ export function parseTaskKind(
   };
   kindsByOrigin.set(origin, kind);
   return kind;
-}
-
-/** Warns of schedules that are valid, but probably run at other times than their author means. */
-export function findScheduleWarnings(kinds: readonly TaskKind[]): string[] {
-  return kinds.flatMap(({ place, name, times }) => {
-    const problem = times && findDialectProblem(times.expression);
-    return problem == null ? [] : [`${place}: ${name}.cron: ${problem}`];
-  });
 }
 
 /** Stored tasks know only their name, so each name must belong to one function, and each function must have one name. */

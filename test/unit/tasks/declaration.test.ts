@@ -2,12 +2,7 @@ import { expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.js';
 import { t } from '../../../src/extensions/api.js';
 import { EnqueuedTasks } from '../../../src/extensions/database/enqueued-tasks.js';
-import {
-  findScheduleWarnings,
-  findTaskConflicts,
-  parseTaskKind,
-  type TaskKind,
-} from '../../../src/extensions/tasks/task-kind.js';
+import { findTaskConflicts, parseTaskKind, type TaskKind } from '../../../src/extensions/tasks/task-kind.js';
 import { parseTaskArguments } from '../../../src/extensions/tasks/task-arguments.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { buildTaskInput } from '../../../src/tasks/task-input.js';
@@ -57,9 +52,9 @@ test.each([
   ['0 12 * * * *', []],
   ['0 12 * * 1', []],
   ['0 12 ? * MON-FRI *', ['Leave out the year']],
-])('the cron expression %s gets the messages %j', (cron, texts) => {
+])('the cron expression %s is refused for the reasons %j', (cron, texts) => {
   const kind = parse('Schedule', { cron });
-  const messages = Array.isArray(kind) ? kind : findScheduleWarnings([kind]);
+  const messages = Array.isArray(kind) ? kind : [];
   expect(messages).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
