@@ -10,6 +10,7 @@ import { parseDeclarationInSlices } from '../../records/declaration/declaration.
 import { hashDeclaration } from '../../records/declaration/hash.js';
 import { computeVariant } from '../../records/declaration/variant.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
+import { listDependentSpaces } from '../../records/query/cascades.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import { hasFeature } from '../../tarantool/node-features.js';
 import type { NodeSteps } from '../node-steps.js';
@@ -96,14 +97,16 @@ export async function planRelease(
   const valueWarnings = await warnOfStoredValues(nodes, matchesToTest, layouts);
   const obstaclesOfLeaders = sortDistinct(plans.flatMap(({ obstacles }) => obstacles));
   const before = { spaces: currentSpaces, access: parseAccess(plans[0]?.current_access).access };
+  const steps = mergeSteps(plans.flatMap((plan) => plan.steps));
 
   return {
-    steps: mergeSteps(plans.flatMap(({ steps }) => steps)),
+    steps,
     // A leader can have found the same values already.
     obstacles:
       obstaclesOfLeaders.length > 0 ? obstaclesOfLeaders : await findMergedClaims(nodes, matches, layouts),
     warnings: [
       ...sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
+      ...warnOfExpiringDependents(steps, spaces),
       ...(startsNodes ? [] : versionWarnings),
     ],
     addedConstraints: plans.flatMap((plan) => plan.added_constraints ?? []),
@@ -115,6 +118,20 @@ export async function planRelease(
     derivedChanges: describeDerivedChanges({ running, next: declaration.given }, matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
+}
+
+/** The step of a new `expires` counts only the rows of its own space. Its subject is `SPACE.FIELD`. */
+function warnOfExpiringDependents(
+  steps: readonly PlannedStep[],
+  spaces: readonly Space[],
+): readonly string[] {
+  const expiringSteps = steps.filter(({ work, rows }) => work === 'expire' && rows > 0);
+  return expiringSteps.flatMap(({ subject }) => {
+    const space = spaces.find(({ name }) => subject.startsWith(`${name}.`));
+    const names = space === undefined ? [] : listDependentSpaces(space, spaces).map(({ name }) => name);
+    if (names.length === 0) return [];
+    return `${subject}: with the expired rows, on_remove also removes or changes the referring rows in ${names.join(', ')}`;
+  });
 }
 
 const identifySpaces = (given: unknown): string => computeVariant(given, hashDeclaration(given));

@@ -28,6 +28,11 @@ const spaces = {
   visits: referToHolds('set_null'),
   bills: referToHolds('restrict'),
   offers: { fields: fieldsOf('id:unsigned until:datetime?') },
+  bids: {
+    fields: fieldsOf('id:unsigned offer_id:unsigned', {
+      offer_id: { references: 'offers', on_remove: 'cascade' },
+    }),
+  },
   passes: { expires: 'until', fields: fieldsOf('id:unsigned until:datetime? used_at:datetime?') },
   people: { fields: fieldsOf('id:unsigned name:string born:date fax:string?') },
 };
@@ -218,9 +223,9 @@ test('a new expires is counted by plan, and removes nothing if its release is ro
     `mutation { addOffers(input: { offers: [{ until: "${past}" }, { until: "${past}" }, {}] }) { bookmark } }`,
   );
   await declare(expiringOffers);
-  expect((await command('plan')).output).toMatch(
-    /offers\.until +remove the rows whose time has passed +REMOVES 2 rows now/,
-  );
+  const { output } = await command('plan');
+  expect(output).toMatch(/offers\.until +remove the rows whose time has passed +REMOVES 2 rows now/);
+  expect(output).toContain('on_remove also removes or changes the referring rows in bids');
 
   // The gateway keeps the former file, so the release is not complete.
   await reloadNodes(cluster().names);
