@@ -31,7 +31,7 @@ interface ImportContext {
  * - A value that the caller may not write is left out if it changes nothing.
  * - A value that a rule of its field could refuse is left out of the update if it changes nothing. It stays in the row, as one of its
  *   `keptFields`.
- * - With `--reformatted keep`, a string that a spreadsheet has changed, such as `1581` for `01581`, is replaced by the stored string.
+ * - With `--reformatted keep`, a value that a spreadsheet has changed, such as `1581` for `01581`, is replaced by the stored value.
  * - After a preview, a value that was shown as unchanged is replaced by the value that is stored now.
  *
  * A resumed import must send the same rows in the same parts. So `values`, which decide the order, the passes and the kinds of steps,
@@ -58,7 +58,7 @@ export function preserveStoredValues(file: RowSequence, context: ImportContext):
         yield rows.map((row, index) => {
           const target = targets[index] ?? null;
           const previewedRow = keepUnchangedValues(row, target, context);
-          const restoredRow = restoreReformattedStrings(previewedRow, target, context);
+          const restoredRow = restoreReformattedValues(previewedRow, target, context);
           const permittedRow = omitRedundantForbiddenValues(restoredRow, target, context);
           if (target === null) return permittedRow;
           return withKeptFields(permittedRow, target, { plan, guardedFields });
@@ -108,7 +108,7 @@ function keepUnchangedValues(
     : withUnchangedValues(row, target, { plan, previewed });
 }
 
-function restoreReformattedStrings(
+function restoreReformattedValues(
   row: FileRow,
   target: UpdateTarget | null,
   { plan, options }: ImportContext,

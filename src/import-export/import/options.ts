@@ -56,7 +56,7 @@ export interface ImportOptions {
   /** The key by which an upsert finds a row. Null to add all rows. */
   readonly upsertKey: NonEmptyFields | null;
   /**
-   * Whether to `keep` a stored string or to `write` over it, if a spreadsheet has only reformatted it (`01581` to `1581`).
+   * Whether to `keep` a stored value or to `write` over it, if a spreadsheet has only reformatted it (`01581` to `1581`).
    * Undefined to ask.
    */
   readonly reformatted: (typeof reformattedChoices)[number] | undefined;

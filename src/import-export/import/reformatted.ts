@@ -2,16 +2,17 @@ import { Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
 import type { RowFilter } from '../../records/query/filter.js';
 import type { Store } from '../../records/store/store.js';
+import { fieldTypes } from '../../records/values/field-types.js';
 import { quoteExcerpt, type FileRow, type FileProblem } from '../read/row-file.js';
 import { readVisibleValue, type UpdateTarget } from './differences.js';
 import { reformattedChoices } from './options.js';
 import type { ImportPlan } from './plan.js';
-import { isReformatted, isScientific } from './spreadsheet-forms.js';
+import { isReformatted, isRoundedBySpreadsheet, isScientific } from './spreadsheet-forms.js';
 import { StoredRows } from './stored-rows.js';
 
 /*
- * Opening and saving a file in a spreadsheet "reformats" strings that look like numbers or dates: `01581` becomes `1581`. These
- * functions notice that in an upsert. To "ask" is to return a problem that the user settles with the option `reformatted`.
+ * Opening and saving a file in a spreadsheet "reformats" strings that look like numbers or dates: `01581` becomes `1581`. It also
+ * rounds long numbers. These functions notice that in an upsert. To "ask" is to return a problem that the user settles with the option `reformatted`.
  */
 
 /** True for a string field that is not an enum, in a CSV file. Spreadsheets do not save JSON Lines. */
@@ -20,7 +21,11 @@ function canBeReformatted({ file }: ImportPlan, field: SpaceField): boolean {
   return isCsv && field.type === 'string' && field.values === null;
 }
 
-/** Returns the fields in which a row has a reformatted version of the stored string. Values hidden from the caller are not compared. */
+/** True for a field of numbers, in a CSV file. */
+const canBeRounded = ({ file }: ImportPlan, field: SpaceField): boolean =>
+  file.headerLine !== null && fieldTypes[field.type].numberKind !== undefined;
+
+/** Returns the fields in which a row has a reformatted version of the stored value. Values hidden from the caller are not compared. */
 export function findReformattedFields(
   plan: ImportPlan,
   { values }: FileRow,
@@ -28,15 +33,18 @@ export function findReformattedFields(
 ): readonly SpaceField[] {
   return plan.space.fields.filter((field) => {
     const givenValue = values[field.index];
-    if (typeof givenValue !== 'string') return false;
-    if (!canBeReformatted(plan, field) || !plan.canChange(field)) return false;
+    const isNumber = canBeRounded(plan, field);
+    if (givenValue == null || !(isNumber || canBeReformatted(plan, field))) return false;
+    if (!plan.canChange(field)) return false;
 
     const storedValue = readVisibleValue(target, field);
-    return typeof storedValue === 'string' && isReformatted(storedValue, givenValue.trim());
+    if (storedValue == null || storedValue === givenValue) return false;
+    if (isNumber) return isRoundedBySpreadsheet(String(storedValue), String(givenValue));
+    return isReformatted(String(storedValue), String(givenValue).trim());
   });
 }
 
-/** Asks about each reformatted string that would replace its original. `targets` has the stored row for each row, or null. */
+/** Asks about each reformatted value that would replace its original. `targets` has the stored row for each row, or null. */
 export function askAboutReformattedValues(
   plan: ImportPlan,
   rows: readonly FileRow[],

@@ -1,8 +1,8 @@
 import { findNamedMonth } from '../../base/month-names.js';
 
 /*
- * Recognizes what a spreadsheet makes of a string that it takes for a number, a date or a boolean. In this file, `stored` is the
- * string in the database, and `given` is the string in the imported file.
+ * Recognizes what a spreadsheet makes of a long number, and of a string that it takes for a number, a date or a boolean. In this file,
+ * `stored` is the value in the database, and `given` is the value in the imported file.
  */
 
 /** Longer strings are not taken for numbers or dates. */
@@ -51,6 +51,35 @@ function isReformattedNumber(stored: string, given: string): boolean {
   // A spreadsheet adds no leading zeros and no plus sign: `1581` to `01581` is the user's correction.
   const hasPlusOrLeadingZero = /^(\+|-?0\d)/.test(given);
   return storedNumber === givenNumber && !hasPlusOrLeadingZero;
+}
+
+/**
+ * True if a spreadsheet can have rounded the stored number to the given number, which has fewer digits. Both are in the notation of
+ * JavaScript. Any other rounding, such as to cents, is the user's edit.
+ */
+export function isRoundedBySpreadsheet(stored: string, given: string): boolean {
+  const storedDigits = extractSignificantDigits(stored);
+  const givenDigits = extractSignificantDigits(given);
+  if (givenDigits.length > keptDigitCount || givenDigits.length >= storedDigits.length) return false;
+
+  const number = Number(stored);
+  if (!Number.isFinite(number)) return false;
+  const [, exponent] = number.toExponential().split('e');
+  const truncated = `${number < 0 ? '-' : ''}0.${storedDigits.slice(0, keptDigitCount)}e${Number(exponent) + 1}`;
+  const forms = [truncated, number.toPrecision(keptDigitCount), formatAsExcelShows(number)];
+  return forms.some((form) => Number(form) === Number(given));
+}
+
+/** Returns `125` for `0.01250`. */
+const extractSignificantDigits = (number: string): string =>
+  extractMantissaDigits(number).replace(/^0+|0+$/g, '');
+
+/** Excel saves CSV as it shows the cells: in 11 characters, or else with 6 digits and an exponent. */
+function formatAsExcelShows(number: number): string {
+  const size = Math.abs(number);
+  if (size >= 1e11 || size < 1e-4) return number.toPrecision(6);
+  const integerLength = String(Math.trunc(size)).length;
+  return number.toFixed(Math.max(0, 10 - integerLength));
 }
 
 /** Returns `400638` for `4.00638E+12`. */

@@ -96,6 +96,10 @@ const spaces = {
     fields: fieldsOf('id:unsigned title:string next_id:unsigned?', { next_id: { references: 'rings' } }),
     unique: [{ fields: ['title'], where: { next_id: { is_null: true } } }],
   },
+  funds: {
+    fields: fieldsOf('id:unsigned assets:decimal latitude:double name:string'),
+    rows: [[1, '123456789012.50', 52.5200065912345, 'Old']],
+  },
   tokens: { fields: fieldsOf('id:uuid') },
   offers: { expires: 'ends_at', fields: fieldsOf('id:unsigned ends_at:datetime?') },
   vaults: {
@@ -478,4 +482,19 @@ test('an import warns of rows that expire at once', async () => {
     'id,endsAt\n1,2999-01-01T00:00Z\n2,2001-01-01T00:00Z\n3,',
   );
   expect(warnings).toEqual(['1 of the rows will expire at once, and be removed. The first is line 3']);
+});
+
+test('numbers that a spreadsheet has rounded do not overwrite the stored numbers', async () => {
+  const saved = 'id,assets,latitude,name\n1,1.23457E+11,52.52000659,New';
+  const question = { option: 'reformatted' };
+  expect(await upload(bob, 'funds.csv?upsert&decimal=point', saved)).toMatchObject({
+    outcome: 'refused',
+    problems: [
+      { column: 'assets', question },
+      { column: 'latitude', question },
+    ],
+  });
+
+  await upload(bob, 'funds.csv?upsert&decimal=point&reformatted=keep', saved);
+  expect(await rowsOf('funds')).toEqual(['1,123456789012.50,52.5200065912345,New']);
 });

@@ -1,6 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isReformatted } from '../../../src/import-export/import/spreadsheet-forms.js';
+import {
+  isReformatted,
+  isRoundedBySpreadsheet,
+} from '../../../src/import-export/import/spreadsheet-forms.js';
 
 test.each([
   ['01581', '1581'],
@@ -45,4 +48,21 @@ test('every long number is recognized in scientific notation', () => {
       },
     ),
   );
+});
+
+test.each([
+  ['123456789012.50', '123457000000', true],
+  ['1234567890123456789', '1234567890123450000', true],
+  ['-1234567890123456789', '-1234567890123460000', true],
+  ['52.5200065912345', '52.52000659', true],
+  ['0.30000000000000004', '0.3', true],
+  ['1.234567891e-7', '1.23457e-7', true],
+  ['12.50', '12.5', false],
+  ['12.499', '12.50', false],
+  ['52.5200065912345', '52.52', false],
+  ['5001', '5000', false],
+  ['0.00000000001', '0', false],
+  ['1234567890123456789', '1234567890123456780', false],
+])('that a spreadsheet rounds %s to %s is %s', (stored, given, isRounded) => {
+  expect(isRoundedBySpreadsheet(stored, given)).toBe(isRounded);
 });
