@@ -149,7 +149,8 @@ function renderTaskWrites({ taskWrites }: UndoPlan): readonly string[] {
 
 function renderIncompleteLogs({ spacesWithShortLogs: spaces }: UndoPlan): readonly string[] {
   return spaces.map(
-    ({ name }) => `The log of ${name} begins later: whatever these transactions have changed there stays`,
+    ({ name }) =>
+      `The log of ${name} begins later: whatever a transaction from before version 0.11.0 has changed there stays`,
   );
 }
 

@@ -85,7 +85,7 @@ function warnOfOlderLeader({ plan, rowsByPass }: ImportCheck, leader: NodeStatus
   ];
 }
 
-/** Warns if the import would push many older changes out of the change log. All spaces share that log, and `undo` depends on it. */
+/** Warns if the import would make its space the largest of the change log, which a full log trims first. `undo` depends on that log. */
 async function warnOfChangeLog(
   check: ImportCheck,
   leader: NodeStatus,
@@ -107,8 +107,8 @@ async function warnOfChangeLog(
 
   const consequence =
     share >= 1
-      ? 'undo can take back neither all of this import nor earlier changes of any space'
-      : 'undo loses the oldest changes of all spaces, and soon those of this import';
+      ? 'undo can take back neither all of this import nor earlier changes of this space'
+      : 'undo soon loses the oldest changes of this space, and then those of this import';
   return [`This import adds ${description}: ${consequence}. Make a backup first, or raise ${setting}`];
 }
 
