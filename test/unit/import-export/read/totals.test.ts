@@ -14,8 +14,9 @@ test.each([
   expect((await read(space, content, { chunkSize: 16 })).messages).toEqual(refusal);
 });
 
+const row = (name: string, price: string) => `${textCells(name)}<c>${price}</c>`;
+
 test('the row of totals in a sheet is refused', async () => {
-  const row = (name: string, price: string) => `${textCells(name)}<c>${price}</c>`;
   const rows = [row('Tea', '<v>5</v>'), row('Milk', '<v>6</v>'), row('Total', '<f>SUM(B2:B3)</f><v>11</v>')];
   const content = zipOf(workbookParts({ A: [textCells('name', 'price'), ...rows] }));
   expect((await read(space, content)).messages).toEqual(refusal);
