@@ -65,7 +65,7 @@ test('changes are the fields that are given; null clears one that can be null', 
 });
 
 test('expected values have no limits: a row that cannot exist is not found', () => {
-  expect(parseExpected(things, { name: '', netWeight: null, open: null })).toEqual({
+  expect(parseExpected(things, { name: '', netWeight: null })).toEqual({
     name: '',
     net_weight: null,
   });

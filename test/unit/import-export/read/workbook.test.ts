@@ -121,6 +121,7 @@ test('a row of empty strings does not widen the table', async () => {
   const chunks = parseSheet(xml, {
     strings: [],
     formats: [],
+    keepsBlankRows: false,
     dateSystem: 1900,
     needsCalculation: false,
     warnings: new Set(),
