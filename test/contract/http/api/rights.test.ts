@@ -164,12 +164,12 @@ describe('an operation is allowed', () => {
   test('when the forbidden field is skipped, or has no value', async () => {
     await startFor(withPermissions('employees:read'));
     const { body } = await gateway.post(
-      `query ($no: Boolean!, $filter: EmployeeFilter) {
+      `query ($no: Boolean!, $salary: IntFilter) {
         topology @include(if: $no) { term }
         ... @include(if: $no) { leadershipHistory { term } }
-        employees(filter: $filter, orderBy: {field: NAME}) { totalCount }
+        employees(filter: {salary: $salary}, orderBy: {field: NAME}) { totalCount }
       }`,
-      { no: false, filter: { salary: null } },
+      { no: false },
     );
     expect(body).toEqual({ data: { employees: { totalCount: 2 } } });
   });
