@@ -11,6 +11,8 @@ export interface SheetContext extends Pick<WorkbookIndex, 'dateSystem' | 'needsC
   readonly strings: readonly string[];
   readonly formats: readonly NumberFormat[];
   readonly warnings: Set<string>;
+  /** True for an export, in which a row of blank cells is a stored row. */
+  readonly keepsBlankRows: boolean;
 }
 
 /** Bounds the memory, because a few bytes can put a cell into the last of 16,384 columns. */
@@ -36,7 +38,7 @@ function parseColumnIndex(reference: string): number {
   return number - 1;
 }
 
-/** Turns the XML of a sheet into records. A row without values gives no record. */
+/** Turns the XML of a sheet into records. A row without values gives no record, except in an export. */
 class SheetListener implements XmlListener {
   readonly records: CsvRecord[] = [];
   readonly #context: SheetContext;
@@ -45,8 +47,8 @@ class SheetListener implements XmlListener {
   #rowCount = 0;
   /** The cells of the current row, by the index of their column. */
   readonly #cells = new Map<number, Cell>();
-  /** The first currency in each column. */
-  readonly #currencies = new Map<number, string>();
+  /** The first unit in each column, such as `$` or `kg`. */
+  readonly #units = new Map<number, string>();
   #columnIndex = -1;
   #cellAttributes: Attributes = {};
   #hasFormula = false;
@@ -76,9 +78,10 @@ class SheetListener implements XmlListener {
 
   #finishRow(): void {
     const hasValue = [...this.#cells.values()].some(({ text }) => !isBlank(text));
-    if (!hasValue) return;
+    const hasCells = this.#columnIndex >= 0;
+    if (!hasValue && !(hasCells && this.#context.keepsBlankRows)) return;
 
-    const width = Math.max(...this.#cells.keys()) + 1;
+    const width = Math.max(0, ...this.#cells.keys()) + 1;
     const row = Array.from({ length: width }, (_, index) => this.#cells.get(index));
     const cells = row.map((cell) => cell?.text ?? null);
     const kinds = row.map((cell) => cell?.kind);
@@ -147,22 +150,16 @@ class SheetListener implements XmlListener {
     return { text, kind: 'string' };
   }
 
-  #isOtherCurrency(unit: string): boolean {
-    const symbol = currencySymbol.exec(unit)?.[0];
-    return symbol !== undefined && this.#currencies.get(this.#columnIndex)?.includes(symbol) === false;
-  }
-
-  /** A number is read without the text of its format. Only the one currency of a column goes without saying. */
-  #warnOfUnit(unit: string): void {
+  /** A number is read without the first unit of its column, with a warning unless that is a currency. */
+  #noteUnit(unit: string): void {
     const index = this.#columnIndex;
-    if (!this.#currencies.has(index) && currencySymbol.test(unit)) this.#currencies.set(index, unit);
-    const currency = this.#currencies.get(index);
-    if (unit === currency || this.#isOtherCurrency(unit)) return;
+    if (this.#units.has(index)) return;
 
-    const units = [currency ?? [], unit].flat().map(quoteExcerpt).join(' and ');
-    this.#context.warnings.add(
-      `The numbers of column ${index + 1} are read without the ${units} of their format`,
-    );
+    this.#units.set(index, unit);
+    if (!currencySymbol.test(unit))
+      this.#context.warnings.add(
+        `The numbers of column ${index + 1} are read without the ${quoteExcerpt(unit)} of their format`,
+      );
   }
 
   #readNumber(stored: string): Cell {
@@ -172,9 +169,9 @@ class SheetListener implements XmlListener {
     const { formats, dateSystem } = this.#context;
     const format = formats[Number(this.#cellAttributes['s'] ?? 0)] ?? generalFormat;
     if (format.kind === 'number' && format.unit) {
-      this.#warnOfUnit(format.unit);
-      // No field for numbers accepts this text, so the amounts of two currencies are never merged.
-      if (this.#isOtherCurrency(format.unit))
+      this.#noteUnit(format.unit);
+      // No field for numbers accepts this text, so the amounts of two units are never merged.
+      if (format.unit !== this.#units.get(this.#columnIndex))
         return { text: `${formatNumberCell(stored, format)} (${format.unit})`, kind: 'string' };
     }
     const isDate = format.kind !== 'number' && format.kind !== 'percent';
