@@ -38,6 +38,8 @@ export interface ReplicaSetReadOptions extends ReplicaSetRequestOptions {
   readonly onAnsweredBy?: (node: string) => void;
   /** True for a read that serves no client operation and may block on the node. Metrics and traces omit its duration. */
   readonly isBackground?: boolean;
+  /** True for a write that the leader rolls back. A large one waits with the large writes. */
+  readonly isDryRun?: boolean;
 }
 
 /**

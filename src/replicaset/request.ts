@@ -14,6 +14,7 @@ import {
   toOutcomeUnknownError,
   type FailedAttempts,
 } from './errors.js';
+import type { LargeWriteSlot } from './large-writes.js';
 import type { CancelSignal, ReplicaSetReadOptions, ReadTarget } from './replica-set.js';
 import type { QueuedRequest } from './request-buffer.js';
 import { addFullDisks, type ReplicaSetView } from './view.js';
@@ -25,6 +26,8 @@ export interface RoutedRequest {
   readonly fn: string;
   readonly args: readonly unknown[];
   readonly idempotencyKey: string | null;
+  /** Null unless the request is a large write or a large dry run. */
+  readonly largeWriteSlot: LargeWriteSlot | null;
   readonly target: ReadTarget;
   /** Monotonic milliseconds, like `deadlineAt`. */
   readonly startedAt: number;
@@ -53,8 +56,9 @@ export function createRequest(
     fn,
     args,
     idempotencyKey,
+    largeWriteSlot,
     startedAt,
-  }: Pick<RoutedRequest, 'kind' | 'fn' | 'args' | 'idempotencyKey' | 'startedAt'>,
+  }: Pick<RoutedRequest, 'kind' | 'fn' | 'args' | 'idempotencyKey' | 'largeWriteSlot' | 'startedAt'>,
   {
     target,
     deadlineAt,
@@ -68,6 +72,7 @@ export function createRequest(
     fn,
     args,
     idempotencyKey,
+    largeWriteSlot,
     target,
     startedAt,
     deadlineAt,

@@ -6,7 +6,7 @@
  * | --- | --- | --- |
  * | choosing | chooses a node in the current view, synchronously before the call | calling, or waiting |
  * | waiting | in the bounded queue, until there is a node | choosing; failed at the deadline, or when the client cancels |
- * | throttled | a write waits, because the leader has enough unanswered writes | choosing; failed shortly before the deadline |
+ * | throttled | a write waits, because the leader has enough unanswered writes, or enough of its size (large-writes.ts) | choosing; failed shortly before the deadline |
  * | calling | sent to one node | answered; or, by the rules of retry-policy.ts, backoff or failed |
  * | backoff | for some milliseconds, because the node could not serve it | choosing |
  *
@@ -28,6 +28,7 @@ import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
 import { OutOfMemoryError, OverloadedError, refuseAsOverloaded, UnknownNodeError } from './errors.js';
 import { LeaderFailedKeys } from './failed-keys.js';
+import { LargeWrites, type LargeWriteSlot } from './large-writes.js';
 import type {
   ReplicaSetReadOptions,
   ReadTarget,
@@ -101,6 +102,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
   readonly #deps: RouterDeps;
   readonly #counters = new RequestCounters();
   readonly #writeThrottle: Throttle;
+  readonly #largeWrites: LargeWrites;
   readonly #callListeners = new Set<(call: FinishedCall) => void>();
   readonly #waitListeners = new Set<(wait: FinishedWait) => void>();
   /** The number of calls that any replica could serve, for round-robin. */
@@ -123,6 +125,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
       hasSpareCapacity: () => this.#writeThrottle.usedSlots < busyLeaderWrites,
       countPassed: () => this.#writeThrottle.usedSlots,
     });
+    this.#largeWrites = new LargeWrites({ clock: deps.clock, failedKeys: this.failedKeys });
   }
 
   get pendingRequests(): number {
@@ -151,13 +154,17 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     if (target.kind === 'node' && !nodes.has(target.name)) {
       return Promise.reject(new UnknownNodeError(target.name, [...nodes.keys()]));
     }
-    const call = { kind: 'read', fn, args, idempotencyKey: null, startedAt: this.#deps.clock.now() } as const;
+    const largeWriteSlot = options.isDryRun === true ? this.#largeWrites.createSlot(args) : null;
+    const startedAt = this.#deps.clock.now();
+    const call = { kind: 'read', fn, args, idempotencyKey: null, largeWriteSlot, startedAt } as const;
     return this.#runAndCount(createRequest(call, options));
   }
 
   write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply> {
     const { deadlineAt, signal = null, idempotencyKey = null, onRetried } = options;
-    const call = { kind: 'write', fn, args, idempotencyKey, startedAt: this.#deps.clock.now() } as const;
+    const largeWriteSlot = this.#largeWrites.createSlot(args);
+    const startedAt = this.#deps.clock.now();
+    const call = { kind: 'write', fn, args, idempotencyKey, largeWriteSlot, startedAt } as const;
     return this.#runAndCount(createRequest(call, { target: leaderTarget, deadlineAt, signal }), onRetried);
   }
 
@@ -183,6 +190,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
       this.#counters.end('failed');
       throw error;
     } finally {
+      request.largeWriteSlot?.release();
       if (!request.isBackground) this.#pendingRequests -= 1;
     }
   }
@@ -198,10 +206,17 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
         // The view can have changed: choose again in the synchronous block that sends the call.
         choice = this.#chooseNode(request);
       }
+      // A large write keeps this slot during a failover. So its retry goes first, and the others do not fill the queue for a node.
+      if (choice.kind === 'use' && request.largeWriteSlot?.tryAcquire() === false) {
+        freeQueueSlot?.();
+        freeQueueSlot = null;
+        await this.#waitForSlot(request, request.largeWriteSlot);
+        choice = this.#chooseNode(request);
+      }
       if (request.kind === 'write' && choice.kind === 'use' && !this.#writeThrottle.tryAcquire()) {
         freeQueueSlot?.();
         freeQueueSlot = null;
-        await this.#waitForWriteSlot(request);
+        await this.#waitForSlot(request, this.#writeThrottle);
         choice = this.#chooseNode(request);
         if (choice.kind !== 'use') this.#writeThrottle.release();
       }
@@ -232,6 +247,8 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
         if (!(error instanceof NodeError)) throw error;
         this.#publishCall(request, attempt, error);
         this.#recordFailure(request, attempt, error);
+        // The wait can be long, and the holder of the turn can need the slot for its commit.
+        if (isPending(error)) request.largeWriteSlot?.release();
         await this.#backOffOrThrow(request, attempt, error);
       }
     }
@@ -303,12 +320,12 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
   }
 
   /** Resolves when the write has a slot, which the caller must free. */
-  async #waitForWriteSlot(request: RoutedRequest): Promise<void> {
+  async #waitForSlot(request: RoutedRequest, slots: Pick<LargeWriteSlot, 'acquire'>): Promise<void> {
     const { clock, tracker } = this.#deps;
     const { idempotencyKey: key, signal } = request;
     const now = clock.now();
     const deadlineAt = now + maxThrottledShare * (request.deadlineAt - now);
-    const result = await this.#writeThrottle.acquire({ key, deadlineAt, signal });
+    const result = await slots.acquire({ key, deadlineAt, signal });
     if (result === 'acquired') return;
     if (result === 'cancelled') throw createCancelledFailure(request);
     if (tracker.view.leader === null) throw this.#createExpiredFailure(request);
@@ -369,7 +386,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
       tracker.observe({ kind: 'refused', node: error.node, asOf: viewRevision, reason: error.message });
     }
     // A pending constraint or turn says nothing about the state of the node.
-    if (error.code !== 'CONSTRAINT_PENDING' && error.code !== 'TURN_PENDING') probe(error.node);
+    if (!isPending(error)) probe(error.node);
   }
 
   /** Resolves when the request must be retried; else throws a RequestFailure. */
@@ -421,6 +438,9 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
 /** True if the call went to the leader in place of the node that the client named. That happens after the named node replied `BEHIND`. */
 const isStandInForNamedNode = (node: string, { target }: RoutedRequest): boolean =>
   target.kind === 'node' && target.name !== node;
+
+/** True if the write must wait for an index, or for the turn of another call. */
+const isPending = ({ code }: NodeError): boolean => code === 'CONSTRAINT_PENDING' || code === 'TURN_PENDING';
 
 /** Estimates the memory of arguments by their JSON. A key from a node's reply can be a bigint. */
 function estimateBytes(args: readonly unknown[]): number {

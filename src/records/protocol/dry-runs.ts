@@ -37,7 +37,7 @@ export const callDryRun = (
   args: readonly unknown[],
   { deadlineAt, signal = null }: ReplicaSetRequestOptions,
 ): Promise<Reply> =>
-  replicaSet.read('records.write', args, { deadlineAt, signal, target: { kind: 'leader' } });
+  replicaSet.read('records.write', args, { deadlineAt, signal, target: { kind: 'leader' }, isDryRun: true });
 
 /** Parses a reply with the status `ok`. @throws TypeError for a malformed reply */
 export const parseDryRunReply = (reply: Reply): DryRunReply =>

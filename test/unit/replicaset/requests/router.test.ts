@@ -120,6 +120,74 @@ describe('of 300 simultaneous writes', () => {
   });
 });
 
+describe('of 20 simultaneous writes of 2 MB', () => {
+  const large = 'x'.repeat(2e6);
+  const send = (name: string, value: unknown) =>
+    follow(cluster.replicaSet.write(name, [{ rows: [value] }], { deadlineAt: systemClock.now() + 1_000 }));
+  const listCalls = (node: string) => cluster.node(node).calls.map(({ fn }) => fn);
+
+  let endings: Ending[];
+  beforeEach(async () => {
+    await cluster.start(...aLeads);
+    endings = Array.from({ length: 20 }, (_, index) => send(`large ${index}`, large));
+    await pass(0);
+  });
+
+  it('the leader gets two, and one more for each answer; smaller writes do not wait', async () => {
+    send('small', 'x');
+    send('medium', 'x'.repeat(300_000));
+    await pass(0);
+    cluster.node('a').calls[0]?.answer(done);
+    await pass(0);
+    expect(listCalls('a')).toEqual(['large 1', 'small', 'medium', 'large 2']);
+  });
+
+  it.each([
+    ['bytes', Buffer.alloc(2e6)],
+    ['characters of three bytes', '春'.repeat(400_000)],
+    ['numbers', Array.from({ length: 200_000 }, () => 0.5)],
+    ['keys', { [large]: null }],
+  ])('a large write of %s waits too', async (_, value) => {
+    send('other', value);
+    await pass(0);
+    expect(listCalls('a')).toEqual(['large 0', 'large 1']);
+  });
+
+  it('a large dry run waits too', async () => {
+    const options = { target: { kind: 'leader' }, deadlineAt: systemClock.now() + 1_000 } as const;
+    follow(cluster.replicaSet.read('dry run', [large], { ...options, isDryRun: true }));
+    await pass(0);
+    expect(listCalls('a')).toEqual(['large 0', 'large 1']);
+  });
+
+  it('those that were not sent in time are known not to be applied', async () => {
+    await pass(900 + lastLookMs);
+    expect(endings.filter(({ error }) => error instanceof OverloadedError)).toHaveLength(18);
+  });
+
+  it('the next leader first gets the two whose outcome is unknown, and a small write, and then all once', async () => {
+    await cluster.say(...bLeads);
+    send('small', 'x');
+    await pass(100);
+    expect(listCalls('b').toSorted()).toEqual(['large 0', 'large 1', 'small']);
+
+    const called = answering('b');
+    for (const call of [...cluster.node('b').calls]) call.answer(done);
+    await pass(0);
+    expect(endings.filter(({ reply }) => reply === done)).toHaveLength(20);
+    expect(called).toHaveLength(18);
+  });
+
+  it.each(['TURN_PENDING', 'CONSTRAINT_PENDING'] as const)(
+    'one that gets %s lets the next go',
+    async (code) => {
+      cluster.node('a').calls[0]?.fail(code);
+      await pass(0);
+      expect(listCalls('a')).toEqual(['large 1', 'large 2']);
+    },
+  );
+});
+
 describe('a request for the leader', () => {
   it('is sent to the leader with its arguments and deadline', async () => {
     await cluster.start(...aLeads);
