@@ -12,6 +12,8 @@ import { readRetryMarks } from './retry-marks.js';
 
 /** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
 const startsPerIteration = 32;
+/** Reading, parsing and validating a body of this size takes about 2 ms. Only one such body starts in an iteration. */
+const largeBodyBytes = 2 ** 18;
 /** A request needs several iterations, so they must be short while it overtakes a backlog. */
 const shortIteration = { maxMs: 4, maxStarts: 8, maxRestMs: 10 };
 /** Enough requests in flight to keep the leader of one shard busy. Further requests mostly add to the latency. */
@@ -44,6 +46,7 @@ interface PacerOptions {
 export class RequestPacer {
   readonly #options: PacerOptions;
   readonly #throttle: Throttle;
+  readonly #largeBodyThrottle: Throttle;
   /** Shared, because thousands of requests can expire in a second, and each new error would record a stack trace. */
   readonly #overloadedError = createOverloadedError();
   /** How many requests start in an iteration that is to stay short. Follows the cost of the requests. */
@@ -68,21 +71,44 @@ export class RequestPacer {
       hasSpareCapacity: () => this.#hasSpareCapacity(),
       countPassed: () => this.#countPendingRequests(),
     });
+    this.#largeBodyThrottle = new Throttle({
+      name: 'cpu',
+      clock: options.clock,
+      failedKeys: getCommonFailedKeys(options.shards),
+      slots: 1,
+      hasSpareCapacity: () => true,
+      countPassed: () => 0,
+    });
   }
 
   /** A hook of Fastify. Calls `done` when the request may start, or with the error OVERLOADED. Drops a request whose client has left. */
-  readonly pace = (request: FastifyRequest, reply: FastifyReply, done: HookHandlerDoneFunction): void => {
-    this.#scheduleRelease();
-    if (this.#throttle.tryAcquire()) return done();
-
-    const bytes = estimateHeapBytes(request);
-    if (!this.#hasRoomFor(bytes)) return this.#refuse(done);
-    void this.#waitForStart(reply, bytes, done);
+  readonly pace = (_request: FastifyRequest, reply: FastifyReply, done: HookHandlerDoneFunction): void => {
+    this.#admit(this.#throttle, reply, done);
   };
+
+  /** Like `pace`, but must run before the body is read. Other requests do not wait for the large bodies, which stay in their sockets. */
+  readonly paceLargeBody = (
+    request: FastifyRequest,
+    reply: FastifyReply,
+    done: HookHandlerDoneFunction,
+  ): void => {
+    const isLarge = Number(request.headers['content-length']) >= largeBodyBytes;
+    if (isLarge) this.#admit(this.#largeBodyThrottle, reply, done);
+    else done();
+  };
+
+  #admit(throttle: Throttle, reply: FastifyReply, done: HookHandlerDoneFunction): void {
+    this.#scheduleRelease();
+    if (throttle.tryAcquire()) return done();
+
+    const bytes = estimateHeapBytes(reply.request);
+    if (!this.#hasRoomFor(bytes)) return this.#refuse(done);
+    void this.#waitForStart(reply, { throttle, bytes, done });
+  }
 
   /** A request of any size can wait alone. */
   #hasRoomFor(bytes: number): boolean {
-    const { waitingCount } = this.#throttle;
+    const waitingCount = this.#throttle.waitingCount + this.#largeBodyThrottle.waitingCount;
     if (waitingCount === 0) return true;
     return waitingCount < maxWaitingRequests && this.#waitingBytes + bytes <= this.#maxWaitingBytes;
   }
@@ -94,15 +120,14 @@ export class RequestPacer {
 
   async #waitForStart(
     { request, raw: response }: FastifyReply,
-    bytes: number,
-    done: HookHandlerDoneFunction,
+    { throttle, bytes, done }: { throttle: Throttle; bytes: number; done: HookHandlerDoneFunction },
   ): Promise<void> {
     const { clock, requestTimeoutMs } = this.#options;
     const deadlineAt = clock.now() + Math.max(requestTimeoutMs, minWaitLimitMs) + Math.random() * maxJitterMs;
     const signal = new ClientAbortSignal();
     response.once('close', () => signal.abort());
     this.#waitingBytes += bytes;
-    const result = await this.#throttle.acquire({ ...readRetryMarks(request), deadlineAt, signal });
+    const result = await throttle.acquire({ ...readRetryMarks(request), deadlineAt, signal });
     this.#waitingBytes -= bytes;
     if (result === 'acquired') done();
     if (result === 'expired') this.#refuse(done);
@@ -160,8 +185,9 @@ export class RequestPacer {
     }
     this.#isReleaseScheduled = false;
     this.#throttle.release(this.#throttle.usedSlots);
+    this.#largeBodyThrottle.release(this.#largeBodyThrottle.usedSlots);
     clearTimeout(this.#pollTimer);
-    if (this.#throttle.usedSlots > 0) {
+    if (this.#throttle.usedSlots > 0 || this.#largeBodyThrottle.usedSlots > 0) {
       this.#scheduleRelease();
     } else if (this.#throttle.waitingCount > 0) {
       this.#pollTimer = setTimeout(() => this.#scheduleRelease(), backlogPollMs);

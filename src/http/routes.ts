@@ -116,6 +116,7 @@ function addGraphQLRoutes(
   app.route({
     method: ['GET', 'POST'],
     url: graphqlPath,
+    onRequest: options.pacer.paceLargeBody,
     preHandler: options.pacer.pace,
     handler: (request, reply) => serveGraphQL(request, reply, options),
   });
@@ -123,6 +124,7 @@ function addGraphQLRoutes(
     method: ['GET', 'POST', 'PUT', 'DELETE'],
     url: streamPath,
     exposeHeadRoute: false,
+    onRequest: options.pacer.paceLargeBody,
     handler: (request, reply) => options.streams.serve(request, reply),
   });
 }

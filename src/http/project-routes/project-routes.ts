@@ -62,6 +62,7 @@ export function addProjectRoutes(app: FastifyInstance, options: ProjectRoutesOpt
       headers['content-type'] = 'application/octet-stream';
       done();
     });
+    scope.addHook('onRequest', options.pacer.paceLargeBody);
     scope.addHook('preHandler', options.pacer.pace);
     // On a keep-alive connection, Node.js would read a refused upload to its end, whatever its size.
     scope.addHook('onSend', ({ raw, socket }, reply, _payload, done) => {

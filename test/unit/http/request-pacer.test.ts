@@ -28,6 +28,22 @@ test('a burst starts in several iterations of the event loop, without waiting fo
   expect([...startedCounts].slice(0, 3)).toEqual([32, 64, 96]);
 });
 
+test('a small request does not wait until a burst of large bodies is parsed', async () => {
+  const app = Fastify();
+  onTestFinished(() => app.close());
+  const pacer = new RequestPacer({ clock: systemClock, requestTimeoutMs: 10_000, shards });
+  let servedCount = 0;
+  app.post('/', { onRequest: pacer.paceLargeBody, preHandler: pacer.pace }, () => String(servedCount++));
+  await app.ready();
+  const send = async (text: string) => app.inject({ method: 'POST', url: '/', payload: { text } });
+
+  const burst = Array.from({ length: 30 }, () => send('x'.repeat(300_000)));
+  const small = await send('x');
+  await Promise.all(burst);
+  expect(Number(small.body)).toBeLessThan(5);
+  expect(servedCount).toBe(31);
+});
+
 test.each([
   ['long texts', { text: 'x'.repeat(500_000) }],
   ['many small objects', Array.from({ length: 16_000 }, () => ({}))],
