@@ -104,12 +104,20 @@ describe('With the default config.yaml', needs('Tarantool 3'), () => {
   const cluster = useCluster({ adjust: withNotes() });
 
   test('large mutations end well, although their leader has resigned and is elected again', async () => {
-    const gateway = await startGateway(cluster(), { REQUEST_TIMEOUT_MS: '30000' });
-    onTestFinished(() => gateway.stop());
-    const add = (id: number) =>
-      gateway.ask('mutation ($input: AddNoteInput!) { addNote(input: $input) { bookmark } }', {
-        input: { id, text: 'x'.repeat(largeBytes) },
-      });
+    async function start() {
+      const started = await startGateway(cluster(), { REQUEST_TIMEOUT_MS: '30000' });
+      onTestFinished(() => started.stop());
+      return started;
+    }
+    // A gateway sends only four such writes at a time.
+    const gateways = [await start(), await start(), await start()] as const;
+    const add = async (id: number) =>
+      gateways[id % gateways.length]?.ask(
+        'mutation ($input: AddNoteInput!) { addNote(input: $input) { bookmark } }',
+        {
+          input: { id, text: 'x'.repeat(largeBytes) },
+        },
+      );
 
     let responses: Promise<unknown> = Promise.resolve();
     await resignWithFullQueue(cluster(), async (leader) => {
@@ -121,7 +129,7 @@ describe('With the default config.yaml', needs('Tarantool 3'), () => {
       );
     });
     await responses;
-    expect(await gateway.ask('{ notes { totalCount } }')).toEqual({ notes: { totalCount: 11 } });
+    expect(await gateways[0].ask('{ notes { totalCount } }')).toEqual({ notes: { totalCount: 11 } });
   });
 
   test('a script reads the options that the role has taken over, and its own values are kept', async () => {

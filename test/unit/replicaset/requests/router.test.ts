@@ -120,11 +120,12 @@ describe('of 300 simultaneous writes', () => {
   });
 });
 
+const send = (name: string, value: unknown) =>
+  follow(cluster.replicaSet.write(name, [{ rows: [value] }], { deadlineAt: systemClock.now() + 1_000 }));
+const listCalls = (node: string) => cluster.node(node).calls.map(({ fn }) => fn);
+
 describe('of 20 simultaneous writes of 2 MB', () => {
   const large = 'x'.repeat(2e6);
-  const send = (name: string, value: unknown) =>
-    follow(cluster.replicaSet.write(name, [{ rows: [value] }], { deadlineAt: systemClock.now() + 1_000 }));
-  const listCalls = (node: string) => cluster.node(node).calls.map(({ fn }) => fn);
 
   let endings: Ending[];
   beforeEach(async () => {
@@ -172,7 +173,7 @@ describe('of 20 simultaneous writes of 2 MB', () => {
     expect(listCalls('b').toSorted()).toEqual(['large 0', 'large 1', 'small']);
 
     const called = answering('b');
-    for (const call of [...cluster.node('b').calls]) call.answer(done);
+    for (const call of cluster.node('b').calls.slice()) call.answer(done);
     await pass(0);
     expect(endings.filter(({ reply }) => reply === done)).toHaveLength(20);
     expect(called).toHaveLength(18);
