@@ -2,7 +2,13 @@ import { readProjectDate } from '../../base/clock.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { findTreeViolations, treeViolation } from '../../records/model/tree.js';
 import type { FileJob } from '../file-job.js';
-import { UnreadableFileError, type FileRow, type FileProblem, type RowSequence } from '../read/row-file.js';
+import {
+  createTooManyRowsError,
+  UnreadableFileError,
+  type FileRow,
+  type FileProblem,
+  type RowSequence,
+} from '../read/row-file.js';
 import { readBatches, batchTimeoutMs } from './batches.js';
 import { estimateChangeBytes } from './change-bytes.js';
 import { buildPreviewRow, findUpdateTargets, type UpdateTarget } from './differences.js';
@@ -304,10 +310,8 @@ export class ImportCheck {
 
   #assertCanContinue(rowCount: number): void {
     this.#context.job.signal.throwIfAborted();
-    if (rowCount <= maxFileRows) return;
-
-    const message = `A file may have ${maxFileRows} rows at most: split it`;
-    throw new UnreadableFileError([{ line: null, column: null, message }]);
+    // The count before the check leaves out the blank lines that turn out to be rows: read/row-limit.ts.
+    if (rowCount > maxFileRows) throw createTooManyRowsError(maxFileRows);
   }
 
   /** Adds a row to the preview and, if it is valid, to the counts. `target` is the stored row that it updates, or null. */

@@ -8,7 +8,7 @@ import { openFileWithLabels } from './labels/labels.js';
 import type { LabelFallback } from './labels/stored-labels.js';
 import { UnresolvedLines } from './labels/unresolved-lines.js';
 import { assertNoLosses, describeLostWrites } from './lost-writes.js';
-import { parseImportOptions, type ImportOptions } from './options.js';
+import { maxFileRows, parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { ImportPlan } from './plan.js';
 import type { RepeatedRowGuard } from './repeats/repeats.js';
@@ -214,6 +214,7 @@ export class Importer {
       ...options.read,
       format: this.#format,
       skipsInvalid: options.skipsInvalid,
+      maxRows: maxFileRows,
       // Only the command line may import the fields with `on_update`, which no client can set.
       readsFieldsSetOnUpdate: this.#commandHooks !== undefined,
     };

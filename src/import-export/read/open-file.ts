@@ -13,6 +13,7 @@ import { matchKeys } from './json-keys.js';
 import { JsonRowReader } from './json-lines.js';
 import type { JsonRecords } from './json-records.js';
 import { attachLayout, concernsLayout, describeGridLayout, describeJsonLayout } from './layout.js';
+import { assertGridWithinLimit, assertJsonWithinLimit, type RowLimit } from './row-limit.js';
 import {
   createUnreadableError,
   quoteExcerpt,
@@ -33,6 +34,8 @@ export interface OpenOptions extends ContentOptions {
   readonly skipsInvalid?: boolean;
   /** The labels by which the file can give references. The caller must resolve the labels of the rows. */
   readonly labels?: readonly LabelTarget[];
+  /** A file that evidently has more rows is refused before any row is converted. */
+  readonly maxRows?: number;
 }
 
 /** A file whose columns are matched with fields. */
@@ -56,8 +59,11 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
   const { warnings } = content;
   const columns = new ColumnRegistry(space, { ...options, zone, ambiguities }, warnings);
   const context = { headers, columns, options, warnings, mapping: parseColumnMapping(options.columns) };
+  const limit = { source, maxRows: options.maxRows ?? Infinity };
   const file =
-    content.kind === 'json' ? await matchJson(content.json, context) : matchGrid(content.grid, context);
+    content.kind === 'json'
+      ? await matchJson(content.json, context, limit)
+      : matchGrid(content.grid, context, limit);
   const startPass = await file.preparePass().catch(async (error: unknown) => {
     if (!(error instanceof UnreadableFileError) || !error.problems.some(concernsLayout)) throw error;
     throw new UnreadableFileError(attachLayout(error.problems, await file.describeLayout()));
@@ -74,7 +80,9 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
   };
 }
 
-async function matchJson(json: JsonRecords, context: FileReadContext): Promise<MatchedFile> {
+async function matchJson(json: JsonRecords, context: FileReadContext, limit: RowLimit): Promise<MatchedFile> {
+  // Matching the keys can parse the whole file.
+  await assertJsonWithinLimit(json, limit);
   const keys = await matchKeys(json, context);
   const reader = new JsonRowReader(json, context, keys);
   return {
@@ -89,7 +97,7 @@ async function matchJson(json: JsonRecords, context: FileReadContext): Promise<M
   };
 }
 
-function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
+function matchGrid(grid: Grid, context: FileReadContext, limit: RowLimit): MatchedFile {
   const { starts } = grid;
   const choice = findHeader(starts, context);
   const { header } = choice;
@@ -102,6 +110,7 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
     if (match.problems.length > 0) throw new UnreadableFileError(match.problems);
 
     const body = await grid.openBody(header);
+    await assertGridWithinLimit(body, limit);
     context.columns.prefersDecimalPoint = prefersDecimalPoint(body);
     const boundColumns = match.columns.map((column) => bindColumn(column, context));
     for (const warning of listTitleWarnings(header)) context.warnings.add(warning);

@@ -95,6 +95,9 @@ export const createIncompleteExportError = (line: number): UnreadableFileError =
     'The export that wrote this file has failed here: export again, or remove this line to import a part',
   );
 
+export const createTooManyRowsError = (maxRows: number): UnreadableFileError =>
+  createUnreadableError(null, `A file may have ${maxRows} rows at most: split it`);
+
 /** Says why a cell is invalid. It does not extend Error: a file can have millions of invalid cells, and stack traces are slow. */
 export class CellMistake {
   /** `reason` completes a sentence that begins with the value. */
