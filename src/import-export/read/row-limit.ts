@@ -4,6 +4,7 @@
  */
 import { isBlank, type CsvRecord } from './csv-records.js';
 import type { GridBody } from './grid.js';
+import type { JsonRecord } from './json-array.js';
 import type { JsonRecords } from './json-records.js';
 import { createTooManyRowsError, UnreadableFileError, type ByteSource } from './row-file.js';
 
@@ -35,10 +36,11 @@ export async function assertJsonWithinLimit(json: JsonRecords, { source, maxRows
   const braceCount = await sumOverChunks(source, (bytes) => countByte(bytes, openingBrace));
   if (braceCount <= maxRows) return;
 
-  // A file with indented objects must get the advice to convert it, so its lines do not count.
-  const isRow = ({ json: text }: { json: string }) => text.startsWith('{') && text.endsWith('}');
-  await assertRecordCount(json.read(), { isRow, maxRows });
+  await assertRecordCount(json.read(), { isRow: isWholeObject, maxRows });
 }
+
+/** False for the lines of an indented object. A file of such objects must get the advice to convert it. */
+const isWholeObject = ({ json }: JsonRecord): boolean => json.startsWith('{') && json.endsWith('}');
 
 async function assertRecordCount<Item>(
   chunks: AsyncIterable<readonly Item[]>,
