@@ -25,6 +25,11 @@ export const taskFailureCodes = {
     cause: "A task with `as: 'caller'` has not finished within a day of its caller's request.",
     remedy: 'Cancel the task, and let the user start it again.',
   },
+  SELECTION_LOST: {
+    cause:
+      "A task with `each` and `as: 'caller'` has waited longer than the change log reaches, and cannot tell which rows are newer than its request.",
+    remedy: 'Cancel the task, and let the user start it again.',
+  },
   CALLER_OUTDATED: {
     cause:
       "Since a task with `as: 'caller'` was enqueued, a release has begun to use a claim or a permission that the task has not kept.",

@@ -231,6 +231,7 @@ const replySchemas = {
     is_behind: z.boolean(),
     is_recorded: z.boolean(),
     has_new_gap: z.boolean(),
+    is_lost: z.boolean().default(false),
     has_marks: z.boolean(),
   }),
   release_later_rows: z.object({}),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { claimFirstOccurrence } from '../../base/first-occurrence.js';
+import { OperationError } from '../../extensions/api.js';
 import { readRowId, type Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import { lacksLaterRows, type QueueReply, type QueueRequest } from '../../records/protocol/task-calls.js';
@@ -24,13 +25,20 @@ function findIntegerId({ key: [field] }: Space, key: string | undefined): number
   return integerKeySchema.safeParse(JSON.parse(key)).data?.[0];
 }
 
-/** Finds the later rows of one attempt, and warns if they cannot be known. */
+const createLostError = ({ name }: Space): Error =>
+  new OperationError(
+    'SELECTION_LOST',
+    `The change log no longer shows which rows of ${name} are newer than the task. Cancel the task, and let the user start it again`,
+  );
+
+/** Finds the later rows of one attempt, and warns if the log cannot have them. */
 export class LaterRows {
   readonly #context: AttemptContext;
   readonly #space: Space;
   /** True if an older version can have added rows for the task without marking them. */
   #lacksOwnRows = false;
   #hasMarks = false;
+  #isLost = false;
 
   constructor(context: AttemptContext, space: Space) {
     this.#context = context;
@@ -39,7 +47,7 @@ export class LaterRows {
 
   /**
    * Resolves to the rows that are not later. The rows must have been read before this call. `lastKey` is the last key of the traversal.
-   * Rejects like a read.
+   * Rejects like a read. A traversal fails for good if the log has dropped what it needs.
    */
   async exclude<Entry extends { readonly row: Row }>(
     entries: readonly Entry[],
@@ -61,6 +69,9 @@ export class LaterRows {
       ...(start !== undefined && { start }),
     };
     const indexesByShard = await Promise.all(queue.shards.all.map((shard) => this.#askShard(shard, lookup)));
+    // A row that was set aside has passed this test before.
+    const isTraversal = lastKey !== undefined;
+    if (this.#isLost && isTraversal) throw createLostError(space);
     const laterIndexes = new Set(indexesByShard.flat());
     return entries.filter((_, index) => !laterIndexes.has(index));
   }
@@ -130,7 +141,9 @@ export class LaterRows {
   #checkLog(reply: QueueReply<'find_later_rows'>): void {
     const { name } = this.#space;
     if (!reply.is_recorded) this.#warnOnce(`the change log does not record ${name}`);
-    if (reply.has_new_gap) this.#warn(`the change log lacks some changes of ${name} since then`);
+    this.#isLost ||= reply.is_lost;
+    if (reply.has_new_gap && !reply.is_lost)
+      this.#warn(`the change log lacks some changes of ${name} since then`);
   }
 
   /** For a reason that all tasks of the kind can have. */

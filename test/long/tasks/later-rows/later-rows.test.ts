@@ -190,7 +190,7 @@ describe('on one node', () => {
   });
 });
 
-test('a task that overflows the change log keeps later rows, and warns only if it has missed changes', async () => {
+test('a task that overflows the change log keeps later rows, and fails if it has missed changes', async () => {
   const { gateway, lua } = await startProject(['a1'], { changes: { max_rows: 700 } });
   await addPages(gateway, 'uuids', 8);
   await lua(pause);
@@ -208,8 +208,11 @@ test('a task that overflows the change log keeps later rows, and warns only if i
   const isTrimmed = `return box.space['records.changes']:len() <= 700`;
   await waitFor('the log has dropped changes', () => lua(isTrimmed), { timeoutMs: 30_000 });
   await lua(resume);
-  expect(await waitForVisits(probe)).toMatchObject({ later: 100 });
-  expectWarning('the change log lacks some changes of uuids');
+  const isLost = `return box.space['records.tasks']:pairs():any(function(task)
+    return task.failure ~= nil and task.failure.code == 'SELECTION_LOST'
+  end)`;
+  await waitFor('the task has failed', () => lua(isLost));
+  expect(probe.calls).toEqual([]);
 });
 
 test('without a change log, a task still skips its copies, and warns of other rows', async () => {

@@ -35,6 +35,7 @@ local later_rows = {}
 ---@field max_id number? The last id that the task visits, if its space has integer ids. Higher ids need no marks.
 ---@field position LogPosition? The last entry of the log that was read.
 ---@field has_gap boolean? True if the log has lacked some changes since the start.
+---@field is_lost boolean? True if the log has dropped entries since the start that were not read. Later rows are then unknown.
 ---@field expires_at number By tasks/clock.lua.
 
 ---@class LaterRowsRequest
@@ -130,6 +131,12 @@ local function is_in_log(name, position)
     return entry ~= nil and entry[AT] == position[2]
 end
 
+---@param position LogPosition?
+local function has_dropped_next_entry(name, position)
+    local first = log.index():min(name)
+    return position ~= nil and first ~= nil and first[NUMBER] > position[1] + 1
+end
+
 -- Marks the rows of one batch of the log. Returns true if further entries follow.
 ---@param request LaterRowsRequest
 ---@param traversal Traversal
@@ -140,6 +147,7 @@ local function read_log(request, traversal, space)
         after = position[1]
     else
         traversal.has_gap = true
+        traversal.is_lost = traversal.is_lost or has_dropped_next_entry(space.name, position)
     end
 
     for _, entry in ipairs((log.read(space.name, after, BATCH))) do
@@ -204,7 +212,7 @@ function later_rows.find(request)
     end
     return {
         later = list_marked(request, space), is_behind = is_behind, is_recorded = is_recorded,
-        has_new_gap = traversal.has_gap ~= earlier.has_gap, has_marks = has_marks(request.id),
+        has_new_gap = traversal.has_gap ~= earlier.has_gap, is_lost = traversal.is_lost, has_marks = has_marks(request.id),
     }
 end
 
