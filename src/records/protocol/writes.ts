@@ -164,8 +164,8 @@ function encodeTransaction(
   };
 }
 
-/** Longer subjects are truncated, because the change log stores the subject with each changed row. OpenID Connect has the same limit. */
-const maxSubjectLength = 255;
+/** Longer subjects are truncated, because the change log stores the subject with each changed row. The `sub` of any accepted token fits. */
+const maxSubjectLength = 256;
 /** In place of the depth of a task: records/tasks/change_tasks.lua. */
 const skippedDepth = -1;
 
