@@ -15,10 +15,10 @@ export type CheckedMap<Schema extends KeyDefinitions> = {
   readonly [Key in keyof Schema]?: ValueTypes[Schema[Key]['type']];
 };
 
-/** The message for a name that fails `isIdentifier`. */
-export const identifierRule = 'must have letters, digits and single underscores, and begin with a letter';
-const identifierPattern = /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/i;
 const maxIdentifierLength = 60;
+/** The message for a name that fails `isIdentifier`. */
+export const identifierRule = `must have up to ${maxIdentifierLength} letters, digits and single underscores, and begin with a letter`;
+const identifierPattern = /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/i;
 
 export const isNonEmptyMap = (value: unknown): value is DeclaredMap =>
   isObject(value) && Object.keys(value).length > 0;

@@ -18,7 +18,7 @@ import { findTestTarantool } from '../../support/tarantool.js';
 /* The nodes and the gateway read the same declaration. Both must report every problem of it at once, in the same words. */
 
 const type = declarableTypes.join(', ');
-const nameRule = 'must have letters, digits and single underscores, and begin with a letter';
+const nameRule = 'must have up to 60 letters, digits and single underscores, and begin with a letter';
 const id = '{name: id, type: unsigned}';
 const title = '{name: title, type: string}';
 

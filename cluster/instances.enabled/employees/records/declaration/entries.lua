@@ -1,6 +1,6 @@
 -- Checks the maps, lists and names of a declaration (declaration/declaration.lua).
 local entries = {
-    NAME_RULE = 'must have letters, digits and single underscores, and begin with a letter',
+    NAME_RULE = 'must have up to 60 letters, digits and single underscores, and begin with a letter',
 }
 
 function entries.is_name(name)
