@@ -35,6 +35,9 @@ export class SnapshotReader {
   readonly #operation: StoreOperation;
   #snapshot = new Map<string, Result>();
   #readsOfRun: AnsweredRead[] = [];
+  /** Also has the keys of the reads in flight. */
+  #keysOfRun = new Set<string>();
+  #tooManyReadsError: Error | undefined;
 
   constructor(services: Pick<StoreServices, 'reader' | 'cluster'>, operation: StoreOperation) {
     this.#services = services;
@@ -53,6 +56,7 @@ export class SnapshotReader {
     // A read that a failed run has left behind must not count for the next run.
     const readsOfRun = this.#readsOfRun;
     const key = JSON.stringify([read.kind, encodeRead(read)], replaceBigInt);
+    this.#countRead(key, read);
     const known = this.#snapshot.get(key);
     const result = known === undefined ? await reader.read(read, operation) : known;
     readsOfRun.push({ key, read, result });
@@ -63,6 +67,7 @@ export class SnapshotReader {
   async verifyRun(): Promise<Read | null> {
     const readsOfRun = [...this.#readsOfRun];
     this.#readsOfRun = [];
+    this.#keysOfRun = new Set();
     if (readsOfRun.every(({ key }) => this.#snapshot.has(key))) return null;
 
     const distinctReads = new Map(readsOfRun.map(({ key, read }) => [key, read]));
@@ -75,6 +80,15 @@ export class SnapshotReader {
       return !isDeepStrictEqual(toComparable(read, result), toComparable(read, present));
     });
     return changed?.read ?? null;
+  }
+
+  /** Throws for more different reads than the leader would verify, which would parse all of them before it refuses. */
+  #countRead(key: string, read: Read): void {
+    if (this.#keysOfRun.size === maxRepeatedRows && !this.#keysOfRun.has(key)) {
+      this.#tooManyReadsError ??= createLongScanError(read);
+      throw this.#tooManyReadsError;
+    }
+    this.#keysOfRun.add(key);
   }
 
   #send(reads: readonly Read[]): Promise<Reply> {
